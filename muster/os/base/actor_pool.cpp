@@ -74,8 +74,8 @@ actor_pool::actor_pool(const options& settings, std::size_t threads)
 }
 
 actor_pool::~actor_pool() {
-  // Stop the monitor thread last. It fires the alarms and adds threads to the pool, and running turns may need either
-  // in order to finish.
+  // Stop the monitor thread last. A running turn may be waiting for a timer or for an extra thread, and the monitor
+  // provides both.
   parts_->own.join();
   parts_->shared.drain();
   parts_->monitor.stop();
@@ -94,12 +94,12 @@ void actor_pool::execute(runnable& turn) {
 }
 
 void actor_pool::execute_here(runnable& turn) {
-  // Never run inline during a turn, so that turns do not nest on the stack.
+  // If this thread is already in a turn, only schedule the new one, so that turns do not nest on the stack.
   if (!tellers_help_ || turn_chain::is_running() || !record_send_and_check_pause()) return execute(turn);
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
-  // Touch no member from here on: the turns may all have finished, and the pool may be destroyed.
+  // Touch no member from here on: once all turns have finished, another thread may destroy the pool.
   last_send_time = os::now();
 }
 

@@ -12,26 +12,28 @@
 
 namespace muster::os {
 
-/// The threads that run actor systems. One thread always stays free for timers and for system actors that never block
-/// (`spawn_options::is_brief`), so user actors cannot delay them. A blocked actor delays other user actors by about 10
-/// ms. Then the pool adds a thread, up to 256 extra threads. So an actor can safely block until another actor answers.
-/// A *turn* is one call of `runnable::run`, in which an actor handles queued messages.
+/// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
+/// messages. *System actors* come from `actor_system::spawn_system`; all others are *user actors*.
 ///
-/// One more thread, the monitor, queues the turns that were passed to `wake_at` when they are due, detects blocked
-/// threads and starts new ones.
+/// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
+/// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
+/// thread for them. An actor can therefore block until another actor answers. The limit is 256 extra threads.
+///
+/// A separate thread, the monitor, detects blocked threads and starts new ones. It also queues each turn that was
+/// passed to `wake_at`, once its deadline arrives.
 ///
 /// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
-/// It must run after the systems have stopped, and not on one of the pool's threads.
+/// It must run after the actor systems have stopped, and not on one of the pool's threads.
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// The number of user turns that run in parallel, not counting blocked turns. 0 means one per processor.
+    /// How many user actors can run in parallel, not counting blocked ones. 0 means one per processor.
     std::size_t threads{0};
-    std::string name{"actors"};
-    /// If a thread sends only occasionally, its call of `tell` may run a short turn of the receiving system actor. A
-    /// single message then need not wait for a pool thread to wake.
+    std::string name{"actors"};  ///< the prefix of the threads' names
+    /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the
+    /// message need not wait for a pool thread to wake. Messages sent in rapid succession still go to the pool.
     bool tellers_help{true};
-    /// The number of `actor_threads::blocking` turns that run in parallel. Their threads start on demand.
+    /// How many actors with `actor_threads::blocking` can run in parallel. Their threads start on demand.
     std::size_t blocking_threads{64};
     /// How long a thread keeps checking for the next turn before it sleeps. A turn that comes within this time starts
     /// sooner, but the thread uses a whole processor meanwhile.

@@ -20,6 +20,8 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// In a *turn*, an actor handles its queued messages. A *brief* turn or actor promises to be short and not to block.
+
 TEST(actor_pool, refuses_more_than_1024_threads) {
   const auto pool = actor_pool::make({.threads = 5000});
   ASSERT_FALSE(pool);
@@ -59,7 +61,7 @@ TEST(actor_pool, reuses_the_thread_of_a_brief_turn_for_the_first_turn_that_it_sc
                         brief_thread = std::this_thread::get_id();
                         pool->execute(first);
                         pool->execute(second);
-                        // The second turn starts on another thread while this one is still running.
+                        // `second` starts on another thread while `brief` is still running.
                         EXPECT_EQ(second_done.get_future().wait_for(test_timeout), std::future_status::ready);
                       }};
   pool->execute(brief);
@@ -114,13 +116,13 @@ TEST(actor_pool, runs_other_turns_while_brief_turns_schedule_each_other_endlessl
 
 // --- turns on the sender's thread ---
 
-/// A message that may be handled on the sender's thread. It reports the handling thread.
-struct light_message {
+/// A message that may be handled on the sender's thread. The receiver puts its thread id into `handler_thread`.
+struct inline_message {
   static constexpr bool may_run_inline = true;
   std::promise<std::thread::id>* handler_thread;
 };
-/// A message that must go to the pool.
-struct heavy_message {
+/// A message that must be handled on one of the pool's threads.
+struct pool_only_message {
   std::promise<std::thread::id>* handler_thread;
 };
 /// A message with its sender and sequence number, for checking the order.
@@ -129,9 +131,9 @@ struct numbered_message {
   int sender;
   int number;
 };
-using light_or_heavy = std::variant<light_message, heavy_message>;
+using mixed_message = std::variant<inline_message, pool_only_message>;
 
-const spawn_options brief{.name = {}, .is_brief = true};
+const spawn_options brief_options{.name = {}, .is_brief = true};
 
 /// Sends from a fresh thread, and returns whether that thread handled the message.
 template <typename Message>
@@ -147,7 +149,8 @@ bool is_handled_by_sender(const actor_ref<Message>& target) {
   return future.get() == sender_thread;
 }
 
-/// Repeats `is_handled_by_sender` until it succeeds, because the actor may not be idle yet.
+/// Repeats `is_handled_by_sender` until it succeeds. Only an idle actor runs on the sender's thread, and `target` may
+/// still be busy.
 template <typename Message>
 bool is_eventually_handled_by_sender(const actor_ref<Message>& target) {
   const auto deadline = std::chrono::steady_clock::now() + test_timeout;
@@ -161,7 +164,7 @@ auto report_thread = [](const auto& received) { received.handler_thread->set_val
 
 TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<light_message>(brief, report_thread)));
+  EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<inline_message>(brief_options, report_thread)));
   EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
@@ -169,24 +172,24 @@ TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   actor_system other{"other", {.runs_on = actor_pool::make({.threads = 2, .tellers_help = false}).value()}};
-  const auto user_actor = system.spawn<light_message>(brief, report_thread);
-  const auto not_brief = system.spawn_system<light_message>("long", report_thread);
-  const auto heavy_receiver = system.spawn_system<heavy_message>(brief, report_thread);
-  const auto in_other_pool = other.spawn_system<light_message>(brief, report_thread);
+  const auto user_actor = system.spawn<inline_message>(brief_options, report_thread);
+  const auto not_brief = system.spawn_system<inline_message>("long", report_thread);
+  const auto pool_only_receiver = system.spawn_system<pool_only_message>(brief_options, report_thread);
+  const auto in_pool_without_inline_runs = other.spawn_system<inline_message>(brief_options, report_thread);
   for (int i = 0; i < attempts; ++i) {
     EXPECT_FALSE(is_handled_by_sender(user_actor));
     EXPECT_FALSE(is_handled_by_sender(not_brief));
-    EXPECT_FALSE(is_handled_by_sender(heavy_receiver));
-    EXPECT_FALSE(is_handled_by_sender(in_other_pool));
+    EXPECT_FALSE(is_handled_by_sender(pool_only_receiver));
+    EXPECT_FALSE(is_handled_by_sender(in_pool_without_inline_runs));
   }
 }
 
 TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
-  const auto user_actor = system.spawn<light_message>(brief, report_thread);
-  const auto forwarder = system.spawn_system<light_message>(
-      brief, [user_actor](const light_message& received) { user_actor.tell(received); });
+  const auto user_actor = system.spawn<inline_message>(brief_options, report_thread);
+  const auto forwarder = system.spawn_system<inline_message>(
+      brief_options, [user_actor](const inline_message& received) { user_actor.tell(received); });
   for (int i = 0; i < attempts; ++i) EXPECT_FALSE(is_handled_by_sender(forwarder));
 }
 
@@ -194,11 +197,11 @@ TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::array<std::promise<std::thread::id>, 3> reports;
   std::vector<int> order;
-  const auto target = system.spawn_system<light_or_heavy>(brief, [&](auto& self, const light_or_heavy& received) {
+  const auto target = system.spawn_system<mixed_message>(brief_options, [&](auto& self, const mixed_message& received) {
     auto* const report = std::visit([](const auto& item) { return item.handler_thread; }, received);
     if (report == &reports[0]) {
-      self.self().tell(heavy_message{&reports[1]});
-      self.self().tell(light_message{&reports[2]});
+      self.self().tell(pool_only_message{&reports[1]});
+      self.self().tell(inline_message{&reports[2]});
     }
     // Do not record the messages that `is_eventually_handled_by_sender` sends below.
     if (report >= reports.data() && report < reports.data() + reports.size()) {
@@ -206,11 +209,11 @@ TEST(actor_pool, keeps_message_order_when_an_actor_moves_from_the_senders_thread
     }
     report->set_value(std::this_thread::get_id());
   });
-  ASSERT_TRUE(is_eventually_handled_by_sender(actor_ref<light_message>{target}));
+  ASSERT_TRUE(is_eventually_handled_by_sender(actor_ref<inline_message>{target}));
   std::thread::id sender_thread;
   std::jthread{[&] {
     sender_thread = std::this_thread::get_id();
-    target.tell(light_message{reports.data()});
+    target.tell(inline_message{reports.data()});
   }}.join();
   std::array<std::thread::id, 3> thread_ids;
   for (std::size_t i = 0; i < thread_ids.size(); ++i) {
@@ -230,12 +233,12 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_th
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   std::promise<bool> done;
   auto in_order = done.get_future();
-  std::vector<int> next(senders, 0);
+  std::vector<int> next_expected(senders, 0);
   std::atomic<bool> is_in_turn{false};
   const auto target = system.spawn_system<numbered_message>(
-      brief, [&, is_ordered = true, count = 0](const numbered_message& message) mutable {
+      brief_options, [&, is_ordered = true, count = 0](const numbered_message& message) mutable {
         is_ordered = is_ordered && !is_in_turn.exchange(true);
-        is_ordered = is_ordered && next[static_cast<std::size_t>(message.sender)]++ == message.number;
+        is_ordered = is_ordered && next_expected[static_cast<std::size_t>(message.sender)]++ == message.number;
         is_in_turn = false;
         if (++count == senders * per_sender) done.set_value(is_ordered);
       });
@@ -245,7 +248,7 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_th
       threads.emplace_back([&target, sender] {
         for (int i = 0; i < per_sender; ++i) {
           target.tell({sender, i});
-          // Sometimes pause long enough for the next message to be handled on this thread.
+          // Pause now and then, because the pool runs the receiver on this thread only after a pause between sends.
           const auto pause_end = std::chrono::steady_clock::now() + std::chrono::microseconds{i % 64 == 0 ? 30 : 0};
           while (std::chrono::steady_clock::now() < pause_end) {
           }
@@ -265,15 +268,15 @@ TEST(actor_pool, runs_one_turn_of_an_actor_at_a_time_and_keeps_each_senders_orde
     int number;
   };
   struct checker : actor<sequenced> {
-    checker(std::promise<bool>& done) : done_{done}, next_(senders, 0) {}
+    checker(std::promise<bool>& done) : done_{done}, next_expected_(senders, 0) {}
     void receive(context&, sequenced message) override {
       if (is_in_turn_.exchange(true)) is_ordered_ = false;
-      if (next_[static_cast<std::size_t>(message.sender)]++ != message.number) is_ordered_ = false;
+      if (next_expected_[static_cast<std::size_t>(message.sender)]++ != message.number) is_ordered_ = false;
       if (++count_ == senders * per_sender) done_.set_value(is_ordered_);
       is_in_turn_ = false;
     }
     std::promise<bool>& done_;
-    std::vector<int> next_;
+    std::vector<int> next_expected_;
     std::atomic<bool> is_in_turn_{false};
     bool is_ordered_{true};
     int count_{0};

@@ -13,7 +13,7 @@
 
 namespace muster::os {
 
-/// A timeout that no wait in these tests reaches, even on a busy machine.
+/// Long enough that it never expires in a passing test, even on a busy machine.
 inline constexpr auto test_timeout = std::chrono::seconds{30};
 
 inline std::shared_ptr<actor_pool> pool_of(const actor_pool::options& options) {
@@ -23,6 +23,7 @@ inline std::shared_ptr<actor_pool> pool_of(std::size_t threads) {
   return pool_of(actor_pool::options{.threads = threads});
 }
 
+/// A runnable that calls `body`. `is_brief` promises the pool that `body` is short and does not block.
 struct function_turn final : runnable {
   function_turn(bool is_brief, std::function<void()> body)
       : runnable{is_brief ? turn_kind::brief : turn_kind::plain}, body_{std::move(body)} {}

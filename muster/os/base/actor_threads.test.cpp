@@ -1,4 +1,5 @@
-// Tests `spawn_options::threads`, which selects the threads that run an actor's turns.
+// Tests `spawn_options::threads`, which selects the threads that run an actor. In one *turn*, an actor handles its
+// queued messages.
 #include <gtest/gtest.h>
 
 #include <array>
@@ -34,8 +35,9 @@ thread_local thread_exit_notifier exit_notifier;
 
 TEST(actor_threads, own_thread_runs_all_turns_and_exits_with_the_actor) {
   struct thread_recorder : actor<int> {
-    thread_recorder(std::set<std::thread::id>& thread_ids, std::promise<void>& ended) : thread_ids_{thread_ids} {
-      exit_notifier.exited = &ended;
+    thread_recorder(std::set<std::thread::id>& thread_ids, std::promise<void>& thread_exited)
+        : thread_ids_{thread_ids} {
+      exit_notifier.exited = &thread_exited;
       record_thread();
     }
     void receive(context& self, int message) override {
@@ -48,12 +50,12 @@ TEST(actor_threads, own_thread_runs_all_turns_and_exits_with_the_actor) {
   };
   actor_system system{"pool", {.runs_on = pool_of({.threads = 2})}};
   std::set<std::thread::id> thread_ids;
-  std::promise<void> ended;
+  std::promise<void> thread_exited;
   const auto target = system.spawn<thread_recorder>({.name = "bound", .batch_max = 1, .threads = actor_threads::own},
-                                                    std::ref(thread_ids), std::ref(ended));
+                                                    std::ref(thread_ids), std::ref(thread_exited));
   for (int i = 0; i < 1000; ++i) target.tell(i);
   system.stop(target);
-  ASSERT_EQ(ended.get_future().wait_for(test_timeout), std::future_status::ready);
+  ASSERT_EQ(thread_exited.get_future().wait_for(test_timeout), std::future_status::ready);
   EXPECT_EQ(thread_ids.size(), 1U);
 }
 

@@ -67,12 +67,13 @@ class blocked_actors {
 
 TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
+  // The pool replaces blocked threads with up to `lent_max` extra ones.
   constexpr int user_threads_max = threads + static_cast<int>(turn_schedule::lent_max);
   actor_system system{"pool", {.runs_on = pool_of(threads)}};
   const auto system_actor = system.spawn_system<request>({.name = "echo", .is_brief = true}, echo);
   const auto user_actor = system.spawn<request>("echo", echo);
   blocked_actors blockers{system, user_threads_max + 20};
-  // Wait until the pool has started all the threads that it may, and all are blocked. Then no other user actor can run.
+  // Wait until every thread that user actors can get is blocked. Then `user_actor` cannot run.
   ASSERT_TRUE(eventually([&] { return blockers.blocked() == user_threads_max; }));
 
   EXPECT_EQ(ask_and_wait(system, system_actor, test_timeout), 7);
@@ -139,15 +140,15 @@ TEST(blocking_actors, time_out_when_no_answer_comes) {
 }
 
 TEST(blocking_actors, may_ask_each_other_in_a_chain_with_more_actors_than_threads) {
-  constexpr int links = 30;
+  constexpr int chain_length = 30;
   actor_system system{"pool", {.runs_on = pool_of(1)}};
   actor_ref<request> next = system.spawn<request>("end", echo);
-  for (int i = 0; i < links; ++i) {
+  for (int i = 0; i < chain_length; ++i) {
     next = system.spawn<request>("", [&system, next](const request& query) {
       query.reply_to.tell(ask_and_wait(system, next, test_timeout).value_or(0) + 1);
     });
   }
-  EXPECT_EQ(ask_and_wait(system, next, test_timeout), 7 + links);
+  EXPECT_EQ(ask_and_wait(system, next, test_timeout), 7 + chain_length);
 }
 
 TEST(blocking_actors, may_busy_wait_for_another_actor) {
@@ -175,7 +176,7 @@ TEST(blocking_actors, do_not_prevent_the_destruction_of_their_system_and_its_poo
       system
           .spawn<int>("",
                       [&system, &handled, other](int) {
-                        // The other actor may have stopped by now.
+                        // The system is shutting down, so `other` may have stopped already.
                         const auto answer = ask_and_wait(system, other, test_timeout);
                         EXPECT_TRUE(answer == 7 || answer.error().code == errc::unavailable);
                         ++handled;

@@ -7,13 +7,13 @@
 
 namespace muster::os {
 
-/// Reads the steady clock as an `instant`, the time type of the code that does no I/O and reads no clock. Thread-safe.
+/// Returns the current time of the steady clock. Thread-safe.
 [[nodiscard]] inline instant now() noexcept {
   return instant{std::chrono::duration_cast<duration>(std::chrono::steady_clock::now().time_since_epoch())};
 }
 
-/// Converts an `instant` to a steady clock time point, for the standard library's wait functions. `instant_never` stays
-/// the largest value.
+/// Converts an `instant` to a steady clock time point, for the standard library's wait functions. `instant_never`
+/// becomes the largest time point.
 [[nodiscard]] inline std::chrono::steady_clock::time_point to_steady(instant deadline) noexcept {
   return std::chrono::steady_clock::time_point{
       std::chrono::duration_cast<std::chrono::steady_clock::duration>(deadline.time_since_epoch())};

@@ -8,8 +8,8 @@
 namespace muster::os {
 
 /// Reads a configuration file (docs/configuration.md) into properties with dotted names, such as `cluster.name`. Fails
-/// with `not_found` or `io_error` if it cannot be read, `limit_exceeded` if it is too large, or `invalid_argument` with
-/// line and column for a syntax error. Each message names the file.
+/// with `not_found` or `io_error` if the file cannot be read, `limit_exceeded` if it is too large, or
+/// `invalid_argument` for a syntax error. Each error message names the file; a syntax error also has line and column.
 [[nodiscard]] result<config::property_map> read_configuration(std::string_view file);
 
 /// The same for a `std::filesystem::path`. It is a template to avoid including `<filesystem>`, which is slow to

@@ -14,8 +14,8 @@ namespace muster::os {
 /// A generator with a random seed.
 [[nodiscard]] inline prng seeded_prng() noexcept { return prng{entropy_seed()}; }
 
-/// A version 4 UUID with all 122 bits from the kernel, for ids that must never collide, such as a node's incarnation.
-/// A UUID from a `prng` has only the 64 bits of its seed.
+/// A version 4 UUID with 122 random bits from the kernel, for ids that must never collide, such as the id of one run of
+/// a node. A UUID from a `prng` would be only as random as its 64-bit seed.
 [[nodiscard]] uuid random_uuid() noexcept;
 
 }  // namespace muster::os

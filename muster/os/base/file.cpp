@@ -68,12 +68,12 @@ bytes file_identity(int fd) {
 
 result<void> sync_directory(const std::filesystem::path& directory) { return sync_path(directory, O_DIRECTORY); }
 
-result<void> sync_file(const std::filesystem::path& file) { return sync_path(file, 0); }
+result<void> sync_file(const std::filesystem::path& file) { return sync_path(file, /*flags=*/0); }
 
 result<void> save_file(const std::filesystem::path& file, byte_view content) {
   std::filesystem::path temporary = file;
   temporary += ".new";
-  // `storage_failure(...).value()` below is the `error` inside the `tl::unexpected`.
+  // This takes a plain `error`. `storage_failure` returns a `tl::unexpected<error>`, which `.value()` unwraps.
   const auto discard_and_fail = [&temporary](error cause) {
     ::unlink(temporary.c_str());
     return fail(std::move(cause));

@@ -12,7 +12,7 @@
 
 namespace muster::os {
 
-/// The owner may read and write; the group may read.
+/// The permissions of new files and directories: the owner may read and write; the group may read.
 inline constexpr mode_t file_mode = 0640;
 inline constexpr mode_t directory_mode = 0750;
 
@@ -20,7 +20,7 @@ inline constexpr mode_t directory_mode = 0750;
 [[nodiscard]] std::string system_message(int errno_value);
 
 /// Returns `storage_full` for a full disk or quota, and `io_error` otherwise. The message is `description` followed by
-/// the system's text.
+/// `system_message(errno_value)`.
 [[nodiscard]] tl::unexpected<error> storage_failure(int errno_value, std::string description);
 
 /// Owns a file descriptor, or -1 for none.
@@ -41,15 +41,15 @@ class file_descriptor {
   int fd_ = -1;
 };
 
-/// Distinguishes an open file from its copies, by its inode and, if available, its creation time. Renaming does not
-/// change the result. It is empty if statx(2) fails.
+/// Returns bytes that distinguish an open file from its copies: its inode number and, if available, its creation time.
+/// Renaming the file does not change them. Returns no bytes if statx(2) fails.
 [[nodiscard]] bytes file_identity(int fd);
 
 /// Writes all of `content`. `file` is used only in error messages. After a failure, a part of the content may have been
 /// written.
 [[nodiscard]] result<void> write_all(int fd, byte_view content, const std::filesystem::path& file);
 
-/// Makes the names in a directory durable: a file that was made or renamed survives a power cut only after this.
+/// Makes a directory's entries durable. Until then, a power cut can undo the creation or renaming of a file.
 [[nodiscard]] result<void> sync_directory(const std::filesystem::path& directory);
 
 /// Makes the content and length of a file durable.
@@ -57,7 +57,7 @@ class file_descriptor {
 
 /// Replaces a file atomically and durably: after a crash or power cut it has either the old or the new content. Writes,
 /// syncs and renames a temporary file, then syncs the directory. Fails with `storage_full` or `io_error`; the old
-/// content then remains, unless only the last sync failed.
+/// content then remains, unless the failed step was the sync of the directory.
 [[nodiscard]] result<void> save_file(const std::filesystem::path& file, byte_view content);
 
 /// Reads the whole file. Fails with `not_found`, with `io_error`, or with `limit_exceeded` if the file is larger than

@@ -17,7 +17,7 @@ TEST(save_file, replaces_the_content_and_leaves_no_temporary_file) {
   const auto file = scratch.path() / "tail";
   ASSERT_TRUE(save_file(file, text_bytes("first")));
   ASSERT_TRUE(save_file(file, text_bytes("second")));
-  EXPECT_EQ(read_file(file, 100).value(), text_bytes("second"));
+  EXPECT_EQ(read_file(file, /*bytes_max=*/100).value(), text_bytes("second"));
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path()}, {}), 1);
 }
 
@@ -38,16 +38,16 @@ TEST(save_file, keeps_the_old_content_when_the_disk_is_full) {
   const auto saved = save_file(file, text_bytes("better"));
   ASSERT_FALSE(saved);
   EXPECT_EQ(saved.error().code, errc::storage_full);
-  EXPECT_EQ(read_file(file, 100).value(), text_bytes("good"));
+  EXPECT_EQ(read_file(file, /*bytes_max=*/100).value(), text_bytes("good"));
 }
 
 TEST(read_file, stops_at_its_bound) {
   const tests::scratch_directory scratch;
   const auto file = scratch.path() / "large";
   ASSERT_TRUE(save_file(file, bytes(1000)));
-  EXPECT_EQ(read_file(file, 1000).value().size(), 1000U);
-  EXPECT_EQ(read_file(file, 999).error().code, errc::limit_exceeded);
-  EXPECT_EQ(read_file(scratch.path() / "none", 1).error().code, errc::not_found);
+  EXPECT_EQ(read_file(file, /*bytes_max=*/1000).value().size(), 1000U);
+  EXPECT_EQ(read_file(file, /*bytes_max=*/999).error().code, errc::limit_exceeded);
+  EXPECT_EQ(read_file(scratch.path() / "none", /*bytes_max=*/1).error().code, errc::not_found);
 }
 
 }  // namespace

@@ -52,7 +52,7 @@ bool line_reader::deliver(std::string text, bool is_too_long) {
     if (flow_->is_stopping) return false;
     ++flow_->lines_held;
   }
-  // The permit deletes nothing; it exists only to run this function when its last copy is released.
+  // The permit's deleter frees nothing. It only decrements `lines_held` when the last copy of the permit is gone.
   std::shared_ptr<const void> permit{flow_.get(), [flow = flow_](const void*) {
                                        const std::lock_guard lock{flow->mutex};
                                        --flow->lines_held;

@@ -13,15 +13,15 @@
 
 namespace muster::os {
 
-/// Reads lines from a file descriptor on its own thread and passes them to a callback, without the line feed. It pauses
-/// while the consumer holds `lines_max` lines (see `line::permit`).
+/// Reads lines from a file descriptor on its own thread and passes them to a callback, without the line feed. To limit
+/// memory, it pauses while the callback's owner (the *consumer*) holds `lines_max` lines; see `line::permit`.
 class line_reader {
  public:
   struct line {
     std::size_t number{0};  ///< counts from 1
-    std::string text;       ///< empty when it was too long
+    std::string text;       ///< empty if the line exceeded `line_bytes_max`
     bool is_too_long{false};
-    std::shared_ptr<const void> permit{};  ///< the line counts as held until the consumer releases this
+    std::shared_ptr<const void> permit{};  ///< the line counts as held until the last copy of this pointer is gone
   };
   struct options {
     int fd{0};  ///< the caller keeps ownership
@@ -29,7 +29,7 @@ class line_reader {
     std::size_t lines_max{1024};
     /// Both callbacks run on the reader's thread. Text after the last line feed counts as a line.
     std::function<void(line)> on_line{};
-    std::function<void()> on_end{};
+    std::function<void()> on_end{};  ///< called at the end of the input, or after a read error
   };
 
   [[nodiscard]] static result<std::unique_ptr<line_reader>> start(options settings);
@@ -44,7 +44,8 @@ class line_reader {
   /// Returns false if the reader is stopping.
   [[nodiscard]] bool deliver(std::string text, bool is_too_long);
 
-  /// Counts the lines that the consumer still holds. It is shared, because lines may outlive the reader.
+  /// Counts the lines that the consumer still holds. Each permit co-owns this struct, because a line may outlive the
+  /// reader.
   struct flow_control {
     std::mutex mutex;
     std::condition_variable changed;

@@ -110,7 +110,7 @@ bool line_writer::write_all(const std::string& text) {
       errno = EBADF;
       return false;
     }
-    // A writable pipe accepts PIPE_BUF bytes without blocking.
+    // Write at most PIPE_BUF bytes: after POLLOUT, a pipe accepts that many without blocking.
     const ssize_t written = ::write(options_.fd, rest.data(), std::min<std::size_t>(rest.size(), PIPE_BUF));
     if (written >= 0) {
       rest.remove_prefix(static_cast<std::size_t>(written));

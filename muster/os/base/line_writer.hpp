@@ -22,7 +22,8 @@ class line_writer {
   struct options {
     int fd{1};  ///< the caller keeps ownership
     std::size_t bytes_max{std::size_t{16} * 1024 * 1024};
-    /// Called once, on the writer's thread, when a write fails: the reader is gone, or the disk is full.
+    /// Called once, on the writer's thread, when a write fails, for example on a closed pipe or a full disk.
+    /// From then on the output is *broken*, and nothing more is written.
     std::function<void(int errno_value)> on_broken{};
   };
 
@@ -34,7 +35,7 @@ class line_writer {
 
   /// Queues the line with a line feed. Drops it and returns false if the buffer is full or the output is broken.
   [[nodiscard]] bool write(std::string line);
-  /// True if everything has been written.
+  /// True if no line is queued or being written.
   [[nodiscard]] bool is_empty() const;
   /// Waits at most `timeout` until all lines are written. Returns false on a timeout or if the output is broken.
   bool drain(duration timeout);
@@ -51,7 +52,7 @@ class line_writer {
   std::condition_variable changed_;
   // Guarded by `mutex_`.
   std::string queued_;
-  std::size_t writing_bytes_{0};
+  std::size_t writing_bytes_{0};  // the size of the batch that the thread has taken from `queued_`
   bool is_stopping_{false};
   bool is_broken_{false};
 

@@ -73,8 +73,8 @@ struct name_resolver::state {
 };
 
 name_resolver::name_resolver() : state_{std::make_shared<state>()} {
-  // Block all signals while starting the thread, which inherits the mask. Only the `signal_listener` may receive
-  // signals.
+  // Block all signals while starting the thread, which inherits the mask. A signal must reach only the thread
+  // that waits for it (`signal_listener` in signals.hpp).
   sigset_t all_signals;
   sigset_t old_mask;
   sigfillset(&all_signals);
@@ -94,7 +94,8 @@ name_resolver::~name_resolver() {
     is_busy = state_->is_busy;
   }
   state_->changed.notify_one();
-  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. It does not touch this object.
+  // getaddrinfo(3) cannot be interrupted, so detach a busy thread. That is safe: the thread co-owns the `state` and
+  // uses nothing else of this object.
   if (is_busy) {
     thread_.detach();
   } else {

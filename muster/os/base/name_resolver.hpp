@@ -29,8 +29,8 @@ class name_resolver {
   name_resolver();
   name_resolver(const name_resolver&) = delete;
   name_resolver& operator=(const name_resolver&) = delete;
-  /// Does not wait for a running lookup. Its result and all queued lookups are dropped. A callback whose lookup has
-  /// already finished may still run after this returns.
+  /// Does not wait for a running lookup. Its result and all queued lookups are dropped. If a lookup has just
+  /// finished, its callback may still run after the destructor returns.
   ~name_resolver();
 
   /// Queues a lookup; `on_done` runs on the resolver's thread. Returns false if 1,000 lookups are already queued.

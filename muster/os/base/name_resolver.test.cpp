@@ -33,10 +33,10 @@ TEST(name_resolver, says_which_name_is_unknown) {
 
 TEST(name_resolver, can_be_destroyed_while_lookups_are_queued) {
   name_resolver resolver;
-  std::promise<void> entered;
-  ASSERT_TRUE(resolver.look_up("localhost", [&](const auto&) { entered.set_value(); }));
+  std::promise<void> first_callback_ran;
+  ASSERT_TRUE(resolver.look_up("localhost", [&](const auto&) { first_callback_ran.set_value(); }));
   for (int i = 0; i < 100; ++i) ASSERT_TRUE(resolver.look_up("localhost", [](const auto&) {}));
-  entered.get_future().get();
+  first_callback_ran.get_future().get();
 }
 
 TEST(name_resolver, distinguishes_numeric_addresses_from_names) {
