@@ -19,6 +19,7 @@ template <sendable T>
   return std::move(into).take();
 }
 
+/// The inverse of `content_of`.
 template <sendable T>
 [[nodiscard]] std::optional<T> message_of(byte_view content, const actor_system* system = nullptr,
                                           const ice_streams* streams = nullptr) {

@@ -67,13 +67,13 @@ struct tree {
   friend bool operator==(const tree&, const tree&) = default;
 };
 
-/// A message with members of each serialisable kind, except refs, Slice types and types with a codec.
+/// A message with members of each serialisable kind, except actor refs, Slice types and types with a codec.
 struct sample {
   static constexpr std::string_view message_name = "test.sample";
 
   numbers scalars;
   colour paint{colour::red};
-  unscoped_enum plain{zero};
+  unscoped_enum unscoped{zero};
   enum_without_enumerators handle{};
   access_right rights{access_right::none};
   std::string text;
@@ -88,11 +88,11 @@ struct sample {
   std::deque<std::string> queue;
   std::list<colour> colours;
   std::map<std::string, point> by_name;
-  std::multimap<std::int32_t, std::string> many;
+  std::multimap<std::int32_t, std::string> multimap;
   std::unordered_map<std::int32_t, std::string> unordered;
   std::set<std::string> names;
   std::unordered_set<std::int64_t> unordered_set;
-  std::array<std::int16_t, 3> three{};
+  std::array<std::int16_t, 3> array{};
   std::pair<std::int32_t, std::string> pair;
   std::tuple<bool, double, std::string> tuple;
   std::chrono::milliseconds ms{0};

@@ -18,18 +18,19 @@
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
-/// Writes and reads values of all kinds. An aggregate is a length-prefixed block, so that different builds can exchange
-/// it: a reader skips extra members at the end, and missing members keep their default values.
+/// Writes and reads values of all kinds. An aggregate is written as a length-prefixed block. This lets a later build of
+/// a program append members: a reader skips members that it does not know, and missing members keep their defaults.
 namespace muster::message {
 
 void write_ref(writer& into, const any_ref& ref);
 [[nodiscard]] any_ref read_any_ref(reader& from);
 template <typename M>
 [[nodiscard]] actor_ref<M> read_ref(reader& from);
-/// Instantiating this adds M, during static initialisation, to the message types that this process can decode.
+/// If a program instantiates this function, M is registered for decoding during static initialisation.
 template <typename M>
 void make_decodable() noexcept;
 
+// `Encoding` is `slice` for a value inside a Slice struct, and `message` otherwise.
 template <encoding Encoding, typename T>
 void put(writer& into, const T& value);
 template <encoding Encoding, typename T>
@@ -99,7 +100,7 @@ template <encoding Encoding, typename E>
   } else {
     value = read_number<number>(from);
   }
-  // Values above INT64_MAX are outside the range that `enumerators` scans, so they are accepted unchecked.
+  // `contains` takes an int64_t, so values above INT64_MAX are accepted unchecked.
   if (static_cast<std::uint64_t>(value) <= INT64_MAX || std::is_signed_v<number>) {
     if (!enumerators<E>::contains(static_cast<std::int64_t>(value))) from.set_failed();
   }
@@ -130,7 +131,7 @@ template <typename Rep>
 
 // --- composite values ---
 
-/// A container of numbers whose memory layout equals their encoding.
+/// A container of numbers that has the same bytes in memory as on the wire.
 template <typename T>
 concept packed_numbers = std::endian::native == std::endian::little&& requires(T& value) {
   { value.data() } -> std::same_as<typename T::value_type*>;
@@ -150,7 +151,7 @@ void read_into_sequence(reader& from, T& value) {
     // Grow item by item, so that a forged count cannot cause a large allocation.
     for (std::size_t remaining = from.count(bytes_min<Encoding, item>()); remaining != 0 && !from.failed();
          --remaining) {
-      from.keep(sizeof(item));
+      from.keep(sizeof(item));  // charges the item to the reader's memory budget
       value.push_back(read_value<Encoding, item>(from));
     }
   }
@@ -162,7 +163,7 @@ void read_into_map(reader& from, T& value) {
   value.clear();
   for (std::size_t remaining = from.count(bytes_min<Encoding, key>()); remaining != 0 && !from.failed(); --remaining) {
     from.keep(sizeof(typename T::value_type));
-    // A separate statement, so that the key is read before the value.
+    // Read the key first, because the arguments of `emplace` may be evaluated in any order.
     key item_key = read_value<Encoding, key>(from);
     auto inserted = value.emplace(std::move(item_key), read_value<Encoding, typename T::mapped_type>(from));
     if constexpr (requires { inserted.second; }) {
@@ -227,8 +228,8 @@ void read_into_slice(reader& from, T& value) {
 
 // --- values that need Ice's streams ---
 
-// Ice's stream types are only forward-declared here. So these functions use them inside generic lambdas, which are
-// compiled only when a program instantiates them with one of its Slice types.
+// Ice's stream types are only forward-declared here. So the functions below use streams only inside generic lambdas,
+// whose bodies are not compiled until a program serialises a Slice type.
 
 template <typename T>
 void put_with_ice(writer& into, const T& value) {
@@ -258,11 +259,12 @@ void read_into_proxy(reader& from, T& value) {
   }
 }
 
+/// Reads a Slice class instance, or a Slice struct with a member that only Ice can read.
 template <typename T>
 void read_into_graph(reader& from, T& value) {
   struct read_target {
     T& value;
-    const T initial;  ///< `read_graph` may read twice, and each attempt starts from this
+    const T initial;  ///< `read_graph` may read twice, and each attempt first resets `value` to `initial`
   };
   const reader::block scope{from};
   read_target target{value, value};
@@ -270,7 +272,7 @@ void read_into_graph(reader& from, T& value) {
     T& out = static_cast<read_target*>(erased)->value;
     out = static_cast<read_target*>(erased)->initial;
     if constexpr (slice_struct<T>) {
-      // As in other structs, trailing members that an earlier build did not write keep their defaults.
+      // If the sender's build lacks the last members, they keep their defaults.
       const auto read_member = [&](const auto& member) {
         if (stream.pos() < stream.b.size()) stream.read(const_cast<std::decay_t<decltype(member)>&>(member));
       };
@@ -341,7 +343,7 @@ void put(writer& into, const T& value) {
   } else if constexpr (value_kind == kind::strong) {
     put<Encoding>(into, value.value());
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();  // we must decode what the receiver sends to this ref
+    make_decodable<typename T::message_type>();  // the other node may send messages back to this ref
     write_ref(into, value);
   } else if constexpr (value_kind == kind::any_ref) {
     write_ref(into, value);
@@ -418,7 +420,7 @@ void read_into(reader& from, T& value) {
   }
 }
 
-/// Writes one value. A specialisation of `codec` calls this for the members of its type.
+/// Writes one value. A specialisation of `codec` can call this to write a member.
 template <serialisable T>
 void write(writer& into, const T& value) {
   put<encoding::message>(into, value);

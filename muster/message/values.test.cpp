@@ -49,7 +49,7 @@ sample any_sample() {
       any<std::int64_t>(), any<std::uint64_t>(), any<long long>(),    static_cast<float>(any<std::int16_t>()) / 8,
       any_real()};
   out.paint = any_colour();
-  out.plain = *rc::gen::element(zero, one, two);
+  out.unscoped = *rc::gen::element(zero, one, two);
   out.handle = enum_without_enumerators{any<std::uint64_t>()};
   out.rights = *rc::gen::element(access_right::none, access_right::to_read | access_right::to_write,
                                  access_right::to_list | access_right::to_read);
@@ -71,11 +71,11 @@ sample any_sample() {
   const auto colours = any_vector<colour>(any_colour);
   out.colours = {colours.begin(), colours.end()};
   for (const auto& name : any<std::set<std::string>>()) out.by_name[name] = any_point();
-  for (const auto& name : any<std::vector<std::string>>()) out.many.emplace(*rc::gen::inRange(0, 3), name);
+  for (const auto& name : any<std::vector<std::string>>()) out.multimap.emplace(*rc::gen::inRange(0, 3), name);
   for (const auto& [key, text] : any<std::map<std::int32_t, std::string>>()) out.unordered[key] = text;
   out.names = any<std::set<std::string>>();
   for (const auto item : any<std::vector<std::int64_t>>()) out.unordered_set.insert(item);
-  out.three = {any<std::int16_t>(), any<std::int16_t>(), any<std::int16_t>()};
+  out.array = {any<std::int16_t>(), any<std::int16_t>(), any<std::int16_t>()};
   out.pair = {any<std::int32_t>(), any<std::string>()};
   out.tuple = {any<bool>(), any_real(), any<std::string>()};
   out.ms = std::chrono::milliseconds{any<std::int64_t>()};
@@ -105,7 +105,7 @@ RC_GTEST_PROP(message_content, is_rejected_if_truncated_or_followed_by_extra_byt
   RC_ASSERT(!message_of<sample>(content));
 }
 
-// --- golden bytes: docs/protocols/messages.md ---
+// --- exact bytes (see docs/protocols/messages.md) ---
 
 struct flat {
   static constexpr std::string_view message_name = "test.flat";

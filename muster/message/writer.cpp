@@ -11,7 +11,7 @@ constexpr std::size_t size_max = 0x7fffffff;
 constexpr std::uint8_t long_size = 255;
 
 template <std::size_t Count>
-std::array<std::uint8_t, Count> octets(std::uint64_t value) {
+std::array<std::uint8_t, Count> little_endian_bytes(std::uint64_t value) {
   std::array<std::uint8_t, Count> out{};
   for (std::uint8_t& octet : out) {
     octet = static_cast<std::uint8_t>(value & 0xffU);
@@ -22,9 +22,9 @@ std::array<std::uint8_t, Count> octets(std::uint64_t value) {
 
 }  // namespace
 
-void writer::u16(std::uint16_t value) { raw(octets<2>(value)); }
-void writer::u32(std::uint32_t value) { raw(octets<4>(value)); }
-void writer::u64(std::uint64_t value) { raw(octets<8>(value)); }
+void writer::u16(std::uint16_t value) { raw(little_endian_bytes<2>(value)); }
+void writer::u32(std::uint32_t value) { raw(little_endian_bytes<4>(value)); }
+void writer::u64(std::uint64_t value) { raw(little_endian_bytes<8>(value)); }
 void writer::f32(float value) { u32(std::bit_cast<std::uint32_t>(value)); }
 void writer::f64(double value) { u64(std::bit_cast<std::uint64_t>(value)); }
 
@@ -35,7 +35,7 @@ void writer::size(std::size_t value) {
     u8(static_cast<std::uint8_t>(value));
   } else {
     u8(long_size);
-    raw(octets<4>(value));
+    raw(little_endian_bytes<4>(value));
   }
 }
 
@@ -61,9 +61,9 @@ writer::block::~block() {
     into_.out_[begin_] = static_cast<std::uint8_t>(size);
   } else {
     into_.out_[begin_] = long_size;
-    const auto size_octets = octets<4>(size);
-    into_.out_.insert(into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_ + 1), size_octets.begin(),
-                      size_octets.end());
+    const auto size_bytes = little_endian_bytes<4>(size);
+    into_.out_.insert(into_.out_.begin() + static_cast<std::ptrdiff_t>(begin_ + 1), size_bytes.begin(),
+                      size_bytes.end());
   }
 }
 
@@ -71,7 +71,7 @@ void write_content(byte_writer& into, const void* value, void (*write)(writer& i
   writer out;
   out.u8(content_version);
   write(out, value);
-  // After a failure, write only the version byte 0. That version is invalid, so the receiver rejects the message.
+  // After a failure, write only a 0. The receiver reads it as an invalid version and rejects the message.
   if (out.failed()) return into.u8(0);
   into.raw(out.written());
 }

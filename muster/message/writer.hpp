@@ -10,9 +10,9 @@
 
 namespace muster::message {
 
-/// The first byte of every message's content.
+/// The version of the format. It is the first byte of every encoded message.
 inline constexpr std::uint8_t content_version = 1;
-/// The deepest nesting of blocks that can be written or read.
+/// The deepest nesting of length-prefixed blocks that can be written or read.
 inline constexpr std::size_t nesting_max = 100;
 
 /// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
@@ -32,8 +32,8 @@ class writer {
   /// Appends bytes without a length prefix.
   void raw(byte_view content);
 
-  /// Collects the bytes that are written while this object exists, and puts their length before them, so that a reader
-  /// can skip unknown parts.
+  /// Puts a length prefix before the bytes that are written while this object exists. The length lets a reader skip
+  /// members that it does not know.
   class block {
    public:
     explicit block(writer& into);
@@ -46,7 +46,7 @@ class writer {
     const std::size_t begin_;
   };
 
-  /// Marks the content as invalid. The receiver rejects it, and the sender gets a dead letter.
+  /// Marks the content as invalid. The receiver rejects the message, and the sending node reports a dead letter.
   void set_failed() noexcept { failed_ = true; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const bytes& written() const noexcept { return out_; }
@@ -57,7 +57,7 @@ class writer {
   bool failed_{false};
 };
 
-/// Writes a message's whole content: the version, then the output of `write` for `value`.
+/// Writes a whole message: first `content_version`, then the bytes that `write` produces for `value`.
 void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value));
 
 }  // namespace muster::message

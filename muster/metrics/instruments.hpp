@@ -10,9 +10,8 @@
 
 namespace muster::metrics {
 
-/// A counter that only rises. It is split into shards, each a cache line that few threads share. `add` is one relaxed
-/// addition to a shard, so the locate path can afford to count each request. `value` sums the shards and is meant for
-/// scrapes.
+/// A counter that only rises. To reduce contention, threads add to different shards, each in its own cache line. This
+/// makes `add` cheap enough to call for every request. `value` sums the shards.
 class counter {
  public:
   void add(std::uint64_t amount = 1) noexcept {
@@ -41,7 +40,7 @@ class gauge {
  public:
   void set(std::int64_t level) noexcept { level_.store(level, std::memory_order_relaxed); }
   void add(std::int64_t amount) noexcept { level_.fetch_add(amount, std::memory_order_relaxed); }
-  /// Sets an unsigned value, such as a size or a serial. A value above the range of std::int64_t is clamped.
+  /// Sets an unsigned value, such as a size or a sequence number. A value above the range of std::int64_t is clamped.
   void set_count(std::uint64_t level) noexcept;
 
   [[nodiscard]] std::int64_t value() const noexcept { return level_.load(std::memory_order_relaxed); }
@@ -50,12 +49,12 @@ class gauge {
   std::atomic<std::int64_t> level_{0};
 };
 
-/// Counts observations by size in fixed buckets. Meant for events that happen at most tens of thousands of times per
-/// second, such as commits. Do not use it for locate requests.
+/// Counts observed values in fixed buckets. Unlike `counter`, it is not sharded. Use it for up to tens of thousands of
+/// events per second, such as commits, but not for every locate request.
 class histogram {
  public:
-  /// `bounds` are the upper bounds of the buckets, rising, in the unit of the observations. One more bucket counts all
-  /// observations above the last bound.
+  /// `bounds` are the upper bounds of the buckets, in ascending order. One more bucket counts all values above the last
+  /// bound.
   explicit histogram(std::vector<std::uint64_t> bounds);
 
   void observe(std::uint64_t amount) noexcept;
@@ -64,7 +63,7 @@ class histogram {
 
   struct snapshot {
     std::vector<std::uint64_t> bounds;
-    std::vector<std::uint64_t> cumulative;  ///< observations up to each bound, followed by the total count
+    std::vector<std::uint64_t> cumulative;  ///< the count of values up to each bound, then the total count
     std::uint64_t sum{};
   };
   [[nodiscard]] snapshot read() const;

@@ -63,7 +63,7 @@ TEST(registry_metrics, count_refusals_by_reason) {
   registry_metrics metrics;
   metrics.changes_refused[errc::storage_full].add();
   metrics.changes_refused[errc::unsupported].add(2);
-  const std::string text = to_prometheus_text(metrics, "x");
+  const std::string text = to_prometheus_text(metrics, /*version=*/"x");
   EXPECT_THAT(text, HasSubstr("muster_changes_refused_total{reason=\"storage_full\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("muster_changes_refused_total{reason=\"unsupported\"} 2\n"));
   EXPECT_THAT(text, Not(HasSubstr("reason=\"unknown\"")));
@@ -72,7 +72,7 @@ TEST(registry_metrics, count_refusals_by_reason) {
 TEST(registry_metrics, show_commit_latency_in_seconds) {
   registry_metrics metrics;
   metrics.commit_latency.observe(std::chrono::microseconds{120});
-  const std::string text = to_prometheus_text(metrics, "x");
+  const std::string text = to_prometheus_text(metrics, /*version=*/"x");
   EXPECT_THAT(text, HasSubstr("# TYPE muster_commit_seconds histogram"));
   EXPECT_THAT(text, HasSubstr("muster_commit_seconds_bucket{le=\"0.0001\"} 0\n"));
   EXPECT_THAT(text, HasSubstr("muster_commit_seconds_bucket{le=\"0.00025\"} 1\n"));
@@ -93,7 +93,7 @@ TEST(registry_metrics, show_a_slave_only_while_it_has_a_session) {
 TEST(registry_metrics, show_1_only_for_the_current_role) {
   registry_metrics metrics;
   metrics.set_role(replica_role::slave);
-  const std::string text = to_prometheus_text(metrics, "x");
+  const std::string text = to_prometheus_text(metrics, /*version=*/"x");
   EXPECT_THAT(text, HasSubstr("muster_replica_role{role=\"slave\"} 1\n"));
   EXPECT_THAT(text, HasSubstr("muster_replica_role{role=\"master\"} 0\n"));
 }

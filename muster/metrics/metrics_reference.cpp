@@ -22,7 +22,7 @@ std::string_view type_name(prometheus::MetricType type) {
   return "untyped";
 }
 
-/// Lists the labels of a metric, each with its values if the set of values is fixed.
+/// Lists the labels of a metric and their non-empty values, for example "`role`: `master`, `slave`".
 std::string labels_and_values(const prometheus::MetricFamily& family) {
   std::string out;
   if (family.metric.empty()) return out;
@@ -62,9 +62,9 @@ Counters start at 0 when the process starts. A test compares this table with the
 | --- | --- | --- | --- |
 )";
   registry_metrics example;
-  // Without this dummy slave, the per-slave metrics would have no sample to take their labels from.
+  // Add a dummy slave, so that the per-slave metrics have a sample that shows their labels.
   example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
-  for (const prometheus::MetricFamily& family : example.collect("")) {
+  for (const prometheus::MetricFamily& family : example.collect(/*version=*/"")) {
     out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
                        family.help);
   }

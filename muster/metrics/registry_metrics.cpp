@@ -13,8 +13,8 @@ constexpr std::uint64_t microsecond_ns = 1'000;
 constexpr std::uint64_t millisecond_ns = 1'000'000;
 constexpr std::uint64_t second_ns = 1'000'000'000;
 
-// The buckets range from the fdatasync of a fast SSD (about 50 microseconds) to beyond the time limit after which a
-// slave is dropped.
+// The buckets range from the fdatasync of a fast SSD (about 50 microseconds) to 5 seconds. That is longer than the
+// master waits for a slave's acknowledgement by default.
 std::vector<std::uint64_t> latency_bounds_ns() {
   return {50 * microsecond_ns,  100 * microsecond_ns,  250 * microsecond_ns,  500 * microsecond_ns,
           1 * millisecond_ns,   2500 * microsecond_ns, 5 * millisecond_ns,    10 * millisecond_ns,
@@ -22,7 +22,7 @@ std::vector<std::uint64_t> latency_bounds_ns() {
           500 * millisecond_ns, 1 * second_ns,         2500 * millisecond_ns, 5 * second_ns};
 }
 
-// The buckets range from the start time of a trivial server to the default activation timeout.
+// The buckets range from the time that a trivial server needs to start, up to the default activation timeout.
 std::vector<std::uint64_t> activation_bounds_ns() {
   return {10 * millisecond_ns, 30 * millisecond_ns, 100 * millisecond_ns, 300 * millisecond_ns, 1 * second_ns,
           3 * second_ns,       10 * second_ns,      30 * second_ns,       60 * second_ns};
@@ -30,8 +30,8 @@ std::vector<std::uint64_t> activation_bounds_ns() {
 
 using labels = std::vector<prometheus::ClientMetric::Label>;
 
-/// Collects Prometheus' metric families in the order in which they are shown.
-class exposition {
+/// Builds the list of metric families for Prometheus. `add_sample` adds to the most recent family.
+class family_list {
  public:
   void begin_family(std::string name, std::string help, prometheus::MetricType type) {
     families_.push_back({std::move(name), std::move(help), type, {}});
@@ -54,7 +54,7 @@ class exposition {
     add_sample(instrument.value());
   }
 
-  /// Shows the bounds and the sum divided by `divisor`. To show nanoseconds as seconds, pass 1e9.
+  /// Divides the bucket bounds and the sum by `divisor`. To show nanoseconds as seconds, pass 1e9.
   void add_histogram(const char* name, const char* help, const histogram& instrument, double divisor) {
     begin_family(name, help, prometheus::MetricType::Histogram);
     const histogram::snapshot snapshot = instrument.read();
@@ -91,7 +91,7 @@ prometheus::ClientMetric::Label label_of(const char* name, Label value) {
   return {name, std::string{to_string(value)}};
 }
 
-void collect_requests(const registry_metrics& metrics, exposition& out) {
+void collect_requests(const registry_metrics& metrics, family_list& out) {
   out.begin_family("muster_locates_total", "Answered locate requests, by kind and outcome.",
                    prometheus::MetricType::Counter);
   for_each_label_value<locate_kind>(metrics.locates.size(), [&](locate_kind kind) {
@@ -125,7 +125,7 @@ void collect_requests(const registry_metrics& metrics, exposition& out) {
                 metrics.allocations_waiting);
 }
 
-void collect_observers_and_changes(const registry_metrics& metrics, exposition& out) {
+void collect_observers_and_changes(const registry_metrics& metrics, family_list& out) {
   out.add_gauge("muster_observers", "Observers of administrative sessions. A session has up to five.",
                 metrics.observers);
   out.add_counter("muster_observers_dropped_total", "Observers that were dropped because they failed or were too slow.",
@@ -140,12 +140,12 @@ void collect_observers_and_changes(const registry_metrics& metrics, exposition& 
   out.add_gauge("muster_changes_waiting", "Changes whose callers still wait for an answer.", metrics.changes_waiting);
   out.add_histogram("muster_batch_changes", "Number of changes per commit.", metrics.batch_changes, /*divisor=*/1.0);
   out.add_histogram("muster_commit_seconds", "Time from the start of a commit until it is durable.",
-                    metrics.commit_latency, 1e9);
+                    metrics.commit_latency, /*divisor=*/1e9);
   out.add_histogram("muster_change_seconds", "Time from the arrival of a change until its caller is answered.",
-                    metrics.answer_latency, 1e9);
+                    metrics.answer_latency, /*divisor=*/1e9);
 }
 
-void collect_state(const registry_metrics& metrics, exposition& out) {
+void collect_state(const registry_metrics& metrics, family_list& out) {
   out.add_gauge("muster_objects", "Well-known objects that this replica stores.", metrics.objects);
   out.add_gauge("muster_adapters", "Adapters that this replica stores.", metrics.adapters);
   out.add_gauge("muster_applications", "Applications that this replica stores.", metrics.applications);
@@ -157,7 +157,7 @@ void collect_state(const registry_metrics& metrics, exposition& out) {
                 metrics.log_bytes);
 }
 
-void collect_nodes(const registry_metrics& metrics, exposition& out) {
+void collect_nodes(const registry_metrics& metrics, family_list& out) {
   out.add_gauge("muster_active_nodes", "Nodes that have a session with this replica.", metrics.active_nodes);
   out.add_counter("muster_node_sessions_ended_total", "Sessions of nodes that have ended.",
                   metrics.node_sessions_ended);
@@ -169,12 +169,12 @@ void collect_nodes(const registry_metrics& metrics, exposition& out) {
   out.add_gauge("muster_locates_waiting", "Locate requests that wait for a server or a node.", metrics.locates_waiting);
   out.add_histogram("muster_activation_seconds",
                     "Time from the start of an on-demand activation until the adapter is active.",
-                    metrics.activation_latency, 1e9);
+                    metrics.activation_latency, /*divisor=*/1e9);
   out.add_counter("muster_activations_failed_total", "On-demand activations that have failed.",
                   metrics.activations_failed);
 }
 
-void collect_replication(const registry_metrics& metrics, exposition& out) {
+void collect_replication(const registry_metrics& metrics, family_list& out) {
   out.begin_family("muster_replica_role", "1 for the current role of this replica, 0 for the other role.",
                    prometheus::MetricType::Gauge);
   for_each_label_value<replica_role>(/*count=*/2, [&](replica_role role) {
@@ -295,7 +295,7 @@ void registry_metrics::remove_slave(const std::string& name) {
 }
 
 std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view version) const {
-  exposition out;
+  family_list out;
   out.begin_family("muster_build_info", "Always 1; the label names the running version.",
                    prometheus::MetricType::Gauge);
   out.add_sample(std::int64_t{1}, {{"version", std::string{version}}});

@@ -41,8 +41,8 @@ enum class drop_reason : std::uint8_t { disconnected, timed_out, other };
 [[nodiscard]] std::string_view to_string(replica_role role) noexcept;
 [[nodiscard]] std::string_view to_string(drop_reason reason) noexcept;
 
-/// Holds one instrument for each value of an enumeration. Nest it for a metric with two labels. Access is by index, so
-/// the hot path needs no look-up by label.
+/// Holds one counter or gauge for each of the `Count` values of the enum `Label`. They are in an array, so an update
+/// needs no look-up by string. For a metric with two labels, nest one `by_label` in another.
 template <typename Instrument, typename Label, std::size_t Count>
 class by_label {
  public:
@@ -56,13 +56,13 @@ class by_label {
   std::array<Instrument, Count> instruments_;
 };
 
-/// All metrics of a replica. Any thread may use any member; a scrape reads them all. The names that Prometheus sees,
-/// with their help texts, are in registry_metrics.cpp.
+/// All metrics of a registry replica. Any thread may use any member. registry_metrics.cpp has each metric's
+/// Prometheus name and help text.
 class registry_metrics {
  public:
   registry_metrics();
 
-  // Requests, counted by dispatch threads: metrics.locates[locate_kind::object][locate_outcome::found].add();
+  // Requests. Example: locates[locate_kind::object][locate_outcome::found].add();
   by_label<by_label<counter, locate_outcome, 3>, locate_kind, 3> locates;
   by_label<counter, query_kind, 5> queries;
   by_label<by_label<counter, registration_outcome, 4>, registration_kind, 3> registrations;
@@ -70,7 +70,7 @@ class registry_metrics {
   gauge allocated_objects;
   gauge allocations_waiting;
 
-  // Changes, counted by the strand.
+  // Changes to the registry's data.
   counter changes_committed;
   histogram batch_changes;   ///< changes in one commit
   histogram commit_latency;  ///< from the start of a commit until it is durable, in nanoseconds
@@ -85,7 +85,7 @@ class registry_metrics {
   gauge log_entries;
   gauge log_bytes;
 
-  // The catalog.
+  // What the replica stores.
   gauge objects;
   gauge adapters;
   gauge applications;
@@ -98,7 +98,7 @@ class registry_metrics {
   counter node_sessions_ended;
   counter nodes_refused;
   counter activations_failed;
-  histogram activation_latency;  ///< of successful activations, in nanoseconds
+  histogram activation_latency;  ///< duration of successful on-demand activations, in nanoseconds
 
   // Observers and the event log.
   gauge observers;
@@ -106,16 +106,16 @@ class registry_metrics {
   counter events_lost;
 
   // Replication.
-  gauge role;  ///< a `replica_role`; see `set_role`
-  gauge serving;
+  gauge role;     ///< a `replica_role`; see `set_role`
+  gauge serving;  ///< 1 while this replica answers clients
   gauge term;
-  gauge serial;
-  gauge acknowledged_serial;  ///< of the last change that the master has declared successful
+  gauge serial;               ///< sequence number of the last change that this replica has
+  gauge acknowledged_serial;  ///< the last serial that the master has declared successful
   gauge active_slaves;
   by_label<counter, drop_reason, 3> slaves_dropped;
   counter snapshots_sent;
   counter snapshots_installed;
-  counter diverged_tails_saved;  ///< files with changes that no other replica had
+  counter diverged_tails_saved;  ///< files in which this replica has saved changes that no other replica had
 
   void set_role(replica_role new_role) noexcept { role.set(static_cast<std::int64_t>(new_role)); }
 
@@ -133,8 +133,8 @@ class registry_metrics {
     bool is_active{};
   };
 
-  // The set of slaves changes, so their metrics are in a map with a lock. The strand writes to the map, and no dispatch
-  // thread ever takes the lock.
+  // Slaves come and go, so their metrics are in a map with a lock. Ice's dispatch threads never take this lock, so it
+  // does not delay locate requests.
   mutable std::mutex slaves_mutex_;
   std::map<std::string, slave> slaves_;
 };
