@@ -47,7 +47,7 @@ result<void> check_endpoints(std::string_view property, const std::string& endpo
   const auto parsed = config::parse_endpoints(endpoints);
   if (!parsed) return fail(parsed.error());
   for (const auto& endpoint : *parsed) {
-    // Without a host, or with "*", the endpoint is opened at all addresses.
+    // Without a host, or with "*", the endpoint listens on all interfaces.
     if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*") continue;
     if (auto checked = check_host(property, endpoints, *endpoint.host); !checked) return checked;
   }
@@ -65,7 +65,7 @@ result<void> check_discovery_hosts(const config::discovery_settings& discovery) 
   const auto parsed = config::parse_endpoints(discovery.endpoints);
   if (!parsed) return fail(parsed.error());
   for (const auto& endpoint : *parsed) {
-    // A numeric host is the address of a multicast group, which belongs to no machine.
+    // Skip numeric hosts: here they are multicast addresses, which belong to no machine.
     if (!endpoint.host || is_numeric_host(*endpoint.host)) continue;
     if (auto checked = check_host("IceGrid.Registry.Discovery.Endpoints", discovery.endpoints, *endpoint.host);
         !checked) {

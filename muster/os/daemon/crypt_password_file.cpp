@@ -11,7 +11,7 @@
 namespace muster::os {
 namespace {
 
-/// The decoy if the file has no hash. It selects crypt's SHA-512 and matches no password.
+/// Used as `decoy_hash_` if the file has no hash. The prefix $6$ selects SHA-512. No password matches it.
 constexpr const char* placeholder_hash = "$6$muster$";
 
 std::vector<std::string_view> split_at_blanks(std::string_view line) {
@@ -26,8 +26,8 @@ std::vector<std::string_view> split_at_blanks(std::string_view line) {
   return words;
 }
 
-/// Compares in constant time: the duration does not reveal where the texts differ.
-bool are_equal(std::string_view a, std::string_view b) {
+/// The duration of the comparison does not reveal where the texts differ.
+bool constant_time_equal(std::string_view a, std::string_view b) {
   unsigned difference = a.size() == b.size() ? 0U : 1U;
   for (std::size_t i = 0; i < a.size() && i < b.size(); ++i) {
     difference |= static_cast<unsigned>(static_cast<unsigned char>(a[i]) ^ static_cast<unsigned char>(b[i]));
@@ -35,8 +35,8 @@ bool are_equal(std::string_view a, std::string_view b) {
   return difference == 0;
 }
 
-/// Whether the word is a marker that locks the account.
-bool is_lock(std::string_view word) { return word.front() == '*' || word.front() == '!'; }
+/// As in /etc/shadow, a hash field that starts with * or ! locks the account.
+bool is_lock_marker(std::string_view word) { return word.front() == '*' || word.front() == '!'; }
 
 /// Whether the word is a hash in a format of crypt(5).
 bool is_hash(const std::string& word) {
@@ -75,7 +75,7 @@ result<crypt_password_file> crypt_password_file::parse(std::string_view text, st
       return fail(errc::invalid_argument, "{} line {}: user {} appears twice; keep only one line for each user",
                   file_name, line_number, words[0]);
     }
-    if (is_lock(words[1])) continue;
+    if (is_lock_marker(words[1])) continue;
     if (is_hash(std::string{words[1]})) {
       if (out.decoy_hash_.empty()) out.decoy_hash_ = words[1];
     } else {
@@ -89,20 +89,20 @@ result<crypt_password_file> crypt_password_file::parse(std::string_view text, st
   return out;
 }
 
-const std::string& crypt_password_file::hash_to_compute(std::string_view user) const {
+const std::string& crypt_password_file::hash_to_compare(std::string_view user) const {
   const auto found = hashes_.find(std::string{user});
-  return found == hashes_.end() || is_lock(found->second) ? decoy_hash_ : found->second;
+  return found == hashes_.end() || is_lock_marker(found->second) ? decoy_hash_ : found->second;
 }
 
 bool crypt_password_file::accepts(std::string_view user, std::string_view password) const {
-  const std::string& hash = hash_to_compute(user);
+  const std::string& hash = hash_to_compare(user);
   const bool is_decoy = &hash == &decoy_hash_;
   // crypt works on C strings, so it would ignore everything after a zero byte.
   if (password.find('\0') != std::string_view::npos) return false;
   const auto scratch = std::make_unique<crypt_data>();
   const char* computed = ::crypt_r(std::string{password}.c_str(), hash.c_str(), scratch.get());
   // On failure, crypt returns null or a text that starts with '*'.
-  return computed != nullptr && computed[0] != '*' && are_equal(computed, hash) && !is_decoy;
+  return computed != nullptr && computed[0] != '*' && constant_time_equal(computed, hash) && !is_decoy;
 }
 
 }  // namespace muster::os

@@ -23,13 +23,13 @@ class crypt_password_file {
   [[nodiscard]] static result<crypt_password_file> load(const std::filesystem::path& file);
   [[nodiscard]] static result<crypt_password_file> parse(std::string_view text, std::string_view file_name);
 
-  /// Takes as long as computing the hash, which is slow on purpose (milliseconds to a second), even for an unknown
-  /// user. Never call it on a thread that serves requests; see `crypt_password_worker`.
+  /// Hashes the password, even for an unknown user. Hashing is slow on purpose (milliseconds to a second).
+  /// Never call this on a thread that serves requests; see `crypt_password_worker`.
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
-  /// The hash that `accepts` computes. For an unknown or locked user it is a decoy, the file's first hash, so that the
-  /// denial takes as long as for a wrong password of that first user.
-  [[nodiscard]] const std::string& hash_to_compute(std::string_view user) const;
+  /// The hash against which `accepts` checks a password. An unknown or locked user gets a decoy: the file's first hash.
+  /// A denial thus takes as long for an unknown user as for the file's first user, and does not reveal who exists.
+  [[nodiscard]] const std::string& hash_to_compare(std::string_view user) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
   /// One warning for each line with a plain-text password or an unknown kind of hash. Such a user cannot log in.

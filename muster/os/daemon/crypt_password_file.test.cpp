@@ -15,9 +15,9 @@ namespace {
 
 using ::testing::HasSubstr;
 
-std::string hash_of(const char* password, const char* setting) {
+std::string hash_of(const char* password, const char* method_and_salt) {
   crypt_data scratch{};
-  const char* computed = ::crypt_r(password, setting, &scratch);
+  const char* computed = ::crypt_r(password, method_and_salt, &scratch);
   return computed == nullptr ? "" : computed;
 }
 
@@ -55,7 +55,7 @@ TEST(crypt_password_file, with_locked_users_does_not_reveal_by_a_quick_denial_wh
   const std::string hash = hash_of("secret", "$6$saltsalt$");
   const crypt_password_file file = file_of("locked *\nanna " + hash + "\nlocked2 !\n");
   for (const char* user : {"unknown", "locked", "locked2"}) {
-    EXPECT_EQ(file.hash_to_compute(user), hash) << user;
+    EXPECT_EQ(file.hash_to_compare(user), hash) << user;
     EXPECT_FALSE(file.accepts(user, "secret")) << user;
   }
 }
@@ -96,7 +96,7 @@ TEST(crypt_password_worker, refuses_checks_beyond_its_limit_and_answers_each_onc
   std::size_t refused = 0;
   constexpr std::size_t check_count = crypt_password_worker::waiting_max + 50;
   {
-    // These are declared before the worker, because its thread uses them until it ends.
+    // The promises must outlive the worker, because the worker's thread uses them.
     std::promise<void> started;
     std::promise<void> release;
     crypt_password_worker worker{file_of("anna " + hash_of("secret", "$6$saltsalt$"))};

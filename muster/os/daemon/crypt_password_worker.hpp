@@ -13,14 +13,14 @@
 
 namespace muster::os {
 
-/// A thread that checks passwords. A check is slow on purpose, and dispatch threads must not wait for it. When the
-/// queue is full, further checks are refused immediately, so a flood of wrong passwords occupies only this thread.
+/// A thread that checks passwords. A check is slow on purpose, so threads that serve requests queue their checks here.
+/// When the queue is full, further checks are refused immediately. A flood of logins thus occupies only this thread.
 class crypt_password_worker {
  public:
   static constexpr std::size_t waiting_max = 256;
 
-  /// Called on the worker's thread. If the queue is full, it is called on the caller's thread, with `limit_exceeded`.
-  /// The destructor gives `unavailable` to the checks that are still queued.
+  /// This callback runs on the worker's thread. If the queue is full, `check` itself calls it with `limit_exceeded`.
+  /// For each check that is still queued, the destructor calls it with `unavailable`.
   using answer = std::function<void(result<bool> accepted)>;
 
   explicit crypt_password_worker(crypt_password_file passwords);

@@ -27,11 +27,11 @@ void print_error(const std::string& program, const std::string& message) {
 
 void send_status(const file_descriptor& to_command, char status, const std::string& note = {}) {
   const std::string message = status + note;
-  // The command that started the daemon may have ended already. The daemon does not depend on it.
+  // Ignore a failed write: the command that started the daemon may have ended already.
   (void)!::write(to_command.get(), message.data(), message.size());
 }
 
-/// The state during a start, before the `daemon_link` exists.
+/// Lets a forked process report a failed start before the `daemon_link` exists.
 struct startup {
   const daemon_options& options;
   file_descriptor to_command;
@@ -119,12 +119,12 @@ result<daemon_link> daemonise(const daemon_options& options) {
   }
 
   open_missing_standard_streams();
-  int ends[2] = {-1, -1};
-  if (::pipe2(ends, O_CLOEXEC) != 0) {
+  int pipe_ends[2] = {-1, -1};
+  if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {
     return fail(errc::unavailable, "--daemon: cannot create a pipe: {}", system_message(errno));
   }
-  file_descriptor from_daemon{ends[0]};
-  startup start{options, file_descriptor{ends[1]}};
+  file_descriptor from_daemon{pipe_ends[0]};
+  startup start{options, file_descriptor{pipe_ends[1]}};
 
   std::fflush(nullptr);  // Otherwise each process would print the buffered text.
   const pid_t child = ::fork();
@@ -136,8 +136,8 @@ result<daemon_link> daemonise(const daemon_options& options) {
   }
 
   from_daemon = {};
-  // `setsid` makes this process a session leader, which could get a controlling terminal by opening one. Its child
-  // cannot, so fork again.
+  // `setsid` makes this process a session leader. A session leader that opens a terminal may acquire it as its
+  // controlling terminal. So fork again: the grandchild is not a session leader.
   if (::setsid() < 0) start.abort(fmt::format("--daemon: cannot create a session: {}", system_message(errno)));
   const pid_t grandchild = ::fork();
   if (grandchild < 0) start.abort(fmt::format("--daemon: cannot create a process: {}", system_message(errno)));
@@ -206,7 +206,7 @@ daemon_link::~daemon_link() {
   if (!open_pid_file_) return;
   std::error_code ignored;
   if (pid_in(pid_file_) != ::getpid() && std::filesystem::file_size(pid_file_, ignored) != 0) return;
-  // After Ice.ChangeUser the daemon may lack the right to remove the file. It then empties the file.
+  // If Ice.ChangeUser has dropped root privileges, removing the file may fail. In that case, empty it.
   if (!std::filesystem::remove(pid_file_, ignored)) (void)!::ftruncate(open_pid_file_.get(), 0);
 }
 

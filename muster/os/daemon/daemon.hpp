@@ -10,15 +10,15 @@ namespace muster::os {
 
 struct daemon_options {
   std::string program{"muster"};   ///< the program's name in error messages
-  std::filesystem::path pid_file;  ///< empty if there is none; relative to where the program was started
-  bool keeps_file_descriptors{};   ///< --noclose
-  bool keeps_directory{};          ///< --nochdir
-  bool redirects_output{};         ///< standard output will go to a file, and stays open
+  std::filesystem::path pid_file;  ///< may be empty; is made absolute before the daemon changes its directory
+  bool keeps_file_descriptors{};   ///< --noclose: do not close inherited file descriptors
+  bool keeps_directory{};          ///< --nochdir: do not change to the directory /
+  bool redirects_output{};         ///< the caller will redirect standard output to a file
   bool redirects_error{};
 };
 
-/// The daemon's link to the command that started it, which waits at the other end. While the link is open, the daemon
-/// writes to the command's standard output and error, so the user sees why a start fails.
+/// The daemon's pipe to the command: the foreground process that called `daemonise` and waits for the daemon to start.
+/// Until `ready`, the daemon writes to the command's standard output and error, so the user sees why a start fails.
 class daemon_link {
  public:
   daemon_link(daemon_link&& other) noexcept = default;
@@ -28,15 +28,15 @@ class daemon_link {
   ~daemon_link();
 
   /// Writes this process's id to the pid file. If the file names a running process, the write is deferred until
-  /// `ready`, so that the file still names that process if this daemon fails to start.
+  /// `ready`. A failed start thus does not overwrite the id of a running daemon.
   [[nodiscard]] result<void> write_pid();
 
   /// Reports that the daemon has started successfully, so the command exits with status 0. From then on standard output
   /// and error are discarded, except with `keeps_file_descriptors` or if they are redirected to a file.
   void ready();
 
-  /// Reports that the start has failed and that the daemon has printed the reason. The command exits with status 1, and
-  /// prints only the note, if there is one.
+  /// Reports that the start has failed and that the daemon has printed the reason. The command prints `note`, unless it
+  /// is empty, and exits with status 1.
   void report_failed_start(const std::string& note = {});
 
  private:
@@ -46,7 +46,7 @@ class daemon_link {
 
   file_descriptor to_command_;
   std::filesystem::path pid_file_;
-  file_descriptor open_pid_file_;  ///< kept open, so that it is writable after the user switch of Ice.ChangeUser
+  file_descriptor open_pid_file_;  ///< kept open, to stay writable after Ice.ChangeUser drops root privileges
   bool keeps_output_{};
   bool keeps_error_{};
 };
@@ -59,7 +59,7 @@ class daemon_link {
 /// or with status 1 if the daemon ends before that. Errors in a forked process are printed, not returned.
 [[nodiscard]] result<daemon_link> daemonise(const daemon_options& options);
 
-/// Redirects standard output and error to the end of these files (Ice.StdOut, Ice.StdErr). An empty name is ignored.
+/// Appends standard output and error to these files (properties Ice.StdOut, Ice.StdErr). An empty name is ignored.
 [[nodiscard]] result<void> redirect_standard_streams(const std::string& output_file, const std::string& error_file);
 
 }  // namespace muster::os

@@ -40,8 +40,8 @@ class daemon_start : public ::testing::Test {
     std::string error_output;
   };
 
-  /// With `keeps_file_descriptors`, this function returns only when the daemon has ended, because the daemon then holds
-  /// the write end of the `error_pipe`.
+  /// Reads the command's standard error until all writers have closed it. With `keeps_file_descriptors` the daemon
+  /// keeps standard error open, so `run` returns only when the daemon has ended.
   outcome run(const daemon_options& options, const std::function<void(daemon_link&)>& daemon_body) {
     int error_pipe[2];
     EXPECT_EQ(::pipe(error_pipe), 0);
@@ -74,7 +74,7 @@ class daemon_start : public ::testing::Test {
     return out;
   }
 
-  [[nodiscard]] std::string content(const char* name) const {
+  [[nodiscard]] std::string first_line_of(const char* name) const {
     std::string text;
     std::getline(std::ifstream{directory_ / name}, text);
     return text;
@@ -97,9 +97,9 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
   // With `keeps_file_descriptors` the daemon keeps the pipe open, so the test can wait for the daemon's end.
   const outcome finished =
       run({.pid_file = "x.pid", .keeps_file_descriptors = true, .keeps_directory = false}, [&](daemon_link& link) {
-        write("in_file_before", content("x.pid"));
+        write("in_file_before", first_line_of("x.pid"));
         write("pid_written", link.write_pid() ? "yes" : "no");
-        write("pid_in_file", content("x.pid"));
+        write("pid_in_file", first_line_of("x.pid"));
         write("pid", std::to_string(::getpid()));
         write("directory", std::filesystem::current_path().string());
         write("session", ::getsid(0) == ::getpid() ? "leader" : "member");
@@ -110,12 +110,12 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
   EXPECT_EQ(::read(exit_pipe[0], &unused, 1), 0);
   ::close(exit_pipe[0]);
   EXPECT_EQ(finished.status, 0);
-  EXPECT_NE(content("pid"), "");
-  EXPECT_EQ(content("in_file_before"), "");
-  EXPECT_EQ(content("pid_written"), "yes");
-  EXPECT_EQ(content("pid_in_file"), content("pid"));
-  EXPECT_EQ(content("directory"), "/");
-  EXPECT_EQ(content("session"), "member");
+  EXPECT_NE(first_line_of("pid"), "");
+  EXPECT_EQ(first_line_of("in_file_before"), "");
+  EXPECT_EQ(first_line_of("pid_written"), "yes");
+  EXPECT_EQ(first_line_of("pid_in_file"), first_line_of("pid"));
+  EXPECT_EQ(first_line_of("directory"), "/");
+  EXPECT_EQ(first_line_of("session"), "member");
   EXPECT_FALSE(std::filesystem::exists(directory_ / "x.pid")) << "a daemon that has ended leaves no pid file";
 }
 
@@ -161,7 +161,7 @@ TEST_F(daemon_start, keeps_the_pid_file_of_another_daemon_when_it_fails) {
   const outcome finished = run({.pid_file = "x.pid", .keeps_file_descriptors = false, .keeps_directory = false},
                                [](daemon_link& link) { link.report_failed_start(); });
   EXPECT_EQ(finished.status, 1);
-  EXPECT_EQ(content("x.pid"), "4711");
+  EXPECT_EQ(first_line_of("x.pid"), "4711");
 }
 
 TEST_F(daemon_start, fails_when_the_pid_file_cannot_be_written) {

@@ -17,7 +17,7 @@ std::string value_of(const config::property_map& properties, std::string_view na
 }
 
 bool has_terminal() {
-  // OpenSSL opens the same file to ask for a password.
+  // OpenSSL also uses /dev/tty to ask for a password.
   const file_descriptor terminal{::open("/dev/tty", O_RDWR | O_CLOEXEC | O_NOCTTY)};
   return static_cast<bool>(terminal);
 }

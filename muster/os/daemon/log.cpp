@@ -51,11 +51,11 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
   void sink_it_(const spdlog::details::log_msg& message) override {
     const std::string line = formatted(message);
     const auto room = file_.make_room(line.size());
-    if (!room && had_room_) {
+    if (!room && last_make_room_succeeded_) {
       const auto text = to_log_line(event{severity::error, "log_not_archived"}.with("message", room.error().message));
       file_.append(formatted({message.logger_name, spdlog::level::err, text}));
     }
-    had_room_ = room.has_value();
+    last_make_room_succeeded_ = room.has_value();
     file_.append(line);
   }
   void flush_() override {}
@@ -67,7 +67,7 @@ class log_file_sink final : public spdlog::sinks::base_sink<std::mutex> {
   }
 
   log_file file_;
-  bool had_room_{true};  ///< the last `make_room` succeeded; only the first of successive failures is logged
+  bool last_make_room_succeeded_{true};  ///< used to log only the first of successive failures
 };
 
 result<spdlog::sink_ptr> file_sink(const std::string& file, log_file::limits bounds) {

@@ -18,7 +18,7 @@
 namespace muster::os {
 namespace {
 
-/// A log's archives, oldest first. The key is the time stamp and the archive's number within that second.
+/// A log's archives, oldest first. For example, `name-20240131-120000-2.log` has the key {"20240131-120000", 2}.
 using archive_map = std::map<std::pair<std::string, std::int64_t>, std::filesystem::path>;
 
 archive_map archives_of(const std::filesystem::path& path) {
@@ -45,7 +45,7 @@ archive_map archives_of(const std::filesystem::path& path) {
   return archives;
 }
 
-std::filesystem::path next_archive(const std::filesystem::path& path) {
+std::filesystem::path next_archive_path(const std::filesystem::path& path) {
   const std::string stamp = fmt::format("{:%Y%m%d-%H%M%S}", fmt::localtime(std::time(nullptr)));
   std::string number;
   for (const auto& [key, archive] : archives_of(path)) {
@@ -76,7 +76,7 @@ result<void> log_file::make_room(std::size_t line_bytes) {
   struct stat status {};
   if (limits_.bytes_max == 0 || ::fstat(file_.get(), &status) != 0 || status.st_size == 0) return {};
   if (static_cast<std::uint64_t>(status.st_size) + line_bytes <= limits_.bytes_max) return {};
-  const auto archive = next_archive(path_);
+  const auto archive = next_archive_path(path_);
   if (::rename(path_.c_str(), archive.c_str()) != 0 && errno != ENOENT) {
     return fail(errc::unavailable, "{}", system_message(errno));
   }

@@ -9,8 +9,8 @@
 
 namespace muster::os {
 
-/// The file of Ice.LogFile. A full `name.log` is renamed to the archive `name-YYYYMMDD-HHMMSS[-N].log`, as in Ice.
-/// Only one thread may use it at a time.
+/// The log file that the property Ice.LogFile names. When `name.log` is full, it is archived as in Ice: renamed to
+/// `name-YYYYMMDD-HHMMSS[-N].log`. Not thread-safe.
 class log_file {
  public:
   /// 0 means no limit.
@@ -22,8 +22,8 @@ class log_file {
   /// Fails with `unavailable` and the system's error message.
   [[nodiscard]] static result<log_file> open(const std::filesystem::path& path, limits bounds);
 
-  /// Archives the file if it is not empty and has no room for a line of this size. After an error, lines still go to
-  /// the same file.
+  /// Archives the file if it is not empty and has no room for a line of this size. If archiving fails, `append`
+  /// keeps writing to the old file.
   [[nodiscard]] result<void> make_room(std::size_t line_bytes);
   /// A line that cannot be written is lost.
   void append(std::string_view line);

@@ -14,7 +14,7 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
     return fail(errc::invalid_argument, "'{}' contains NUL bytes, so it may be UTF-16: save it as UTF-8",
                 file.string());
   }
-  // A file without LF is refused only if text follows a CR. One line with a trailing CR is accepted.
+  // Refuse "a\rb", whose lines are separated by CR alone. Accept "a\r", a single line with a trailing CR.
   if (text.find('\n') == std::string::npos && text.find('\r') < text.find_last_not_of(" \t\r") + 1) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
   }

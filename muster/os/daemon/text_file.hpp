@@ -13,7 +13,7 @@ namespace muster::os {
 /// does) or if its lines end with CR alone. Other errors are those of `read_file`.
 [[nodiscard]] result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max);
 
-/// Creates a file without a name. Other code in this process can open it as `/proc/self/fd/<descriptor>`.
+/// Creates an anonymous file that holds `text`. This process can open it as `/proc/self/fd/<descriptor>`.
 [[nodiscard]] result<file_descriptor> file_in_memory(std::string_view text);
 
 }  // namespace muster::os

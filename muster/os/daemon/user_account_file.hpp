@@ -11,13 +11,13 @@
 
 namespace muster::os {
 
-/// Maps each user to an operating system account.
+/// Maps each user, for example the `user` attribute of a server's descriptor, to an operating system account.
 using user_accounts = std::map<std::string, std::string, std::less<>>;
 
 inline constexpr std::size_t user_account_file_bytes_max = 16U << 20U;
 
 /// Reads a file in the format of Ice's `IceGrid.Registry.UserAccounts`, with one line `account user` for each user. The
-/// user is the whole rest of the line, because the distinguished name of a certificate may contain spaces and quotes.
+/// user is the whole rest of the line, because it may be a certificate's distinguished name, with spaces and quotes.
 /// If a user appears twice, the later line counts. Comments begin with #.
 ///
 /// Fails with `not_found` or `io_error` if the file cannot be read. Fails with `invalid_argument` and the line's number
