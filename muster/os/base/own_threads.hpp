@@ -15,7 +15,7 @@ namespace muster::os {
 /// Dedicated threads, one for each runnable that was passed to `admit`. Thread-safe.
 class own_threads {
  public:
-  /// `pool` is the address of the pool that owns these threads. `turn_chain` uses it only to tell pools apart.
+  /// `name` is the name of the threads. `pool` only identifies the pool that they belong to (see turn_chain.hpp).
   own_threads(std::string name, const void* pool) : pool_{pool}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;
   own_threads& operator=(const own_threads&) = delete;
@@ -25,6 +25,7 @@ class own_threads {
   [[nodiscard]] result<void> admit(const runnable& owner);
   /// Ends the thread of `owner`. A call of `owner.run()` that is in progress or scheduled finishes first.
   void dismiss(const runnable& owner);
+  /// Makes the thread of `owner` call `owner.run()` once.
   void execute(runnable& owner);
   /// Dismisses all runnables and waits for their threads.
   void join();

@@ -10,7 +10,7 @@
 namespace muster::os {
 namespace {
 
-/// Keeps an alarm's runnable alive until it has run, then deletes itself.
+/// Wraps the runnable of an alarm to keep it alive in the pool's queue. The wrapper deletes itself at the end of `run`.
 class due_alarm final : public runnable {
  public:
   explicit due_alarm(std::shared_ptr<runnable> turn) : runnable{turn->turns()}, turn_{std::move(turn)} {}

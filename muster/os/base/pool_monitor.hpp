@@ -14,9 +14,9 @@ namespace muster::os {
 
 class turn_threads;
 
-/// The housekeeping thread of an `actor_pool`. It runs no actors. It passes each alarm set with `wake_at`, when due, to
-/// the pool's other threads. It also calls `turn_threads::check_threads`, which detects blocked threads and starts
-/// new ones. Thread-safe.
+/// The housekeeping thread of an `actor_pool`. It runs no actors. `wake_at` sets an *alarm*: a deadline with a
+/// runnable. When the deadline comes, this thread passes the runnable to the pool's other threads. It also calls
+/// `turn_threads::check_threads`, which detects blocked threads and starts new ones. Thread-safe.
 class pool_monitor {
  public:
   /// Starts the housekeeping thread. `threads` must live until `stop` returns.
@@ -36,7 +36,7 @@ class pool_monitor {
   std::condition_variable changed_;
   // Guarded by `mutex_`.
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
-  bool needs_check_{true};  // true at first, to retry any of the pool's threads that failed to start
+  bool needs_check_{true};  // true at first, in case some of the pool's initial threads failed to start
   bool is_stopping_{false};
 
   std::thread thread_;

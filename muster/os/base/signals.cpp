@@ -28,7 +28,7 @@ sigset_t set_of(const Signals& signals) noexcept {
   return out;
 }
 
-void listen(int signal_fd, int stop_fd, const std::function<void(int)>& on_signal) {
+void dispatch_signals(int signal_fd, int stop_fd, const std::function<void(int)>& on_signal) {
   std::array<pollfd, 2> poll_fds{pollfd{signal_fd, POLLIN, 0}, pollfd{stop_fd, POLLIN, 0}};
   while (true) {
     if (::poll(poll_fds.data(), poll_fds.size(), -1) < 0) {
@@ -67,7 +67,7 @@ result<signal_listener> signal_listener::start(const std::vector<int>& signals, 
     sigset_t all_signals;
     sigfillset(&all_signals);
     pthread_sigmask(SIG_SETMASK, &all_signals, nullptr);
-    listen(signal_fd, stop_fd, on_signal);
+    dispatch_signals(signal_fd, stop_fd, on_signal);
   }};
   pthread_setname_np(out.thread_.native_handle(), "signals");
   return out;

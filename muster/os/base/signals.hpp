@@ -18,7 +18,7 @@ void block_signals(std::initializer_list<int> signals) noexcept;
 void ignore_write_signals() noexcept;
 
 /// A thread that waits for signals and calls a function for each one received. The function is not a signal handler, so
-/// the restrictions on handlers do not apply. The signals must be blocked everywhere (see `block_signals`).
+/// it need not be async-signal-safe. The signals must be blocked in all threads (see `block_signals`).
 class signal_listener {
  public:
   /// `on_signal` runs on the listener's thread. It must not block, so it should post any work to another thread.

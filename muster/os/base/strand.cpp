@@ -8,7 +8,7 @@
 namespace muster::os {
 namespace {
 
-/// A batch's memory is reused for the next batch, unless its capacity exceeds this number of tasks.
+/// The next turn reuses the memory of `batch_`, unless its capacity exceeds this number of tasks.
 constexpr std::size_t batch_capacity_max = 4096;
 
 }  // namespace
@@ -87,14 +87,15 @@ bool strand::cancel(const timer& id) {
 void strand::at_turn_end(task hook) { turn_end_hook_ = std::move(hook); }
 
 void strand::wake_at(instant deadline) {
-  // No wake-up is needed: this runs on the strand, which reads the value before it sleeps.
+  // No wake-up is needed: the caller is the strand's own thread, which reads `wake_at_` before it sleeps.
   const std::lock_guard lock{mutex_};
   wake_at_ = deadline;
 }
 
 void strand::run_due_timers(instant cutoff) {
-  // Take timers one by one, so that a timer can cancel the next. New timers that are due by `cutoff` run too. But
-  // `cutoff` is already in the past, so a timer that reschedules itself for the current time waits for the next turn.
+  // Take timers one by one, so that a timer can cancel the next. A timer that is set during this loop also runs if it
+  // is due by `cutoff`, the time at which the turn began. A timer that reschedules itself for `now()` is due after
+  // `cutoff`, so it waits for the next turn.
   while (true) {
     task function;
     {
@@ -142,7 +143,7 @@ void strand::run() noexcept {
     if (!is_last_turn) run_due_timers(start_time);
     for (task& function : batch_) {
       function();
-      // Release its captures now, not at the end of the turn.
+      // Release the function's captures now, not at the end of the turn.
       function.reset();
     }
     batch_.clear();

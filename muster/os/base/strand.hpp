@@ -24,11 +24,11 @@ namespace muster::os {
 /// posted. So an object that only these functions use needs no lock.
 ///
 /// The thread works in *turns*. A turn runs the due timers, then the functions that were queued when it began (at most
-/// `turn_tasks_max`), then the `at_turn_end` hook. Work that arrives while a turn waits for the disk is handled
-/// together in the next turn. This gives group commit without delaying a change that arrives alone.
+/// `turn_tasks_max`), then the `at_turn_end` hook. If the hook commits to a database, all changes that arrive during
+/// one commit share the next one (group commit). A change that finds the strand idle is not delayed.
 ///
-/// Functions must not throw (the process would end). A function that blocks delays all others, so the strand that owns
-/// a replica's state must wait for nothing but the database.
+/// Functions must not throw (the process would end). A function that blocks delays all others. For example, the
+/// functions on the strand of a registry replica must wait for nothing but the database.
 class strand final : public executor {
  public:
   struct options {
@@ -52,7 +52,7 @@ class strand final : public executor {
     std::size_t queue_max = 0;
     std::size_t timers = 0;
     std::uint64_t turns = 0;
-    std::uint64_t tasks = 0;
+    std::uint64_t tasks = 0;    ///< posted functions and timers that have run or are about to run
     std::uint64_t refused = 0;  ///< calls of `try_post` that found the queue full
     duration longest_turn{};
   };
@@ -66,15 +66,16 @@ class strand final : public executor {
   /// `stop`; the function is then destroyed. Thread-safe.
   [[nodiscard]] result<void> try_post(task function) override;
 
-  /// Posts a continuation of accepted work, such as a peer's answer, ignoring `queue_max`. After `stop` it returns
-  /// false and destroys the function. Thread-safe.
+  /// Like `try_post`, but ignores `queue_max`. Use it to continue a request that was already accepted, for example when
+  /// a peer answers. After `stop` it returns false and destroys the function. Thread-safe.
   bool post(task function) override;
 
   /// Runs the function in the first turn at or after `deadline`. The timers of one turn run in the order of their
   /// deadlines. Timers that are still pending when the strand stops never run. Thread-safe.
   timer at(instant deadline, task function);
 
-  /// Returns true if the timer was still pending. Off the strand, false can also mean that the timer is running now.
+  /// Returns true if the timer was still pending. For a caller that is not on the strand, false can also mean that the
+  /// timer is running right now.
   bool cancel(const timer& id);
 
   /// Replaces the hook that runs at the end of each turn. Call it on the strand or before the first `post`.
@@ -83,8 +84,8 @@ class strand final : public executor {
   /// Schedules a turn no later than `deadline`. It replaces the previous `wake_at` deadline. Call it on the strand.
   void wake_at(instant deadline) override;
 
-  /// Refuses new functions, runs the queued ones and the hook, drops the timers and joins the thread. It may be called
-  /// repeatedly, but not on the strand.
+  /// Refuses new functions, runs the queued ones and the `at_turn_end` hook, drops the timers and joins the thread. It
+  /// may be called repeatedly, but not on the strand.
   void stop();
 
   [[nodiscard]] bool is_current_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
@@ -111,7 +112,7 @@ class strand final : public executor {
   instant wake_at_ = instant_never;
 
   // Used only by the strand's thread.
-  std::vector<task> batch_;
+  std::vector<task> batch_;  // the functions that the current turn took from `queue_`
   task turn_end_hook_;
 
   std::mutex stop_mutex_;

@@ -37,7 +37,7 @@ class strand_blocker {
   std::promise<void> released_;
 };
 
-void wait_until_done(strand& worker) {
+void wait_for_queued_functions(strand& worker) {
   std::promise<void> done;
   ASSERT_TRUE(worker.post([&done] { done.set_value(); }));
   ASSERT_EQ(done.get_future().wait_for(test_timeout), std::future_status::ready);
@@ -66,7 +66,7 @@ TEST(strand, runs_functions_in_the_order_they_were_posted) {
   for (int i = 0; i < 10000; ++i) {
     ASSERT_TRUE(worker.post([&order, i] { order.push_back(i); }));
   }
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   ASSERT_EQ(order.size(), 10000U);
   EXPECT_TRUE(std::is_sorted(order.begin(), order.end()));
 }
@@ -84,7 +84,7 @@ TEST(strand, keeps_the_order_of_each_thread_when_several_threads_post) {
       });
     }
   }
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   for (const auto& sequence : sequences) {
     ASSERT_EQ(sequence.size(), 5000U);
     EXPECT_TRUE(std::is_sorted(sequence.begin(), sequence.end()));
@@ -111,7 +111,7 @@ TEST(strand, runs_all_functions_posted_during_a_turn_in_the_next_turn) {
     worker.post([&] { turn_numbers.push_back(turns); });
   }
   blocker.release();
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   ASSERT_EQ(turn_numbers.size(), 100U);
   EXPECT_EQ(turn_numbers.front(), 1);
   EXPECT_EQ(turn_numbers.back(), 1) << "all queued functions run in one turn and share one commit";
@@ -127,7 +127,7 @@ TEST(strand, does_not_let_a_long_queue_delay_timers) {
   }
   worker.at(worker.now(), [&] { runs_before_timer = run_count; });
   blocker.release();
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   EXPECT_EQ(run_count, 100);
   EXPECT_EQ(runs_before_timer, 0);
 }
@@ -148,7 +148,7 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_function
   EXPECT_EQ(worker.measure().peak_depth, 4U);
   EXPECT_EQ(worker.measure().refused, 1U);
   blocker.release();
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   EXPECT_EQ(run_count, 4);
   EXPECT_EQ(worker.measure().depth, 0U);
 }
@@ -174,7 +174,7 @@ TEST(strand, runs_timers_in_the_order_of_their_deadlines) {
 TEST(strand, is_woken_by_a_timer_earlier_than_the_one_it_sleeps_for) {
   strand worker{{.name = "earlier"}};
   worker.at(worker.now() + 1h, [] {});
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   std::promise<void> ran;
   worker.at(worker.now() + 1ms, [&] { ran.set_value(); });
   EXPECT_EQ(ran.get_future().wait_for(test_timeout), std::future_status::ready);
@@ -187,7 +187,7 @@ TEST(strand, never_runs_a_cancelled_timer) {
   bool second_cancel = true;
   const instant start_time = worker.now();
   strand_blocker blocker{worker};
-  // Both are due when the turn begins; the earlier one cancels the later one.
+  // Both timers are due when the turn begins; the earlier one cancels the later one.
   strand::timer victim;
   worker.at(start_time, [&] {
     first_cancel = worker.cancel(victim);
@@ -195,7 +195,7 @@ TEST(strand, never_runs_a_cancelled_timer) {
   });
   victim = worker.at(start_time + 1ns, [&] { has_run = true; });
   blocker.release();
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   EXPECT_TRUE(first_cancel);
   EXPECT_FALSE(second_cancel);
   EXPECT_FALSE(has_run);
@@ -214,7 +214,7 @@ TEST(strand, lets_a_timer_set_the_next_one_without_starving_the_queue) {
     }
   };
   worker.at(worker.now(), [&] { tick(); });
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   EXPECT_EQ(stopped.get_future().wait_for(test_timeout), std::future_status::ready);
 }
 
@@ -239,7 +239,7 @@ TEST(strand, runs_exactly_one_turn_at_the_requested_time) {
   auto future = woken.get_future();
   ASSERT_EQ(future.wait_for(test_timeout), std::future_status::ready);
   EXPECT_GE(future.get(), wake_time);
-  wait_until_done(worker);
+  wait_for_queued_functions(worker);
   EXPECT_EQ(worker.measure().turns, 3U);
 }
 

@@ -44,8 +44,8 @@ void thread_group::on_thread_exit() noexcept {
   {
     const std::lock_guard lock{mutex_};
     previous = std::exchange(last_ended_, pthread_self());
-    // Notify under the lock: of several callers of `join`, only one joins the last thread. Another may return and
-    // destroy the group right after the unlock.
+    // Notify before unlocking, because the group may be destroyed right after the unlock. If several threads call
+    // `join`, only one of them waits for this thread's exit. Another may return and destroy the group.
     if (--alive_count_ == 0) all_ended_.notify_all();
   }
   if (previous) pthread_join(*previous, nullptr);

@@ -12,7 +12,8 @@
 namespace muster::os {
 
 /// A changing set of threads, all of which get joined. Each exiting thread joins the one that exited before it, and
-/// `join` joins the last. So no working thread waits for another's exit, which may run slow thread-local destructors.
+/// `join` joins the last. So a thread that still has work to do never waits for another thread's exit. That matters
+/// because an exit runs thread-local destructors, which may be slow.
 ///
 /// The threads block all signals (signals.hpp). The class is thread-safe.
 class thread_group {

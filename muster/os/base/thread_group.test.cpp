@@ -21,7 +21,7 @@ TEST(thread_group, joins_all_threads_including_those_started_by_its_threads) {
   EXPECT_EQ(ended, 100);
 }
 
-/// Delays the exit of its thread until the future is ready.
+/// Delays the exit of its thread until `released` is ready.
 struct slow_exit {
   std::future<void> released;
   ~slow_exit() {

@@ -16,12 +16,13 @@
 
 namespace muster::os {
 
-/// Parks a thread on a futex(2). Unlike with a condition variable, `wake` uses only the object's address, so it is safe
-/// even if the thread has already exited and destroyed its parker. The waker can therefore unlock its mutex before it
-/// calls `wake`, and the woken thread does not block on that mutex.
+/// Lets a thread sleep on a futex(2) rather than a condition variable. `wake` uses only the parker's address, so it is
+/// safe even if the sleeper has already exited and destroyed its parker. The waker can therefore unlock its mutex
+/// before it calls `wake`, and the woken thread does not block on that mutex.
 class thread_parker {
  public:
-  /// Call `prepare` and `release` under the lock that guards the condition for which the thread waits.
+  /// The thread that wants to sleep calls `prepare` first, and the waker calls `release`. Both must hold the lock that
+  /// guards the awaited condition.
   void prepare() noexcept { is_released_.store(0, std::memory_order_relaxed); }
   void release() noexcept { is_released_.store(1, std::memory_order_release); }
   [[nodiscard]] bool is_released() const noexcept { return is_released_.load(std::memory_order_acquire) != 0; }
@@ -33,7 +34,7 @@ class thread_parker {
   /// Waits for `release` without sleeping, for at most `timeout`. Call it without the lock.
   void spin(duration timeout) const noexcept {
     if (timeout == duration{0}) return;
-    // Yield, because the thread that brings the work may be waiting for this processor.
+    // Yield, because the thread that will call `release` may be waiting for this processor.
     for (const instant deadline = now() + timeout; !is_released() && now() < deadline;) sched_yield();
   }
   /// Sleeps until `release` or the timeout. Call it without the lock.

@@ -10,7 +10,7 @@
 namespace muster::os {
 
 /// Blocks all signals in the current thread while this object exists. Threads started meanwhile inherit the mask, so
-/// signals reach only the `signal_listener`.
+/// signals reach only the thread of the `signal_listener` (signals.hpp).
 class scoped_signal_block {
  public:
   scoped_signal_block() {

@@ -12,18 +12,18 @@ namespace muster::os {
 /// `pool` only tells thread pools apart, and is never dereferenced.
 class turn_chain {
  public:
-  /// Where the chain runs. This decides which kinds of turns may follow. A *user slot* is the permission of a pool
-  /// thread to run user code (see `turn_schedule`).
+  /// The kind of thread on which the chain runs. It decides which turns may join the chain (see `turn_kind`). A *user
+  /// slot* is the permission of a pool thread to run user code (see `turn_schedule`).
   enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
-    sender,       ///< a thread that calls `tell`: system turns only
+    sender,       ///< a thread that is sending a message to an actor: system turns only
   };
   /// The maximum length of a chain. After that many turns, the next successor goes to the back of the pool's queue.
   static constexpr int length_max = 8;
 
-  /// Runs `first` and its successors, and increments `length` for each turn. Returns a successor that the caller must
-  /// schedule, or null.
+  /// Runs `first` and its successors, and increments `length` for each turn. Returns null, or a successor that could
+  /// not run here because of `kind` or `length_max`. The caller must schedule that successor.
   [[nodiscard]] static runnable* run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept;
 
   /// True if this thread is running a turn of any pool.

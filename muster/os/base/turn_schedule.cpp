@@ -22,11 +22,12 @@ turn_queue& turn_schedule::queue_of(const runnable& turn) noexcept {
 
 void turn_schedule::push_next(runnable& turn) noexcept {
   turn_queue& queue = queue_of(turn);
-  const bool has_slot = &queue != &shared_.waiting || (shared_.running < shared_.slots && free_threads() >= 2);
-  has_slot ? queue.push_front(turn) : queue.push_back(turn);
+  const bool goes_to_front = &queue != &shared_.waiting || (shared_.running < shared_.slots && free_threads() >= 2);
+  goes_to_front ? queue.push_front(turn) : queue.push_back(turn);
 }
 
 runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
+  // A user turn needs two free threads: one to run on, and one that stays free for system turns.
   const bool can_start_user_turn = waiting_with_slot() != 0 && free_threads() >= 2;
   if (!system_.empty() && (!can_start_user_turn || system_in_a_row_ < system_in_a_row_max)) {
     ++system_in_a_row_;
@@ -36,7 +37,7 @@ runnable* turn_schedule::start_turn(slot& turn_slot) noexcept {
   }
   system_in_a_row_ = 0;
   if (!can_start_user_turn) return nullptr;
-  // Turns of blocking actors go first. They have a limit of their own, so they take no slot from other user turns.
+  // Turns of blocking actors go first. They have their own slots, so they take none from other user turns.
   const bool is_blocking = blocking_.waiting_with_slot() != 0;
   lane& chosen = is_blocking ? blocking_ : shared_;
   ++chosen.running;

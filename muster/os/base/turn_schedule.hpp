@@ -42,28 +42,31 @@ class turn_queue {
 /// Decides which turn runs next in a pool, and how many threads are needed. It has no threads itself; `turn_threads`
 /// calls it under a lock.
 ///
-/// A turn that runs user code needs a *slot*. Turns of the kind `turn_kind::blocking` have a fixed number of slots, and
-/// the other user turns have a fixed number of *shared* slots. Also, a user turn starts only if another thread stays
-/// free, so system turns never wait for user code. If a turn holds a shared slot for too long, `turn_threads` can
-/// *lend* the slot to a waiting turn; the long turn continues on its thread.
+/// A *system turn* is one of the kind `turn_kind::system`. All others are *user turns*, and each needs a *slot* to run.
+/// There is a fixed number of slots for `turn_kind::blocking`, and a fixed number of *shared* slots for the other user
+/// turns. Also, a user turn starts only if another thread stays free, so system turns never wait for user code. If a
+/// turn holds a shared slot for too long, `turn_threads` can *lend* the slot to a waiting turn; the long turn continues
+/// on its thread.
 class turn_schedule {
  public:
-  /// The slot that a thread holds during a turn.
+  /// What a thread holds during a turn. `system` means that the turn needs no slot. `lent` means that the turn has
+  /// given up its shared slot and is still running.
   enum class slot : std::uint8_t { none, system, shared, lent, blocking };
-  /// The maximum number of lent slots, and so of extra threads.
+  /// The maximum number of lent slots. Each of them costs one extra thread.
   static constexpr std::size_t lent_max = 256;
 
   turn_schedule(std::size_t shared_slots, std::size_t blocking_slots) noexcept
       : shared_{.slots = shared_slots}, blocking_{.slots = blocking_slots} {}
 
   void push(runnable& turn) noexcept { queue_of(turn).push_back(turn); }
-  /// Queues the turn at the front. But if it needs a shared slot and cannot start now, it goes to the back.
+  /// Puts the turn at the front of its queue. But a turn that needs a shared slot and cannot start now goes to the
+  /// back.
   void push_next(runnable& turn) noexcept;
 
   /// Returns the next turn for the calling thread and sets `turn_slot` to its slot. Returns null if no turn can start.
   [[nodiscard]] runnable* start_turn(slot& turn_slot) noexcept;
   void finish_turn(slot turn_slot) noexcept;
-  /// Frees the slot of a running `shared` turn. When that turn ends, pass `slot::lent` to `finish_turn`.
+  /// Frees the shared slot of a running turn. When that turn ends, pass `slot::lent` to `finish_turn`.
   void lend() noexcept;
 
   void add_thread() noexcept { ++threads_; }
@@ -91,6 +94,7 @@ class turn_schedule {
   }
 
  private:
+  /// One kind of slot (shared or blocking), and the turns that use it.
   struct lane {
     std::size_t slots;
     std::size_t running{0};

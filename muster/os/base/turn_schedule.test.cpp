@@ -16,13 +16,14 @@ struct numbered_turn final : runnable {
   const int number;
 };
 
-/// A schedule with its threads, and numbered turns.
+/// A schedule that counts `threads` threads, although none is started. Each turn gets a number that identifies it.
 struct schedule_fixture {
-  schedule_fixture(std::size_t shared, std::size_t blocking, int threads) : schedule{shared, blocking} {
+  schedule_fixture(std::size_t shared_slots, std::size_t blocking_slots, int threads)
+      : schedule{shared_slots, blocking_slots} {
     for (int i = 0; i < threads; ++i) schedule.add_thread();
   }
   void push(turn_kind kind, int number) { schedule.push(turns.emplace_back(kind, number)); }
-  /// The number of the turn that starts next, or 0 for none.
+  /// Starts the next turn and returns its `number`, or 0 if no turn can start.
   int start_turn() {
     const auto* const next = static_cast<numbered_turn*>(schedule.start_turn(last_slot));
     return next == nullptr ? 0 : next->number;
@@ -34,7 +35,7 @@ struct schedule_fixture {
 };
 
 TEST(turn_schedule, starts_system_turns_first_and_other_turns_in_order) {
-  schedule_fixture pool{/*shared=*/3, /*blocking=*/1, /*threads=*/4};
+  schedule_fixture pool{/*shared_slots=*/3, /*blocking_slots=*/1, /*threads=*/4};
   pool.push(turn_kind::plain, 1);
   pool.push(turn_kind::brief, 2);
   pool.push(turn_kind::system, 3);
@@ -46,7 +47,7 @@ TEST(turn_schedule, starts_system_turns_first_and_other_turns_in_order) {
 }
 
 TEST(turn_schedule, always_keeps_a_thread_free_for_system_turns) {
-  schedule_fixture pool{2, 5, 3};
+  schedule_fixture pool{/*shared_slots=*/2, /*blocking_slots=*/5, /*threads=*/3};
   for (int i = 1; i <= 5; ++i) {
     pool.push(turn_kind::plain, i);
     pool.push(turn_kind::blocking, 10 + i);
@@ -59,7 +60,7 @@ TEST(turn_schedule, always_keeps_a_thread_free_for_system_turns) {
 }
 
 TEST(turn_schedule, wants_one_thread_per_slot_and_one_more) {
-  schedule_fixture pool{2, 3, 0};
+  schedule_fixture pool{/*shared_slots=*/2, /*blocking_slots=*/3, /*threads=*/0};
   int threads = 0;
   for (int i = 1; i <= 10; ++i) {
     pool.push(turn_kind::plain, i);
@@ -76,7 +77,7 @@ TEST(turn_schedule, wants_one_thread_per_slot_and_one_more) {
 }
 
 TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
-  schedule_fixture pool{1, 1, 2};
+  schedule_fixture pool{/*shared_slots=*/1, /*blocking_slots=*/1, /*threads=*/2};
   pool.push(turn_kind::plain, 1);
   int system_turns = 0;
   for (pool.push(turn_kind::system, 2); pool.start_turn() == 2; ++system_turns) {
@@ -88,7 +89,7 @@ TEST(turn_schedule, starts_a_user_turn_despite_endless_system_turns) {
 }
 
 TEST(turn_schedule, starts_one_extra_turn_when_a_running_turn_lends_its_slot_and_none_when_the_lender_ends) {
-  schedule_fixture pool{1, 1, 3};
+  schedule_fixture pool{/*shared_slots=*/1, /*blocking_slots=*/1, /*threads=*/3};
   for (int i = 1; i <= 4; ++i) pool.push(turn_kind::plain, i);
   EXPECT_EQ(pool.start_turn(), 1);
   EXPECT_EQ(pool.start_turn(), 0);
@@ -102,7 +103,7 @@ TEST(turn_schedule, starts_one_extra_turn_when_a_running_turn_lends_its_slot_and
 }
 
 TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_blocked) {
-  schedule_fixture pool{1, 1, 4};
+  schedule_fixture pool{/*shared_slots=*/1, /*blocking_slots=*/1, /*threads=*/4};
   pool.push(turn_kind::blocking, 1);
   pool.push(turn_kind::plain, 2);
   pool.push(turn_kind::plain, 3);
@@ -117,7 +118,7 @@ TEST(turn_schedule, does_not_count_the_system_thread_as_spare_while_others_are_b
 }
 
 TEST(turn_schedule, push_next_queues_a_turn_at_the_front_only_if_the_turn_can_start) {
-  schedule_fixture pool{1, 1, 2};
+  schedule_fixture pool{/*shared_slots=*/1, /*blocking_slots=*/1, /*threads=*/2};
   pool.push(turn_kind::plain, 1);
   numbered_turn successor{turn_kind::plain, 2};
   pool.schedule.push_next(successor);

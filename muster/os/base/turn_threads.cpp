@@ -17,17 +17,18 @@ namespace {
 
 using slot = turn_schedule::slot;
 
-/// A turn of a user actor needs one of a fixed number of *slots* (see `turn_schedule`). If the turn blocks for longer
-/// than this while other turns wait, it *lends* its slot: a waiting turn starts on another thread.
+/// How often `check_threads` looks for long turns while other turns wait for a *slot*, the permission to run user code
+/// (see `turn_schedule`). A turn that is blocked and was already in progress at the previous check *lends* its slot: a
+/// waiting turn starts on another thread.
 constexpr duration check_interval{std::chrono::milliseconds{10}};
 /// Blocked turns tend to come in bursts, so after a slot was lent, `check_threads` uses this shorter interval for the
 /// next `quick_checks` checks.
 constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
 constexpr int quick_checks = 20;
-/// A long turn that computes instead of blocking lends its slot only if no user turn has begun during this many checks,
-/// because extra threads do not speed up computation. It must lend the slot eventually, because it may be busy-waiting
-/// for a turn that needs the slot.
-constexpr std::size_t checks_without_turn_max = 10;
+/// A long turn that computes keeps its slot longer than a blocked one, because extra threads do not speed up
+/// computation. It lends the slot only after this many checks in which no other turn got a shared slot. It must do so
+/// eventually, because it may be busy-waiting for a turn that needs the slot.
+constexpr std::size_t checks_without_new_turn_max = 10;
 /// The maximum number of threads that one check inspects.
 constexpr std::size_t checked_threads_max = 32;
 
@@ -114,10 +115,11 @@ void turn_threads::work() noexcept {
       if (sleep(self, lock)) continue;
       break;
     }
-    // The count of the `turn_chain` continues only if this is the successor that this thread has just queued.
+    // `successor` is the turn that `turn_chain::run` returned last time, and that this thread queued (see below). If
+    // this thread gets that turn back, it counts as part of the same chain. Any other turn begins a new chain.
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
-    if (self.current_slot == slot::shared) ++user_turns_;
+    if (self.current_slot == slot::shared) ++shared_turns_started_;
     const thread_parker* const to_wake = on_schedule_changed();
     const auto kind =
         self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
@@ -159,10 +161,10 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   return !schedule_.has_spare_threads();
 }
 
-// --- the monitor ---
+// --- starting threads and lending slots ---
 
 bool turn_threads::start_thread(std::unique_lock<std::mutex>& lock) {
-  // Count the thread before unlocking, so that one shortage starts only one thread.
+  // Count the thread before unlocking, so that the schedule does not ask for the same thread twice.
   schedule_.add_thread();
   lock.unlock();
   const bool has_started = threads_.start([this] { work(); });
@@ -175,7 +177,7 @@ instant turn_threads::check_threads() {
   std::unique_lock lock{mutex_};
   const instant now = os::now();
   if (!schedule_.lacks_slots()) {
-    checks_without_turn_ = 0;
+    checks_without_new_turn_ = 0;
   } else if (now >= next_check_) {
     if (lend_slots(lock)) quick_checks_left_ = quick_checks;
     next_check_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
@@ -203,8 +205,9 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
       long_turns.push_back({candidate->thread, candidate->turn_count, /*is_blocked=*/false});
     }
   }
-  const bool no_turn_started = std::exchange(user_turns_at_last_check_, user_turns_) == user_turns_;
-  checks_without_turn_ = no_turn_started ? checks_without_turn_ + 1 : 0;
+  const bool no_turn_started =
+      std::exchange(shared_turns_at_last_check_, shared_turns_started_) == shared_turns_started_;
+  checks_without_new_turn_ = no_turn_started ? checks_without_new_turn_ + 1 : 0;
   if (long_turns.empty()) return false;
 
   lock.unlock();
@@ -218,9 +221,9 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     });
     if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
     if (!match->is_blocked) {
-      // The number of checks to wait for grows with each computing turn that has already lent its slot.
-      if (checks_without_turn_ < checks_without_turn_max * (1 + computing_lenders_)) continue;
-      checks_without_turn_ = 0;
+      // This turn is computing. The more such turns have already lent their slots, the longer it keeps its own.
+      if (checks_without_new_turn_ < checks_without_new_turn_max * (1 + computing_lenders_)) continue;
+      checks_without_new_turn_ = 0;
       candidate->lent_while_computing = true;
       ++computing_lenders_;
     }

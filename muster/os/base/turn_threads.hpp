@@ -22,8 +22,8 @@ namespace muster::os {
 /// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
 /// `runnable::run`, in which an actor handles some messages. Thread-safe.
 ///
-/// A separate monitor thread calls `check_threads` to start threads and find long turns, so this work never delays
-/// `execute`.
+/// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
+/// looks for turns that take too long, so `execute` never spends time on either.
 class turn_threads {
  public:
   struct options {
@@ -34,8 +34,8 @@ class turn_threads {
     /// A spare thread (see `turn_schedule::has_spare_threads`) exits after being idle for this long.
     duration idle_timeout{std::chrono::seconds{5}};
   };
-  /// `pool` is the owner's address; `turn_chain` uses it to tell pools apart. `wake_monitor` must make the monitor call
-  /// `check_threads`. It runs under the lock, so it must not call this object itself.
+  /// `pool` only identifies the pool that these threads belong to (see turn_chain.hpp). `wake_monitor` must make the
+  /// monitor call `check_threads`. `wake_monitor` runs under this object's lock, so it must not call this object.
   turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
   turn_threads(const turn_threads&) = delete;
   turn_threads& operator=(const turn_threads&) = delete;
@@ -45,7 +45,7 @@ class turn_threads {
   void execute(runnable& turn);
   /// Waits until no turn runs or waits.
   void drain();
-  /// Called by the monitor. Returns the time of the next call; `wake_monitor` may ask for an earlier one.
+  /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
   [[nodiscard]] instant check_threads();
 
  private:
@@ -67,7 +67,8 @@ class turn_threads {
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_parker* release_idle_thread();
-  /// Call this after each change of the schedule. Wakes the monitor if needed, and returns a thread to wake, or null.
+  /// Call this after each change of the schedule. It wakes the monitor if needed. It returns the parker of an idle
+  /// thread that the caller must wake, or null.
   [[nodiscard]] const thread_parker* on_schedule_changed();
   /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
@@ -84,15 +85,15 @@ class turn_threads {
   // Guarded by `mutex_`.
   turn_schedule schedule_;
   std::vector<worker*> workers_;
-  worker* idle_workers_{nullptr};  // a stack: the top thread has warm caches, and spare threads stay asleep
+  worker* idle_workers_{nullptr};  // a stack, to reuse the thread with the warmest caches and let spare ones sleep
   std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};
   int quick_checks_left_{0};
-  std::uint64_t user_turns_{0};
-  std::uint64_t user_turns_at_last_check_{0};
-  std::size_t checks_without_turn_{0};
-  std::size_t computing_lenders_{0};
+  std::uint64_t shared_turns_started_{0};
+  std::uint64_t shared_turns_at_last_check_{0};
+  std::size_t checks_without_new_turn_{0};
+  std::size_t computing_lenders_{0};  // the number of workers with `lent_while_computing` set
   bool is_stopping_{false};
   std::condition_variable became_idle_;
 

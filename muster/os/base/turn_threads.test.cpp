@@ -29,7 +29,9 @@ thread_local thread_counter counted_thread;
 
 TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
-  turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}}, nullptr, [] {}};
+  turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}},
+                       /*pool=*/nullptr,
+                       /*wake_monitor=*/[] {}};
   std::atomic<bool> is_released{false};
   std::deque<function_turn> turns;
   for (int i = 0; i < blocked_turns; ++i) {
@@ -45,8 +47,8 @@ TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   EXPECT_TRUE(eventually([&] { return has_threads_after_check(blocked_turns); }));
   is_released = true;
   is_released.notify_all();
-  // Two threads stay: one for the turns of user actors and one for those of system actors. They may be threads that
-  // never ran a turn.
+  // Two threads stay: one for the turns of user actors and one for those of system actors. `threads_alive` may be
+  // lower, because it counts only threads that ran a turn.
   EXPECT_TRUE(eventually([&] { return threads_alive <= 2; }));
   threads.drain();
 }
@@ -71,9 +73,9 @@ std::string state_of(pid_t thread) {
 }
 
 TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
-  turn_threads threads{{.name = "test", .spin = std::chrono::hours{1}}, nullptr, [] {}};
+  turn_threads threads{{.name = "test", .spin = std::chrono::hours{1}}, /*pool=*/nullptr, /*wake_monitor=*/[] {}};
   const pid_t thread = thread_of_a_turn(threads);
-  // The thread may sleep briefly on a lock. After that it spins, so it is seen running many times in a row.
+  // The thread may sleep briefly on a lock. After that it spins, so `state_of` returns "R" many times in a row.
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
     running_in_a_row = state_of(thread) == "R" ? running_in_a_row + 1 : 0;
@@ -88,7 +90,8 @@ TEST(turn_threads, spin_if_the_pool_has_that_option) {
   pid_t thread = 0;
   int running_in_a_row = 0;
   EXPECT_TRUE(eventually([&] {
-    // Start over if the thread has slept. On a busy machine the 1 s of spinning may end before the count reaches 50.
+    // If the thread was seen asleep, send a new request to make it spin again. On a busy machine the 1 s of spinning
+    // may end before `running_in_a_row` reaches 50.
     if (running_in_a_row == 0) {
       const auto make_request = [](const actor_ref<int>& reply_to) { return request{.reply_to = reply_to}; };
       thread = system.ask<int>(worker, make_request, test_timeout).get().value();
@@ -99,7 +102,8 @@ TEST(turn_threads, spin_if_the_pool_has_that_option) {
 }
 
 TEST(turn_threads, sleep_when_the_time_to_spin_is_over) {
-  turn_threads threads{{.name = "test", .spin = std::chrono::milliseconds{1}}, nullptr, [] {}};
+  turn_threads threads{
+      {.name = "test", .spin = std::chrono::milliseconds{1}}, /*pool=*/nullptr, /*wake_monitor=*/[] {}};
   const pid_t thread = thread_of_a_turn(threads);
   EXPECT_TRUE(eventually([&] { return state_of(thread) == "S"; }));
   EXPECT_NE(thread_of_a_turn(threads), 0);
