@@ -96,8 +96,8 @@ class connection : public std::enable_shared_from_this<connection> {
     const auto& request = parser_->get();
     const std::string_view target{request.target().data(), request.target().size()};
     const auto route = routes_.find(path_of(target));
-    // A request's body is never read, so after a body the start of the next request would be unknown. If this request
-    // has a body, close the connection after the response.
+    // The server never reads a body, so it cannot find the request that follows one. If this request has a body, close
+    // the connection after the response.
     const bool has_body = parser_->chunked() || parser_->content_length().value_or(0) > 0;
     const bool keeps_open = request.keep_alive() && !has_body;
     is_head_ = request.method() == http::verb::head;
@@ -142,8 +142,8 @@ class connection : public std::enable_shared_from_this<connection> {
     drain(drained_bytes_max);
   }
 
-  /// Reads and discards up to `bytes_left` bytes until the client closes the connection. Closing with unread bytes
-  /// would cause a TCP reset, and the client might lose the response.
+  /// Discards input until the client closes the connection or has sent `bytes_left` bytes. Closing a socket that has
+  /// unread bytes would cause a TCP reset, and the client might lose the response.
   void drain(std::size_t bytes_left) {
     stream_.async_read_some(asio::buffer(discarded_),
                             [self = shared_from_this(), bytes_left](error_code ec, std::size_t bytes_read) {
@@ -218,7 +218,8 @@ class http_server::loop {
   }
 
   void on_accepted(error_code ec, tcp::socket socket) {
-    // `ec` may not show that `stop` was called, because `stop` cannot cancel an already completed accept or retry.
+    // `stop` closes the acceptor. Checking `ec` is not enough: if the accept or the retry timer had already completed,
+    // `stop` could not cancel it.
     if (!acceptor_.is_open()) return;
     if (ec) {
       // Most likely the process has no free file descriptors. An immediate retry would only waste processor time.
@@ -244,7 +245,7 @@ class http_server::loop {
     client->start();
   }
 
-  /// Answers and closes the connection. The response fits into a new socket's buffer, so sending it does not block.
+  /// Answers with 503. The response fits into a new socket's buffer, so sending it does not block.
   static void refuse_connection(tcp::socket& socket) {
     constexpr std::string_view response =
         "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 21\r\n\r\ntoo many connections\n";

@@ -28,8 +28,10 @@ struct http_options {
   std::uint16_t port{};  ///< 0 means any free port
   std::size_t connections_max{64};
   std::size_t header_bytes_max{8192};
-  std::chrono::milliseconds request_timeout{5'000};  ///< for a whole request, and for a whole response
-  std::chrono::milliseconds idle_timeout{15'000};    ///< between requests on one connection
+  /// The time limit for reading the first request of a connection, and for writing each response.
+  std::chrono::milliseconds request_timeout{5'000};
+  /// The time limit for awaiting and reading each later request.
+  std::chrono::milliseconds idle_timeout{15'000};
 };
 
 /// A small HTTP/1.1 server with a thread of its own. It answers GET and HEAD for a fixed set of paths, and everything
@@ -39,7 +41,7 @@ struct http_options {
 /// bodies are not read, and connections beyond the limit are answered with 503 and closed.
 class http_server {
  public:
-  /// `unavailable` if the address cannot be resolved or opened; the message names address and cause.
+  /// Fails with `unavailable` if the server cannot resolve the address or listen on it.
   [[nodiscard]] static result<std::unique_ptr<http_server>> start(const http_options& options, http_routes routes);
 
   http_server(const http_server&) = delete;

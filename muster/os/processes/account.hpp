@@ -16,13 +16,15 @@ struct account {
   gid_t group{};
 };
 
-/// Returns the account that a server with this `user` must switch to, or nothing if the server runs under the node's
-/// account. If the node runs as root, an empty `user` means `nobody`. The call blocks while it queries the name
-/// service. It fails with `invalid_argument` if there is no such account, and with `permission_denied` if the node
-/// cannot or may not use the account.
+/// Returns the account that a server must switch to, or nothing if the server keeps the node daemon's account. `user`
+/// comes from the server's descriptor. If the daemon runs as root, an empty `user` means `nobody`. The call blocks
+/// while it queries the user database.
+///
+/// Fails with `invalid_argument` if there is no such account. Fails with `permission_denied` if the daemon needs to
+/// switch but is not root, or if the server would switch to root without `allows_root`.
 [[nodiscard]] result<std::optional<account>> account_for(const std::string& user, bool allows_root);
 
-/// The groups that initgroups(3) would set. The call blocks while it queries the name service.
+/// The groups that initgroups(3) would set. The call blocks while it queries the group database.
 [[nodiscard]] std::vector<gid_t> groups_of(const account& user);
 
 }  // namespace muster::os

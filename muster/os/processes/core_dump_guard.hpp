@@ -6,25 +6,25 @@
 
 namespace muster::os {
 
-/// When a thread, or a child process that shares this process's memory, switches its user, the kernel disables core
-/// dumps of this process. Keep a guard alive during such a switch. When the last guard is destroyed, it enables core
-/// dumps again if they were enabled before.
+/// The kernel disables core dumps of this process when one of its threads changes its user id. The same happens when a
+/// child process that shares this process's memory does so. Keep a guard alive during such a change. The destructor of
+/// the last guard enables core dumps again if they were enabled before.
 class core_dump_guard {
  public:
   core_dump_guard() {
     const std::lock_guard lock{mutex};
-    if (holders++ == 0) was_dumpable = ::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0) == 1;
+    if (live_guards++ == 0) was_dumpable = ::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0) == 1;
   }
   core_dump_guard(const core_dump_guard&) = delete;
   core_dump_guard& operator=(const core_dump_guard&) = delete;
   ~core_dump_guard() {
     const std::lock_guard lock{mutex};
-    if (--holders == 0 && was_dumpable) ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
+    if (--live_guards == 0 && was_dumpable) ::prctl(PR_SET_DUMPABLE, 1, 0, 0, 0);
   }
 
  private:
   static inline std::mutex mutex;
-  static inline int holders = 0;
+  static inline int live_guards = 0;
   static inline bool was_dumpable = false;
 };
 

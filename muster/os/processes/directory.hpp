@@ -12,19 +12,19 @@
 
 namespace muster::os {
 
-/// Refuses a name that is not exactly one component of a path, such as `..` or `a/b`.
+/// Checks that `name` can name an entry of a directory. For example, it refuses `..` and `a/b`.
 [[nodiscard]] result<void> check_file_name(const std::string& name);
 
-/// An open directory. No operation follows a symbolic link in it, so a node that runs as root can work in a directory
-/// that a server may change at any time. Names must have passed `check_file_name`. Any thread may use it.
+/// An open directory. No operation follows a symbolic link in it. This keeps a server from using a link to redirect a
+/// node daemon that runs as root. Names must have passed `check_file_name`. Any thread may use this object.
 class directory {
  public:
-  /// A mode for directories that servers under other accounts must enter to reach their files. `open_or_make` sets it
-  /// regardless of the umask.
+  /// Lets servers that run under other accounts pass through a directory to reach their files.
   static constexpr mode_t public_mode = 0755;
   static constexpr mode_t private_mode = 0700;
 
-  /// Opens a path that the operator chose, which may contain links. Makes a missing directory, but not its parent.
+  /// Opens a path that the operator chose, and follows symbolic links in it. If the directory is missing, makes it with
+  /// `mode`, regardless of the umask. Its parent must exist.
   [[nodiscard]] static result<directory> open_or_make(const std::filesystem::path& location, mode_t mode = public_mode);
 
   [[nodiscard]] int fd() const { return fd_.get(); }
@@ -41,7 +41,7 @@ class directory {
   [[nodiscard]] result<directory> open_or_make_child(const std::string& name,
                                                      const std::optional<account>& owner) const;
 
-  /// Opens a file with these flags of open(2), without waiting if it is a pipe. Sets `errno` if it fails.
+  /// Opens a file with these flags of open(2). Does not block if the file is a pipe. Sets `errno` on failure.
   [[nodiscard]] file_descriptor open_file(const std::string& name, int flags) const;
   /// The first bytes of a file; empty if it cannot be read.
   [[nodiscard]] std::string read(const std::string& name, std::size_t bytes_max) const;

@@ -8,9 +8,10 @@
 namespace muster::os {
 namespace {
 
+/// `$NAME` or `${NAME}`.
 struct variable_reference {
   std::string_view name;  ///< empty if there is no reference
-  std::size_t length{};   ///< with `$` and braces
+  std::size_t length{};   ///< including `$` and braces
 };
 
 variable_reference reference_at_start(std::string_view text) {

@@ -9,20 +9,19 @@
 
 namespace muster::os {
 
-/// The variables of a process's environment, as a value.
 class environment {
  public:
   /// This process's variables, except those that a service manager sets for this process only, such as NOTIFY_SOCKET.
   [[nodiscard]] static environment inherited();
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value
-  /// are expanded from the unchanged environment; a variable that is not set is empty.
+  /// are expanded from the unchanged environment; an unset variable expands to the empty string.
   [[nodiscard]] environment with_changes(std::span<const std::string> changes) const;
 
   /// `NAME=value` for each variable.
   [[nodiscard]] std::vector<std::string> entries() const;
 
-  /// The paths to try for a program, in order: the name itself if it has a `/`, else one for each entry of PATH.
+  /// The paths to try, in order: `program` itself if it contains a `/`, else `program` in each directory of PATH.
   [[nodiscard]] std::vector<std::string> paths_for(const std::string& program) const;
 
  private:

@@ -8,15 +8,15 @@ namespace {
 using texts = std::vector<std::string>;
 
 TEST(environment, expands_values_from_the_variables_before_the_changes) {
-  const environment node = environment{}.with_changes(texts{"A=1", "B_2=x", "GONE=1"});
-  EXPECT_EQ(node.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A 5$", "GONE"}).entries(),
+  const environment variables = environment{}.with_changes(texts{"A=1", "B_2=x", "GONE=1"});
+  EXPECT_EQ(variables.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A 5$", "GONE"}).entries(),
             (texts{"A=0:1", "B_2=x", "C=1bxx/", "D=$ ${A 5$"}));
 }
 
 TEST(environment, searches_the_path_only_for_a_bare_name) {
-  const environment node = environment{}.with_changes(texts{"PATH=/a:b:"});
-  EXPECT_EQ(node.paths_for("x"), (texts{"/a/x", "b/x", "./x"}));
-  EXPECT_EQ(node.paths_for("bin/x"), texts{"bin/x"});
+  const environment variables = environment{}.with_changes(texts{"PATH=/a:b:"});
+  EXPECT_EQ(variables.paths_for("x"), (texts{"/a/x", "b/x", "./x"}));
+  EXPECT_EQ(variables.paths_for("bin/x"), texts{"bin/x"});
   EXPECT_EQ(environment{}.paths_for("x"), (texts{"/bin/x", "/usr/bin/x"}));
 }
 

@@ -20,7 +20,7 @@ using node_protocol::file_position;
 constexpr std::uint64_t preceding_bytes_max = 256;
 constexpr std::uint64_t scan_block_bytes = 65536;
 
-/// True if the text is only the beginning of a UTF-8 character. The writer may still add the rest.
+/// True if the text is an incomplete UTF-8 character. The process that writes the file may still add the rest.
 bool is_unfinished_character(std::string_view text) {
   const auto leading_ones = [](char byte) { return std::countl_one(static_cast<unsigned char>(byte)); };
   const int length = leading_ones(text.front());
@@ -71,7 +71,7 @@ class text_file {
   [[nodiscard]] result<file_position> find_last_lines(std::int32_t count) const {
     if (count < 0 || is_empty()) return position_at(0);
     if (count == 0) return position_at(size_);
-    // The last byte belongs to the last line, even if it is a line break.
+    // Skip the last byte, because a final line break does not begin a new line.
     for (std::uint64_t end = size_ - 1; end > 0;) {
       const auto begin = end - std::min(end, scan_block_bytes);
       const auto block = read(begin, end - begin);
@@ -84,8 +84,8 @@ class text_file {
     return position_at(0);
   }
 
-  /// Reads from the position, or from the beginning if the file was truncated or replaced after the position was
-  /// recorded.
+  /// Reads at the position `from`. If the file has been truncated or replaced since that position was recorded, reads
+  /// from the beginning instead.
   [[nodiscard]] result<file_chunk> read_from(const file_position& from, std::uint32_t bytes_max) const {
     const auto current = position_at(std::min(from.offset, size_));
     if (!current) return fail(current.error());
@@ -94,10 +94,10 @@ class text_file {
     const std::uint64_t offset = is_same_content ? from.offset : 0;
     auto text = read(offset, std::min<std::uint64_t>(bytes_max, size_ - offset));
     if (!text) return fail(text.error());
-    const bool is_full = fit_text(*text, bytes_max);
+    const bool is_chunk_full = fit_text(*text, bytes_max);
     auto next = position_at(offset + text->size());
     if (!next) return fail(next.error());
-    return file_chunk{*std::move(text), *std::move(next), /*is_at_end=*/!is_full};
+    return file_chunk{*std::move(text), *std::move(next), /*is_at_end=*/!is_chunk_full};
   }
 
  private:
@@ -153,7 +153,7 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
 
   if (const auto rotated = find_rotated(path, from.file)) {
     auto rest = rotated->read_from(from, bytes_max);
-    // Until the new file has content, the writer may still use the old one.
+    // Until the new file has content, the process that logs may still append to the rotated file.
     if (!rest || !file || file->is_empty()) return rest;
     rest->is_at_end = false;
     if (!rest->text.empty()) return rest;

@@ -15,7 +15,8 @@ class followed_file : public ::testing::Test {
   static void append(const std::filesystem::path& path, const std::string& text) {
     std::ofstream{path, std::ios::app} << text;
   }
-  void open(std::int32_t last_lines) { position_ = read_chunk(path_, {.last_lines = last_lines}).value().next; }
+  /// A negative `last_lines` seeks to the beginning of the file.
+  void seek(std::int32_t last_lines) { position_ = read_chunk(path_, {.last_lines = last_lines}).value().next; }
 
   std::string read_rest(std::uint32_t bytes_max = 4096) {
     std::string text;
@@ -30,7 +31,7 @@ class followed_file : public ::testing::Test {
   }
 
   std::string read_last(std::int32_t lines) {
-    open(lines);
+    seek(lines);
     return read_rest();
   }
 
@@ -56,7 +57,7 @@ TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_ar
 TEST_F(followed_file, never_splits_a_character_between_chunks) {
   append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
   for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
-    open(/*last_lines=*/-1);
+    seek(/*last_lines=*/-1);
     EXPECT_EQ(read_rest(size), "aä€😀\n\n😀😀?? z\n") << size;
   }
   append(path_, "\xe2\x82");
@@ -67,7 +68,7 @@ TEST_F(followed_file, never_splits_a_character_between_chunks) {
 
 TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since) {
   append(path_, "first\n");
-  open(/*last_lines=*/0);
+  seek(/*last_lines=*/0);
   for (const auto* text : {"2\n", "longer than before\n"}) {
     std::ofstream{path_} << text;
     EXPECT_EQ(read_rest(), text);
@@ -76,7 +77,7 @@ TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since
 
 TEST_F(followed_file, loses_no_line_in_a_rotation) {
   append(path_, "1\n");
-  open(/*last_lines=*/-1);
+  seek(/*last_lines=*/-1);
   std::filesystem::rename(path_, rotated_);
   EXPECT_EQ(read_rest(), "1\n");
   append(path_, "");
@@ -88,7 +89,7 @@ TEST_F(followed_file, loses_no_line_in_a_rotation) {
 
 TEST_F(followed_file, fails_while_it_is_deleted_and_continues_with_the_new_file) {
   append(path_, "1\n");
-  open(/*last_lines=*/0);
+  seek(/*last_lines=*/0);
   std::filesystem::remove(path_);
   EXPECT_FALSE(read_chunk(path_, {.from = position_}));
   append(path_, "2\n");

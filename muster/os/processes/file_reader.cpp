@@ -77,7 +77,8 @@ void file_reader::post(const std::filesystem::path& path, std::function<result<n
     --waiting_reads_;
     return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
   }
-  // Files in one directory usually share a file system. If it hangs, their reads block only that directory's lane.
+  // The reads in one lane may occupy only a few threads. Each directory gets its own lane, so that a directory on a
+  // hanging file system cannot block all threads.
   jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [this, read = std::move(read), done] {
     auto chunk = read();
     --waiting_reads_;

@@ -11,10 +11,10 @@
 namespace muster::os {
 
 /// Reads the files that administrators may see: the standard streams of this process and of servers, and the logs that
-/// a server's descriptor lists. Any thread may call it, and no call waits for a file. An idle reader has no thread.
+/// a server's descriptor lists. Any thread may request a read. Reads run on background threads, which end when idle.
 class file_reader {
  public:
-  /// The values of Ice.StdOut and Ice.StdErr.
+  /// The file names from the properties Ice.StdOut and Ice.StdErr.
   struct streams {
     std::string output;
     std::string errors;
@@ -23,7 +23,7 @@ class file_reader {
   void read_own_file(const streams& own_streams, const node_protocol::file_read& request,
                      const node_protocol::inspection_done& done);
   /// If this process runs as root, it reads the file as the server's user. So neither a server descriptor nor a
-  /// symbolic link can expose a file that the server cannot read. `allows_root` is
+  /// symbolic link can expose a file that the server cannot read. `allows_root` is the value of the property
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);

@@ -8,16 +8,16 @@ namespace muster::os {
 namespace {
 
 bool set_file_user(uid_t user, gid_t group, const std::vector<gid_t>& groups) {
-  // The C library's setgroups would change all threads.
+  // Make the system call directly, because the C library's setgroups would change the groups of all threads.
 #ifdef SYS_setgroups32
-  const bool has_groups = ::syscall(SYS_setgroups32, groups.size(), groups.data()) == 0;
+  const bool groups_set = ::syscall(SYS_setgroups32, groups.size(), groups.data()) == 0;
 #else
-  const bool has_groups = ::syscall(SYS_setgroups, groups.size(), groups.data()) == 0;
+  const bool groups_set = ::syscall(SYS_setgroups, groups.size(), groups.data()) == 0;
 #endif
   ::setfsgid(group);
   ::setfsuid(user);
   // setfsgid and setfsuid return the previous id and report no failure, so call them again to check the result.
-  return has_groups && static_cast<gid_t>(::setfsgid(group)) == group && static_cast<uid_t>(::setfsuid(user)) == user;
+  return groups_set && static_cast<gid_t>(::setfsgid(group)) == group && static_cast<uid_t>(::setfsuid(user)) == user;
 }
 
 }  // namespace

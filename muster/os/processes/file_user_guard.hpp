@@ -16,7 +16,7 @@ class file_user_guard {
   file_user_guard& operator=(const file_user_guard&) = delete;
   ~file_user_guard();
 
-  /// False if the system has refused the switch.
+  /// False if the system has refused the switch to the other account.
   [[nodiscard]] bool is_active() const noexcept { return is_active_; }
 
  private:

@@ -24,7 +24,7 @@ void job_queues::stop() {
     const std::lock_guard lock{mutex_};
     is_stopping_ = true;
   }
-  changed_.notify_all();
+  wake_up_.notify_all();
   threads_.join();
 }
 
@@ -47,11 +47,11 @@ void job_queues::enter_lane(queue_map::iterator queue) {
 void job_queues::make_runnable(queue_map::iterator queue) {
   runnable_.push_back(queue);
   // If no thread can be added, the job waits until a busy thread is free.
-  if (runnable_.size() > thread_count_ - busy_count_) add_thread();
-  changed_.notify_one();
+  if (runnable_.size() > thread_count_ - busy_thread_count_) add_thread();
+  wake_up_.notify_one();
 }
 
-void job_queues::finish_front(queue_map::iterator queue) {
+void job_queues::finish_first_job(queue_map::iterator queue) {
   const auto lane = lanes_.find(queue->second.front().lane);
   if (auto& waiting = lane->second.waiting; !waiting.empty()) {
     make_runnable(waiting.front());
@@ -70,7 +70,7 @@ void job_queues::finish_front(queue_map::iterator queue) {
 bool job_queues::wait_for_job(std::unique_lock<std::mutex>& lock) {
   constexpr std::chrono::milliseconds idle_max{500};
   const auto is_needed = [&] { return !runnable_.empty() || is_stopping_; };
-  if (!changed_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_min_) changed_.wait(lock, is_needed);
+  if (!wake_up_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_min_) wake_up_.wait(lock, is_needed);
   return !runnable_.empty();
 }
 
@@ -80,13 +80,13 @@ void job_queues::run_jobs() {
     const auto queue = runnable_.front();
     runnable_.pop_front();
     task work = std::move(queue->second.front().work);
-    ++busy_count_;
+    ++busy_thread_count_;
     lock.unlock();
     work();
     work.reset();
     lock.lock();
-    --busy_count_;
-    finish_front(queue);
+    --busy_thread_count_;
+    finish_first_job(queue);
   }
   --thread_count_;
 }

@@ -14,9 +14,10 @@
 
 namespace muster::os {
 
-/// Runs jobs that may block. Jobs of one *queue* run one at a time, in their order. Each job also names a *lane*: the
-/// resource that it may wait for. A lane occupies at most `lane_width` threads, so a slow resource does not delay the
-/// other lanes. Threads are added on demand, and end when they are idle. Any thread may post.
+/// Runs jobs that may block. Jobs of one *queue* run one at a time, in the order of posting. Each job also names a
+/// *lane*: the resource that the job may wait for, such as a directory. At most `lane_width` jobs of one lane run at a
+/// time, so a slow resource cannot occupy all threads. Threads are added on demand, and end when they are idle. Any
+/// thread may post.
 class job_queues {
  public:
   static constexpr std::size_t lane_width = 4;
@@ -30,7 +31,7 @@ class job_queues {
   /// Starts one permanent thread, so that jobs run even when the process cannot create more threads.
   [[nodiscard]] result<void> start();
   void post(const std::string& queue, std::string lane, task work);
-  /// Waits for the posted jobs, and drops jobs that are posted later. A job must not call it.
+  /// Waits for the posted jobs, and drops jobs that are posted later. A job must not call `stop`.
   void stop();
 
  private:
@@ -51,18 +52,18 @@ class job_queues {
   bool add_thread();
   void enter_lane(queue_map::iterator queue);
   void make_runnable(queue_map::iterator queue);
-  void finish_front(queue_map::iterator queue);
-  /// False if the thread should end.
+  void finish_first_job(queue_map::iterator queue);
+  /// Returns false if the calling thread should end.
   bool wait_for_job(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
-  std::condition_variable changed_;
+  std::condition_variable wake_up_;
   queue_map queues_;
   std::map<std::string, lane_state> lanes_;
   std::deque<queue_map::iterator> runnable_;
   std::size_t thread_count_{0};
   std::size_t threads_min_{0};
-  std::size_t busy_count_{0};
+  std::size_t busy_thread_count_{0};
   bool is_stopping_{false};
   thread_group threads_{"server-jobs"};
 };

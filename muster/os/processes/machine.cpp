@@ -12,7 +12,7 @@
 namespace muster::os {
 namespace {
 
-std::int32_t count_sockets() {
+std::int32_t count_processor_sockets() {
   std::set<int> sockets;
   for (int processor = ::get_nprocs_conf() - 1; processor >= 0; --processor) {
     std::ifstream file{fmt::format("/sys/devices/system/cpu/cpu{}/topology/physical_package_id", processor)};
@@ -36,7 +36,7 @@ descriptor::node_facts machine_facts(std::string node_name, const std::filesyste
       .machine = names.machine,
       .data_directory = data_directory.string(),
       .processors = ::get_nprocs(),
-      .processor_sockets = processor_sockets > 0 ? processor_sockets : count_sockets(),
+      .processor_sockets = processor_sockets > 0 ? processor_sockets : count_processor_sockets(),
   };
 }
 

@@ -15,7 +15,7 @@ TEST(machine, counts_its_sockets_unless_they_are_configured) {
   EXPECT_EQ(facts.os, "Linux");
   EXPECT_GE(facts.processor_sockets, 1);
   EXPECT_LE(facts.processor_sockets, facts.processors);
-  EXPECT_EQ(machine_facts("node1", "/data", 77).processor_sockets, 77);
+  EXPECT_EQ(machine_facts("node1", "/data", /*processor_sockets=*/77).processor_sockets, 77);
 }
 
 TEST(machine, has_the_load_that_the_c_library_reports) {

@@ -18,7 +18,7 @@ result<file_descriptor> lock_for_node(const directory& state_dir) {
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return state_dir.failure("lock", "lock");
     return fail(errc::locked, "another node (pid {}) uses this directory; each node needs its own",
-                state_dir.read("lock", 16));
+                state_dir.read("lock", /*bytes_max=*/16));
   }
   const std::string pid = std::to_string(::getpid());
   if (::ftruncate(lock.get(), 0) != 0 || ::write(lock.get(), pid.data(), pid.size()) < 0) {
@@ -27,25 +27,27 @@ result<file_descriptor> lock_for_node(const directory& state_dir) {
   return lock;
 }
 
-/// Whether the process was started with `--Ice.Config=<servers>/<id>/config/config`.
-bool is_configured_in(const directory& servers, const listed_process& child) {
+/// Whether `child` was started with `--Ice.Config=<servers>/<id>/config/config`.
+bool has_config_file_in(const directory& servers, const listed_process& child) {
   constexpr std::string_view option = "--Ice.Config=";
   return std::ranges::any_of(command_line_of(child.pid), [&](const std::string& argument) {
     if (!argument.starts_with(option)) return false;
-    // In a container the same path may mean another directory, so resolve it from the root of the parent process.
+    // The parent process may run in a container, where the same path means another directory. So resolve the path
+    // from the parent's root directory.
     const std::filesystem::path file = fmt::format("/proc/{}/root/{}", child.parent, argument.substr(option.size()));
     std::error_code ignored;
     return std::filesystem::equivalent(file.parent_path().parent_path().parent_path(), servers.path(), ignored);
   });
 }
 
-/// icegridnode takes no lock and keeps no file open, so only its running servers show which directory it uses.
-result<void> check_no_stock_node(const directory& servers) {
+/// Fails if IceGrid's own daemon, icegridnode, runs servers from this directory. That daemon takes no lock and keeps no
+/// file open, so the only evidence is the command lines of its servers.
+result<void> check_no_icegridnode(const directory& servers) {
   const auto running = list_processes();
   for (const listed_process& node : running) {
     if (node.name != "icegridnode") continue;
     for (const listed_process& child : running) {
-      if (child.parent != node.pid || !is_configured_in(servers, child)) continue;
+      if (child.parent != node.pid || !has_config_file_in(servers, child)) continue;
       return fail(errc::locked, "icegridnode (pid {}) runs servers in this directory; stop it first", node.pid);
     }
   }
@@ -63,14 +65,15 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
   if (!lock_file) return fail(lock_file.error());
 
   auto servers_dir = directory::open_or_make(top->path_of("servers"));
-  auto distrib_dir = directory::open_or_make(top->path_of("distrib"));  // ${application.distrib} points here
+  // The descriptor variable ${application.distrib} expands to a path in this directory.
+  auto distrib_dir = directory::open_or_make(top->path_of("distrib"));
   auto disabled_dir = state_dir->open_or_make_child("disabled", /*owner=*/std::nullopt);
   auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
   auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
   for (const auto* opened : {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir}) {
     if (!*opened) return fail(opened->error());
   }
-  if (auto checked = check_no_stock_node(*servers_dir); !checked) return fail(checked.error());
+  if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
   return node_directory{top->path(),
                         *std::move(lock_file),
                         *std::move(servers_dir),

@@ -7,8 +7,8 @@
 
 namespace muster::os {
 
-/// The node's data directory (IceGrid.Node.Data), open and locked. The node keeps its own state in `muster/`, where
-/// servers that run under other accounts cannot change it.
+/// A node daemon's data directory (IceGrid.Node.Data), open and locked. The daemon keeps its own state in the
+/// subdirectory `muster/`, where servers that run under other accounts cannot change it.
 struct node_directory {
   std::filesystem::path path;  ///< absolute
   file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid

@@ -24,12 +24,12 @@ result<process> process::open(pid_t pid) {
 
 bool process::has_ended() const {
   pollfd ready{fd(), POLLIN, 0};
-  return ::poll(&ready, 1, 0) > 0;
+  return ::poll(&ready, 1, /*timeout=*/0) > 0;
 }
 
 result<void> process::signal(int number) const {
   const auto send = [&](int signo) { return ::syscall(SYS_pidfd_send_signal, fd(), signo, nullptr, 0) == 0; };
-  // Signal 0 tests that the process exists. While it does, its group id cannot be reused.
+  // Signal 0 tests that the process exists. As long as it exists, no other process group can get the id `group_`.
   if (number == SIGKILL && send(0)) ::killpg(group_, SIGKILL);
   if (send(number) || errno == ESRCH) return {};
   const std::string reason = system_message(errno);
@@ -38,10 +38,12 @@ result<void> process::signal(int number) const {
 
 process_exit process::reap() const {
   siginfo_t info{};
-  if (::waitid(P_PIDFD, static_cast<id_t>(fd()), &info, WEXITED) != 0) return {false, "an unknown exit status"};
+  if (::waitid(P_PIDFD, static_cast<id_t>(fd()), &info, WEXITED) != 0) {
+    return {/*has_failed=*/false, "an unknown exit status"};
+  }
   const int status = info.si_status;
   if (info.si_code == CLD_EXITED) return {status != 0, fmt::format("exit code {}", status)};
-  // Like icegridnode, count only these signals as failures.
+  // Like IceGrid's icegridnode, count only these signals as failures.
   const bool is_crash =
       status == SIGABRT || status == SIGBUS || status == SIGFPE || status == SIGILL || status == SIGSEGV;
   return {is_crash, "signal " + signal_name(status)};
@@ -52,8 +54,8 @@ std::optional<process> process::terminate_next_in_group() const {
   for (const listed_process& listed : list_processes()) {
     if (listed.group != group_) continue;
     auto member = open(listed.pid);
-    // Call `has_ended` after getpgid. If the process still runs then, its pid was not reused, so getpgid described this
-    // process.
+    // getpgid takes a pid, which another process may reuse once `member` has ended. So check `has_ended` afterwards: if
+    // `member` still runs, getpgid has returned the group of `member`.
     if (!member || ::getpgid(listed.pid) != group_ || member->has_ended()) continue;
     member->group_ = group_;
     if (member->signal(SIGTERM)) return *std::move(member);

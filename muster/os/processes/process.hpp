@@ -15,8 +15,8 @@ struct process_exit {
   std::string cause;  ///< "exit code 3", "signal SIGSEGV"
 };
 
-/// A process of a server, held by a pidfd: signals cannot reach a later process with the same pid.
-/// The destructor leaves it running.
+/// A handle to a server's process. It uses a pidfd, so its signals cannot reach a later process with the same pid.
+/// The destructor leaves the process running.
 class process {
  public:
   /// Assumes that the process leads its process group. Fails with `not_found` if no process has the pid.
@@ -27,14 +27,14 @@ class process {
   [[nodiscard]] int fd() const { return fd_.get(); }
   [[nodiscard]] bool has_ended() const;
 
-  /// SIGKILL goes to the whole group, because a wrapper script cannot pass it on to its children. Other signals go only
-  /// to the process. It is not an error if the process has ended.
+  /// SIGKILL goes to the whole process group, because the process may be a wrapper script, which cannot pass SIGKILL on
+  /// to its children. Other signals go only to the process. It is not an error if the process has ended.
   [[nodiscard]] result<void> signal(int number) const;
 
-  /// Call it once, after the process has ended. The exit status is known only if the process is a child of the calling
-  /// process.
+  /// Collects the exit status. Call this function once, after the process has ended. The status is known only if the
+  /// process is a child of the calling process.
   [[nodiscard]] process_exit reap() const;
-  /// Sends SIGTERM to one process that is left in the group, and returns that process. Call it after `reap`.
+  /// Sends SIGTERM to one process that remains in the process group, and returns that process. Call `reap` first.
   [[nodiscard]] std::optional<process> terminate_next_in_group() const;
 
  private:
