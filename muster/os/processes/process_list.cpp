@@ -8,7 +8,7 @@
 namespace muster::os {
 
 std::vector<listed_process> list_processes() {
-  constexpr std::size_t status_bytes_needed = 256;
+  constexpr std::size_t stat_bytes_needed = 256;
   std::vector<listed_process> processes;
   const auto proc = directory::open_or_make("/proc");
   if (!proc) return processes;
@@ -16,13 +16,13 @@ std::vector<listed_process> list_processes() {
     listed_process listed;
     if (!(std::istringstream{entry} >> listed.pid)) continue;
     const auto process_dir = proc->open_child(entry);
-    // "pid (name) state parent group ...", where the name may contain anything.
-    const std::string status = process_dir ? process_dir->read("stat", status_bytes_needed) : "";
-    const std::size_t name_begin = status.find('(') + 1;
-    const std::size_t name_end = status.rfind(')');
+    // The file reads "pid (name) state parent group ...". The name may contain spaces and parentheses.
+    const std::string stat_line = process_dir ? process_dir->read("stat", stat_bytes_needed) : "";
+    const std::size_t name_begin = stat_line.find('(') + 1;
+    const std::size_t name_end = stat_line.rfind(')');
     char state{};
-    if (!(std::istringstream{status.substr(name_end + 1)} >> state >> listed.parent >> listed.group)) continue;
-    listed.name = status.substr(name_begin, name_end - name_begin);
+    if (!(std::istringstream{stat_line.substr(name_end + 1)} >> state >> listed.parent >> listed.group)) continue;
+    listed.name = stat_line.substr(name_begin, name_end - name_begin);
     processes.push_back(std::move(listed));
   }
   return processes;

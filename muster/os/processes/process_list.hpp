@@ -17,8 +17,8 @@ struct listed_process {
 /// Returns the processes that are visible in /proc, by ascending pid. Any of them may have ended when this returns.
 [[nodiscard]] std::vector<listed_process> list_processes();
 
-/// Returns an empty list if the process has ended. The call reads the memory of that process, so it may block while
-/// that memory is locked or being paged in.
+/// Returns an empty list if the process has ended. The kernel reads the command line from that process's memory, so the
+/// call may block while that memory is locked or being paged in.
 [[nodiscard]] std::vector<std::string> command_line_of(pid_t pid);
 
 }  // namespace muster::os

@@ -15,16 +15,16 @@ struct surviving_process {
   std::int32_t deactivation_timeout_s{};
 };
 
-/// Keeps one file for each running server, so that a restarted node can find the processes that it started before. A
-/// record is `<boot id> <deactivation timeout> <the process's /proc/self/stat>`. Boot id, pid and start time identify a
-/// process.
-/// Records are not synced, because no process survives a power cut. Calls for different servers may run concurrently.
+/// Keeps a file, the *record*, for each running server, so that a restarted node daemon can find the processes that it
+/// started before. A record reads `<boot id> <deactivation timeout> <the process's /proc/self/stat>`. The last part has
+/// the pid and the start time, which together with the kernel's boot id identify a process. Records are not synced to
+/// disk, because no process survives a power cut. Calls for different servers may run concurrently.
 class process_records {
  public:
-  explicit process_records(const directory& files);
+  explicit process_records(const directory& record_dir);
 
   /// Creates a record with the boot id and the timeout. Pass the result as `spawn_request::record`: the child process
-  /// appends the rest.
+  /// appends its /proc/self/stat.
   [[nodiscard]] result<file_descriptor> create(const std::string& server, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
 
@@ -35,7 +35,7 @@ class process_records {
   /// Fails with `not_found` if the record is incomplete or too long, or if its process has ended.
   [[nodiscard]] result<surviving_process> find(const std::string& server) const;
 
-  const directory& files_;
+  const directory& record_dir_;
   std::string boot_id_{"unknown"};
 };
 

@@ -13,7 +13,7 @@ namespace muster::os {
 result<void> process_table::start(end_handler on_end) {
   poller_ = file_descriptor{::epoll_create1(EPOLL_CLOEXEC)};
   stop_event_ = file_descriptor{::eventfd(0, EFD_CLOEXEC)};
-  if (!poller_ || !stop_event_ || !watch(stop_event_.get(), nullptr)) {
+  if (!poller_ || !stop_event_ || !watch(stop_event_.get(), /*table_entry=*/nullptr)) {
     return fail(errc::unavailable, "cannot watch processes: {}", system_message(errno));
   }
   if (thread_.start([this, handler = std::move(on_end)] { report_ends(handler); })) return {};
@@ -37,7 +37,7 @@ void process_table::report_ends(const end_handler& on_end) const {
       MUSTER_INVARIANT(errno == EINTR, "epoll_wait fails only when it is interrupted");
       continue;
     }
-    if (ready.data.ptr == nullptr) return;  // `stop_event_`
+    if (ready.data.ptr == nullptr) return;  // `stop` has written to `stop_event_`.
     std::unique_lock lock{mutex_};
     // Copy the name, because `reap` may remove the entry while `on_end` runs.
     const std::string server = static_cast<entry_map::value_type*>(ready.data.ptr)->first;
@@ -89,7 +89,9 @@ std::optional<process_exit> process_table::reap(const std::string& server) {
   if (exit_status.has_failed) exit_status.cause += reaped.failure_hint;
   if (reaped.original_exit) exit_status = *reaped.original_exit;
   auto next = reaped.was_sent_sigterm ? reaped.running.terminate_next_in_group() : std::nullopt;
-  if (next && insert(server, {*std::move(next), "", /*was_sent_sigterm=*/true, exit_status})) return std::nullopt;
+  if (next && insert(server, {*std::move(next), /*failure_hint=*/"", /*was_sent_sigterm=*/true, exit_status})) {
+    return std::nullopt;
+  }
   return exit_status;
 }
 

@@ -11,8 +11,8 @@
 
 namespace muster::os {
 
-/// The running servers, with one thread that waits for any of them to end. Calls for different servers may run
-/// concurrently.
+/// Holds the process of each running server, and has one thread that waits for any of them to end. Calls for different
+/// servers may run concurrently.
 class process_table {
  public:
   /// The table's thread calls this once for each process that ends. The process stays in the table until `reap`.
@@ -31,15 +31,15 @@ class process_table {
   /// The server must not be in the table yet. If the process fails, `reap` appends `failure_hint` to
   /// `process_exit::cause`.
   [[nodiscard]] result<void> add(const std::string& server, process running, std::string failure_hint);
-  /// Null if the server has no process. Valid until `reap`.
+  /// Returns null if the server has no process. The pointer is valid until `reap`.
   [[nodiscard]] const process* find(const std::string& server) const;
   [[nodiscard]] std::size_t size() const;
   /// Does nothing if the server has no process.
   [[nodiscard]] result<void> signal(const std::string& server, int number);
-  /// Removes a process whose end was reported, and returns how it ended.
-  /// SIGTERM ends a wrapper script without reaching the program that the script runs. So if the ended process had
-  /// received SIGTERM and its process group has another process, that other process gets SIGTERM too and becomes the
-  /// server's process in the table. In that case the function returns nothing.
+  /// Removes the server's process and returns how it ended. Call it after the table has called the `end_handler`.
+  /// SIGTERM ends a wrapper script without reaching the program that the script runs. So after a SIGTERM, `reap` looks
+  /// for another process in the same process group. If it finds one, it sends that process SIGTERM too, stores it as
+  /// the server's process, and returns nothing.
   [[nodiscard]] std::optional<process_exit> reap(const std::string& server);
 
  private:

@@ -67,12 +67,11 @@ result<void> install_database(const directory& server_dir, const descriptor::dat
   return database_dir->write("DB_CONFIG", grid_node::configuration_text(database), owner);
 }
 
-/// The account to which new files in the directory are given: the directory's owner. Returns nothing unless this
-/// process runs as root.
+/// Returns the directory's owner, who should also own its new files. Returns nothing unless this process runs as root.
 std::optional<account> inherited_owner(const directory& server_dir) {
   struct stat status {};
   if (::geteuid() != 0 || ::fstat(server_dir.fd(), &status) != 0) return std::nullopt;
-  return account{"", status.st_uid, status.st_gid};
+  return account{/*name=*/"", status.st_uid, status.st_gid};
 }
 
 }  // namespace
@@ -104,23 +103,23 @@ std::string server_files::configuration_path(const std::string& server) const {
 }
 
 result<void> server_files::erase(const std::string& server, const std::string& service) const {
-  if (service.empty()) return discard(servers_, server);
+  if (service.empty()) return move_to_trash(servers_, server);
   const std::string name = "data_" + service;
   if (auto checked = check_file_name(name); !checked) return checked;
   const auto server_dir = servers_.open_child(server);
-  if (server_dir) return discard(*server_dir, name);
+  if (server_dir) return move_to_trash(*server_dir, name);
   return server_dir.error().code == errc::not_found ? result<void>{} : fail(server_dir.error());
 }
 
-result<void> server_files::discard(const directory& parent, const std::string& name) const {
+result<void> server_files::move_to_trash(const directory& parent, const std::string& name) const {
   struct stat status {};
   if (::fstatat(parent.fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) {
     return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
   }
-  // Use the inode number as the name, because it is unique in the trash.
+  // Name the entry in the trash after its inode number, which no other entry there has.
   if (::renameat(parent.fd(), name.c_str(), trash_.fd(), std::to_string(status.st_ino).c_str()) == 0) return {};
-  // The move fails if the trash is on another file system. Then delete in place. This must not be cancelled, because a
-  // restarted node finishes only the deletions in the trash.
+  // The move fails if the trash is on another file system. Then delete in place, and ignore `cancel_emptying`: after a
+  // restart the node empties the trash, but it would not finish this deletion.
   return remove_tree(parent, name, /*is_cancelled=*/std::atomic<bool>{false});
 }
 

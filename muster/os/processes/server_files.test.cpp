@@ -9,6 +9,7 @@ using ::testing::EndsWith;
 using ::testing::HasSubstr;
 using hosted_files = host_fixture;
 
+/// The IceBox server "s", with the services "a" and "b" and the database "db".
 descriptor::server_plan icebox_plan() {
   return {
       .id = "s", .communicators = {{}, {"a", {{"A", "1"}}}, {"b", {}}}, .databases = {{"db", {{"set_flags", "X"}}}}};
@@ -39,7 +40,7 @@ TEST_F(hosted_files, that_exist_before_the_node_starts_are_adopted_with_all_thei
   const auto existing_files = {"revision", "data/deep/file", "data_old/file", "dbs/old/file"};
   for (const char* name : existing_files) put_file(server_dir / name);
   put_file(server_dir / "config/config_old");
-  put_file(data / "servers/notes.txt");
+  put_file(data_dir / "servers/notes.txt");
   reopen();
   ASSERT_EQ(host->found_servers().size(), 1U);
   EXPECT_EQ(host->found_servers()[0].id, "s");
@@ -57,17 +58,17 @@ TEST_F(hosted_files, are_erased_for_one_service_or_the_whole_server) {
   EXPECT_EQ(perform("s", grid_node::erase_data{"a"}), "");
   EXPECT_FALSE(exists(server_dir / "data_a"));
   EXPECT_TRUE(exists(server_dir / "data_b"));
-  // "" erases the whole server. The later erasures find nothing, which is not an error.
+  // "" erases the whole server. The second and third calls find nothing to erase, which is not an error.
   for (const char* service : {"", "", "b"}) EXPECT_EQ(perform("s", grid_node::erase_data{service}), "");
   EXPECT_FALSE(exists(server_dir));
-  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data_dir / "muster/trash"); }));
 }
 
 TEST_F(hosted_files, that_a_stopped_node_left_in_the_trash_are_deleted) {
   host.reset();
-  put_file(data / "muster/trash/1/file");
+  put_file(data_dir / "muster/trash/1/file");
   reopen();
-  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data_dir / "muster/trash"); }));
 }
 
 TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
@@ -79,7 +80,7 @@ TEST_F(hosted_files, cannot_have_names_that_escape_their_directory) {
   EXPECT_THAT(install({.id = "s", .communicators = {{"a/../../x"}}}), is_refused);
   EXPECT_THAT(install({.id = "s", .databases = {{".."}}}), is_refused);
   EXPECT_THAT(perform("s", grid_node::erase_data{"a/.."}), is_refused);
-  EXPECT_TRUE(is_empty(data / "servers"));
+  EXPECT_TRUE(is_empty(data_dir / "servers"));
 }
 
 TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) {
@@ -98,14 +99,14 @@ TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) 
   create_symlink(outside.parent_path(), server_dir / "config");
   EXPECT_THAT(install(icebox_plan()), HasSubstr("symbolic link"));
   EXPECT_EQ(perform("s", grid_node::erase_data{}), "");
-  EXPECT_TRUE(tests::eventually([&] { return is_empty(data / "muster/trash"); }));
+  EXPECT_TRUE(tests::eventually([&] { return is_empty(data_dir / "muster/trash"); }));
   EXPECT_EQ(text_of(outside), "kept");
   EXPECT_EQ(status_of(outside).st_uid, ::geteuid());
 }
 
 TEST_F(hosted_files, keep_a_server_disabled_until_it_is_enabled_or_erased) {
-  for (const char* id : {"disabled", "enabled", "erased"}) post(id, grid_node::store_enabled{false});
-  post("enabled", grid_node::store_enabled{true});
+  for (const char* id : {"disabled", "enabled", "erased"}) post(id, grid_node::store_enabled{/*is_enabled=*/false});
+  post("enabled", grid_node::store_enabled{/*is_enabled=*/true});
   post("erased", grid_node::erase_data{});
   reopen();
   ASSERT_EQ(host->found_servers().size(), 1U);
@@ -114,11 +115,11 @@ TEST_F(hosted_files, keep_a_server_disabled_until_it_is_enabled_or_erased) {
 }
 
 TEST_F(hosted_files, are_refused_to_a_second_node) {
-  const auto second = server_host::open({data}, {});
+  const auto second = server_host::open({data_dir}, {});
   ASSERT_FALSE(second);
   EXPECT_EQ(second.error().message,
             fmt::format("IceGrid.Node.Data={}: another node (pid {}) uses this directory; each node needs its own",
-                        data.string(), ::getpid()));
+                        data_dir.string(), ::getpid()));
 }
 
 }  // namespace

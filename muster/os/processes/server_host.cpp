@@ -17,14 +17,14 @@
 namespace muster::os {
 namespace {
 
-/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. This lane is for jobs that
-/// never block. `lane_of` chooses the lane of each action.
+/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. `lane_of` chooses the lane of
+/// each action. The quick lane is for jobs that never block.
 constexpr const char* quick_lane = "quick";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
 std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
 std::string lane_of(const grid_node::erase_data&) { return "erase"; }
-std::string lane_of(const grid_node::store_enabled&) { return "sync"; }
+std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
 std::string lane_of(const grid_node::signal_process&) { return quick_lane; }
 
 tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
@@ -38,16 +38,16 @@ tl::unexpected<error> property_error(std::string_view property, const std::files
 /// the events of each server in order.
 class server_host::parts {
  public:
-  parts(node_directory node, const std::string& output, bool allows_root, callbacks report)
+  parts(node_directory node, const std::string& output, bool allows_root, callbacks handlers)
       : node_{std::move(node)},
-        output_{output},
+        output_dir_{output},
         allows_root_{allows_root},
-        report_{std::move(report)},
+        handlers_{std::move(handlers)},
         launcher_{output} {}
   ~parts() { stop(); }
 
   const std::filesystem::path& data_directory() const { return node_.path; }
-  const std::filesystem::path& output_directory() const { return output_; }
+  const std::filesystem::path& output_directory() const { return output_dir_; }
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
 
   result<void> start() {
@@ -68,7 +68,7 @@ class server_host::parts {
   void perform(grid_node::host_action action) {
     const std::string server = action.server;
     std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
-    jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { report_.done(outcome_of(queued)); });
+    jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
   }
 
  private:
@@ -88,13 +88,15 @@ class server_host::parts {
     for (surviving_process& survivor : *survivors) {
       by_id[survivor.server].pid = survivor.process.pid();
       by_id[survivor.server].deactivation_timeout_s = survivor.deactivation_timeout_s;
-      if (auto added = processes_.add(survivor.server, std::move(survivor.process), ""); !added) return added;
+      if (auto added = processes_.add(survivor.server, std::move(survivor.process), /*failure_hint=*/""); !added) {
+        return added;
+      }
     }
     for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
     return {};
   }
 
-  grid_node::action_done outcome_of(const grid_node::host_action& action) {
+  grid_node::action_done execute(const grid_node::host_action& action) {
     auto outcome = check_file_name(action.server);
     if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
@@ -165,23 +167,23 @@ class server_host::parts {
 
   void report_end(const std::string& server) {
     auto exit_status = processes_.reap(server);
-    if (!exit_status) return;  // Another process of its group still runs.
+    if (!exit_status) return;  // Another process in the server's process group still runs.
     records_.remove(server);
-    report_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
+    handlers_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
   }
 
   void empty_trash() {
-    // This queue name cannot collide with a server's id, because ids contain no slash.
-    jobs_.post("/trash", "trash", [this] {
+    // The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
+    jobs_.post(/*queue=*/"/trash", /*lane=*/"trash", [this] {
       const auto emptied = files_.empty_trash();
-      if (!emptied && report_.trash_failed) report_.trash_failed(emptied.error());
+      if (!emptied && handlers_.trash_failed) handlers_.trash_failed(emptied.error());
     });
   }
 
   const node_directory node_;
-  const std::filesystem::path output_;
+  const std::filesystem::path output_dir_;
   const bool allows_root_;
-  const callbacks report_;
+  const callbacks handlers_;
   const server_launcher launcher_;
   const process_records records_{node_.processes};
   server_files files_{node_};
@@ -190,7 +192,7 @@ class server_host::parts {
   job_queues jobs_;
 };
 
-result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks report) {
+result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks handlers) {
   auto node = node_directory::open(settings.data_directory);
   if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
   std::string output;
@@ -199,7 +201,7 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
     if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
     output = logs->path();
   }
-  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(report));
+  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(handlers));
   if (auto started = state->start(); !started) return fail(started.error());
   return std::unique_ptr<server_host>{new server_host{std::move(state)}};
 }

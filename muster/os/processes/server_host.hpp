@@ -10,8 +10,8 @@
 
 namespace muster::os {
 
-/// Performs a node's actions on this machine: it owns the node's data directory and the processes of its servers. An
-/// idle host has two threads. Any thread may call it.
+/// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
+/// data directory and the processes of its servers. An idle host has two threads. Any thread may call the host.
 class server_host {
  public:
   struct options {
@@ -26,23 +26,23 @@ class server_host {
     std::function<void(grid_node::action_done)> done;
     /// For a server in `found_servers`, this may be called before `open` returns.
     std::function<void(grid_node::process_ended)> ended;
-    /// Some data of removed servers could not be deleted. The host tries again at the next removal, and so does the
-    /// next host that opens the directory. Optional.
+    /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
+    /// next `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
   };
 
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
   /// Raises this process's soft limit of open files, because each running server needs a file descriptor. The servers
   /// themselves get the original limit.
-  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& settings, callbacks report);
+  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& settings, callbacks handlers);
 
   server_host(const server_host&) = delete;
   server_host& operator=(const server_host&) = delete;
   ~server_host();
 
-  /// The absolute path, for `machine_facts`.
+  /// Returns an absolute path.
   [[nodiscard]] const std::filesystem::path& data_directory() const;
-  /// The absolute path, or empty if none is configured; for `grid_node::configuration`.
+  /// Returns an absolute path, or an empty one if no output directory is configured.
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
@@ -51,7 +51,7 @@ class server_host {
   void perform(grid_node::host_action action);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
-  /// running, and the next host finds them. The destructor calls `stop`, too; a callback must not.
+  /// running, and the next `open` finds them. The destructor calls `stop`, too. Never call `stop` from a callback.
   void stop();
 
  private:

@@ -30,7 +30,7 @@ bool has_children() { return ::waitpid(-1, nullptr, WNOHANG) >= 0; }
 
 class hosted_process : public host_fixture {
  public:
-  /// The output of the server, or the reason why it did not start.
+  /// Runs the server until it ends. Returns its standard output, or the reason why it did not start.
   std::string run(const descriptor::server_plan& plan) {
     remove(logs / "s.out");
     if (const auto done = start(plan); done.failure) return done.failure->message;
@@ -73,7 +73,7 @@ TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   const file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
   const file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
   ignore_write_signals();
-  // Without `true`, the shell might replace itself with `ls`, which opens one more file.
+  // Without `true`, the shell might replace itself with `ls`, and `ls` would list the file descriptor that it opens.
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
   // A shell would clear the signal mask itself, so `cat` runs without a shell.
   EXPECT_THAT(run({.id = "s", .executable = "cat", .options = {"--", "/proc/self/status"}, .communicators = {{}}}),
@@ -118,7 +118,7 @@ TEST_F(hosted_process, that_cannot_start_reports_the_reason_and_leaves_no_proces
               AllOf(HasSubstr("working directory '/missing'"), is_missing));
   EXPECT_EQ(run_as("no-such-user", ""), "the user 'no-such-user' has no account on this machine");
   EXPECT_FALSE(has_children());
-  EXPECT_TRUE(is_empty(data / "muster/processes"));
+  EXPECT_TRUE(is_empty(data_dir / "muster/processes"));
 }
 
 TEST_F(hosted_process, counts_as_failed_after_a_nonzero_exit_code_or_a_crash) {
@@ -169,15 +169,15 @@ TEST_F(hosted_process, is_found_and_watched_after_its_node_restarts) {
 }
 
 TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
-  // The killed node's servers become children of the test, so the test can detect a server that the restarted node does
-  // not find.
+  // Adopt the killed node's servers as children. If the restarted node misses a server, that server is not killed
+  // below, and the last `has_children` detects it.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   host.reset();
   const pid_t node = ::fork();
   ASSERT_GE(node, 0);
   if (node == 0) {
-    // The node kills itself as soon as the first of its four spawn actions is done.
-    host = server_host::open({data, logs}, {[](const auto&) { ::kill(::getpid(), SIGKILL); }, {}}).value();
+    // The forked process plays the node. It kills itself as soon as the first of its four spawn actions is done.
+    host = server_host::open({data_dir, logs}, {[](const auto&) { ::kill(::getpid(), SIGKILL); }, {}}).value();
     for (const char* id : {"a", "b", "c", "d"}) {
       post(id, grid_node::spawn_process{configured(shell("exec sleep 300", id))});
     }
@@ -186,9 +186,9 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
   ::waitpid(node, nullptr, 0);
   ::prctl(PR_SET_CHILD_SUBREAPER, 0, 0, 0, 0);
   ASSERT_TRUE(has_children());
-  // A forked server inherits the node's lock file, and holds the lock until it has written its record in
-  // muster/processes. Wait for that.
-  ::flock(file_descriptor{::open((data / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
+  // A forked server inherits the node's lock, and holds it until the server has recorded its pid in muster/processes.
+  // Wait until all servers have done so.
+  ::flock(file_descriptor{::open((data_dir / "muster/lock").c_str(), O_RDONLY)}.get(), LOCK_EX);
   reopen();
   for (const auto& found : host->found_servers()) {
     if (found.pid != 0) signal_and_wait("KILL", found.id);
@@ -198,9 +198,10 @@ TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
 
 TEST_F(hosted_process, is_not_confused_with_another_that_had_its_pid) {
   const pid_t pid = start(sleeper).pid;
-  const auto records = data / "muster/processes";
+  const auto records = data_dir / "muster/processes";
   const std::string record = text_of(records / "s");
   const std::string init_stat = text_of("/proc/1/stat");
+  // Add three bad records: with another boot id, with another start time, and without a pid.
   put_file(records / "other-boot", "x" + record);
   put_file(records / "other-time", record.substr(0, record.find('(')) + init_stat.substr(init_stat.find('(')));
   put_file(records / "never-started", record.substr(0, record.find(' ')) + " 0 ");
@@ -224,13 +225,13 @@ TEST_F(hosted_process, leaves_no_files_threads_or_zombies_in_a_thousand_cycles) 
       post(id, grid_node::signal_process{"TERM"});
     }
     for (const auto& [id, ticket] : tickets) {
-      ASSERT_GT(outcome(ticket).pid, 0);
+      ASSERT_GT(wait_for_action(ticket).pid, 0);
       EXPECT_EQ(wait_for_end(id).cause, "signal SIGTERM");
     }
   }
   EXPECT_LE(entries_in("/proc/self/fd"), files);
   EXPECT_FALSE(has_children());
-  EXPECT_TRUE(is_empty(data / "muster/processes"));
+  EXPECT_TRUE(is_empty(data_dir / "muster/processes"));
   EXPECT_TRUE(tests::eventually([&] { return entries_in("/proc/self/task") <= threads; }));
 }
 

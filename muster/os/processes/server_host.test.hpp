@@ -36,7 +36,7 @@ inline struct stat status_of(const std::filesystem::path& file) {
   return status;
 }
 
-/// A host on a scratch directory. Its servers run as the test's user, or, if that is root, as the user `nobody`.
+/// A `server_host` on a scratch directory. Servers run as the test's user, or as `nobody` if the test runs as root.
 class host_fixture : public ::testing::Test {
  public:
   using action = decltype(grid_node::host_action::content);
@@ -55,10 +55,10 @@ class host_fixture : public ::testing::Test {
 
   void reopen(bool allows_root = false) {
     host.reset();
-    host =
-        server_host::open({data, logs, allows_root}, {[this](const auto& done) { add_event(done_, done.ticket, done); },
-                                                      [this](const auto& end) { add_event(ended_, end.server, end); }})
-            .value();
+    host = server_host::open({data_dir, logs, allows_root},
+                             {[this](const auto& done) { add_event(done_, done.ticket, done); },
+                              [this](const auto& end) { add_event(ended_, end.server, end); }})
+               .value();
   }
 
   std::uint64_t post(const std::string& id, action content) {
@@ -66,17 +66,18 @@ class host_fixture : public ::testing::Test {
     return last_ticket_;
   }
 
-  grid_node::action_done outcome(std::uint64_t ticket) {
+  grid_node::action_done wait_for_action(std::uint64_t ticket) {
     auto done = take_event(done_, ticket);
     if (done.pid != 0) ++pending_ends_[done.server];
     return done;
   }
 
-  /// Waits for the action. Returns the message of its failure, or an empty text.
+  /// Waits for the action. Returns the message of its failure, or "" if it succeeds.
   std::string perform(const std::string& id, action content) {
-    return outcome(post(id, std::move(content))).failure.value_or(error{}).message;
+    return wait_for_action(post(id, std::move(content))).failure.value_or(error{}).message;
   }
 
+  /// Adds the properties that a node adds to a plan, such as Ice.StdOut.
   grid_node::shared_plan configured(const descriptor::server_plan& plan) const {
     return std::make_shared<descriptor::server_plan>(grid_node::configure(plan, {.output_directory = logs}));
   }
@@ -85,7 +86,7 @@ class host_fixture : public ::testing::Test {
     return perform(plan.id, grid_node::install_server{configured(plan)});
   }
   grid_node::action_done start(const descriptor::server_plan& plan) {
-    return outcome(post(plan.id, grid_node::spawn_process{configured(plan)}));
+    return wait_for_action(post(plan.id, grid_node::spawn_process{configured(plan)}));
   }
 
   grid_node::process_ended wait_for_end(const std::string& id = "s") {
@@ -105,9 +106,9 @@ class host_fixture : public ::testing::Test {
 
   const bool is_root = ::geteuid() == 0;
   const tests::scratch_directory scratch;
-  const std::filesystem::path data = scratch.path() / "node";
+  const std::filesystem::path data_dir = scratch.path() / "node";
   const std::filesystem::path logs = scratch.path() / "logs";
-  const std::filesystem::path server_dir = data / "servers/s";
+  const std::filesystem::path server_dir = data_dir / "servers/s";
   std::unique_ptr<server_host> host;
 
  private:

@@ -40,18 +40,18 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
   if (path != fmt::format("{}/{}", output_directory_, name)) return file_descriptor{};
 
-  // An operator may have moved the directory away since the last start.
+  // An operator may have moved the directory away since a server was last started.
   const auto logs = directory::open_or_make(output_directory_);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
-  // ELOOP means a symbolic link, and ENXIO means a pipe. The server opens those itself.
+  // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself.
   if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
   struct stat status {};
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
     return file_descriptor{};
   }
   ::fcntl(out.get(), F_SETFL, O_APPEND);  // clears the O_NONBLOCK that `open_file` sets
-  // Ice opens the file again as the server's user, so give the file to that user.
+  // Inside the server, Ice opens the file again as the server's user, so that user must own the file.
   if (user && status.st_uid != user->user && ::fchown(out.get(), user->user, user->group) != 0) {
     return logs->failure("change the owner of", name);
   }

@@ -14,7 +14,7 @@
 namespace muster::os {
 
 /// Starts a server's process from its `server_plan`, and sets up its arguments, environment, Unix groups and output
-/// files. Any thread may call it.
+/// files. Any thread may call the launcher.
 class server_launcher {
  public:
   /// Prepares this process for having many children: raises its limit of open files, and stops ignoring SIGCHLD.
@@ -29,9 +29,10 @@ class server_launcher {
                                                const std::string& configuration, file_descriptor record) const;
 
  private:
-  /// Opens the file named by Ice.StdOut or Ice.StdErr, if it is `<id>.out` or `<id>.err` in the output directory. This
-  /// way the file also receives the output that is written before Ice starts, such as the loader's errors. Any other
-  /// file is left to the server, which opens it with its own rights.
+  /// Opens the file that `property` (Ice.StdOut or Ice.StdErr) names. The server inherits the open file, so even
+  /// output from before Ice starts goes there, such as the dynamic loader's errors.
+  /// The function opens only `<server id>.out` and `<server id>.err` in the output directory. For any other file it
+  /// returns an empty `file_descriptor`, and the server opens the file with its own rights.
   [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
                                                     const std::optional<account>& user) const;
 

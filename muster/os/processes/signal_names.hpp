@@ -7,10 +7,10 @@
 
 namespace muster::os {
 
-/// Reads "SIGTERM", "TERM" or "15". `invalid_argument` if there is no such signal.
+/// Parses "SIGTERM", "TERM" or "15". Fails with `invalid_argument` if there is no such signal.
 [[nodiscard]] result<int> signal_number(std::string_view text);
 
-/// "SIGTERM", or the number if the signal has no name.
+/// Returns a name such as "SIGTERM", or the number if the signal has no name.
 [[nodiscard]] std::string signal_name(int number);
 
 }  // namespace muster::os

@@ -19,8 +19,8 @@ namespace {
 
 enum class spawn_step { record, streams, user, working_directory, configuration, execute };
 
-/// The child sends this through a pipe. It cannot use the memory that vfork shares with the parent, because
-/// ThreadSanitizer turns vfork into fork.
+/// The child sends this to the parent through a pipe. After vfork the two share their memory, but the child cannot rely
+/// on that, because ThreadSanitizer turns vfork into fork.
 struct failed_step {
   spawn_step step{};
   int errno_value{};
@@ -34,9 +34,9 @@ std::vector<char*> pointers_to(const std::vector<std::string>& texts) {
   return out;
 }
 
-/// The child between vfork and exec. It shares the parent's memory, so it must not allocate or lock. It makes its
-/// system calls directly: the C library's setuid would change all threads of the parent, and the sanitizers' wrappers
-/// would mistake the child's files and signal handlers for the parent's.
+/// The code that the child runs between vfork and exec. The child shares the parent's memory, so it must not allocate
+/// or lock. It makes its system calls directly: the C library's setuid would change all threads of the parent, and the
+/// sanitizers' wrappers would mistake the child's files and signal handlers for the parent's.
 class child_setup {
  public:
   child_setup(const spawn_request& request, int report_fd)
@@ -55,7 +55,7 @@ class child_setup {
  private:
   [[noreturn, gnu::noinline]] void run() const {
     ::syscall(SYS_setpgid, 0, 0);
-    // This frees a file descriptor for the next two steps, even if the parent has none left.
+    // The next two steps each open a file. Closing stdin frees a file descriptor, even if the parent has none left.
     ::syscall(SYS_close, STDIN_FILENO);
     if (!write_record()) give_up(spawn_step::record);
     if (!set_streams()) give_up(spawn_step::streams);
@@ -67,7 +67,7 @@ class child_setup {
       give_up(spawn_step::working_directory);
     }
     if (::syscall(SYS_faccessat, AT_FDCWD, request_.configuration.c_str(), R_OK) != 0) {
-      report(spawn_step::configuration);
+      report_failure(spawn_step::configuration);
     }
     reset_signals();
     execute();
@@ -104,20 +104,20 @@ class child_setup {
 
   bool switch_user() const {
 #ifdef SYS_setuid32
-    constexpr long set_groups = SYS_setgroups32, set_group = SYS_setgid32, set_user = SYS_setuid32;
+    constexpr long setgroups_call = SYS_setgroups32, setgid_call = SYS_setgid32, setuid_call = SYS_setuid32;
 #else
-    constexpr long set_groups = SYS_setgroups, set_group = SYS_setgid, set_user = SYS_setuid;
+    constexpr long setgroups_call = SYS_setgroups, setgid_call = SYS_setgid, setuid_call = SYS_setuid;
 #endif
-    return ::syscall(set_groups, request_.groups.size(), request_.groups.data()) == 0 &&
-           ::syscall(set_group, request_.user->group) == 0 && ::syscall(set_user, request_.user->user) == 0;
+    return ::syscall(setgroups_call, request_.groups.size(), request_.groups.data()) == 0 &&
+           ::syscall(setgid_call, request_.user->group) == 0 && ::syscall(setuid_call, request_.user->user) == 0;
   }
 
   static void reset_signals() {
     // The kernel reads zeros as the default action in `rt_sigaction`, and as the empty signal set in `rt_sigprocmask`.
     static constexpr std::array<std::uint64_t, 8> zeros{};
-    constexpr std::size_t set_bytes = NSIG / 8;
-    for (int number = 1; number < NSIG; ++number) ::syscall(SYS_rt_sigaction, number, zeros.data(), nullptr, set_bytes);
-    ::syscall(SYS_rt_sigprocmask, SIG_SETMASK, zeros.data(), nullptr, set_bytes);
+    constexpr std::size_t mask_size = NSIG / 8;
+    for (int number = 1; number < NSIG; ++number) ::syscall(SYS_rt_sigaction, number, zeros.data(), nullptr, mask_size);
+    ::syscall(SYS_rt_sigprocmask, SIG_SETMASK, zeros.data(), nullptr, mask_size);
   }
 
   /// Returns only after a failure, with `errno` set to the most informative error.
@@ -128,20 +128,20 @@ class child_setup {
       ::execvpe(path.c_str(), arguments_.data(), variables_.data());
       const int failure = errno;
       if (failure != ENOENT && failure != ENOTDIR && failure != EACCES) return;
-      // EACCES may come from a directory in PATH that the user cannot enter. So in a search of PATH, an error is kept
-      // only if the file exists.
+      // EACCES may come from a directory in PATH that the user cannot enter. So if there are several paths to try,
+      // remember the error only if the file exists.
       if (request_.paths.size() == 1 || ::syscall(SYS_faccessat, AT_FDCWD, path.c_str(), F_OK) == 0) reason = failure;
     }
     errno = reason;
   }
 
-  void report(spawn_step step) const {
+  void report_failure(spawn_step step) const {
     const failed_step message{step, errno};
     ::syscall(SYS_write, report_fd_, &message, sizeof message);
   }
 
   [[noreturn]] void give_up(spawn_step step) const {
-    report(step);
+    report_failure(step);
     while (true) ::syscall(SYS_exit_group, 127);
   }
 

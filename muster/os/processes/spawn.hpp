@@ -22,23 +22,23 @@ struct spawn_request {
   std::optional<account> user{};
   std::vector<gid_t> groups{};        ///< the supplementary groups; used only if `user` is set
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
-  file_descriptor standard_error{};   ///< likewise
+  file_descriptor standard_error{};   ///< if not open, it is inherited from this process
   rlimit open_files{};                ///< the child's RLIMIT_NOFILE
-  /// The file from which a restarted node daemon learns of the process. The child appends its /proc/self/stat to this
-  /// file, and only then closes its inherited files, which hold the parent's file locks. So if the parent (the node
-  /// daemon) is killed, a restarted node gets those locks only after the child has written this file.
+  /// The child appends its /proc/self/stat to this file, so that the parent (the node daemon) can find the child after
+  /// a restart. The child inherits the daemon's lock on the data directory, and holds it until this file is
+  /// complete. So even if the daemon is killed during `spawn`, the next daemon never reads the file too early.
   file_descriptor record{};
-  std::string configuration{};  ///< the program's configuration file; the child tests if it can read it
+  std::string configuration{};  ///< path of the configuration file; the child tests whether it can read the file
 };
 
 struct spawned_process {
   pid_t pid{};
-  bool can_read_configuration{true};
+  bool can_read_configuration{true};  ///< see `spawn_request::configuration`
 };
 
-/// Starts a process and returns when its program is loaded. The process has a process group of its own, default signal
+/// Starts a process and returns when its exec has succeeded. The process has a process group of its own, default signal
 /// handling, /dev/null as its input and no open file but the standard streams. The caller must reap it. On failure, the
-/// error is `unavailable` and names the step that failed, and no process is left. Any thread may call it.
+/// error is `unavailable` and names the step that failed, and no process is left. Any thread may call `spawn`.
 [[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
 
 }  // namespace muster::os
