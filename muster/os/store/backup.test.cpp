@@ -22,11 +22,11 @@ using tests::content_reader;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// Creates a database, commits the numbered test steps 1 to `steps`, and closes it.
+/// Creates a database, commits steps 1 to `steps` of the fixed sequence in numbered_steps.hpp, and closes it.
 void make_database(const std::filesystem::path& directory, std::uint64_t steps) {
-  auto owned = data_directory::acquire(directory);
-  ASSERT_TRUE(owned) << owned.error().message;
-  auto store = lmdb_store::open(*owned, {});
+  auto acquired = data_directory::acquire(directory);
+  ASSERT_TRUE(acquired) << acquired.error().message;
+  auto store = lmdb_store::open(*acquired, {});
   ASSERT_TRUE(store) << store.error().message;
   for (std::uint64_t number = 1; number <= steps; ++number) {
     for (auto& step : tests::numbered_step(number)) {
@@ -36,9 +36,9 @@ void make_database(const std::filesystem::path& directory, std::uint64_t steps) 
 }
 
 store_content content_of(const std::filesystem::path& directory) {
-  auto owned = data_directory::acquire(directory);
-  EXPECT_TRUE(owned) << owned.error().message;
-  auto store = lmdb_store::open(*owned, {});
+  auto acquired = data_directory::acquire(directory);
+  EXPECT_TRUE(acquired) << acquired.error().message;
+  auto store = lmdb_store::open(*acquired, {});
   EXPECT_TRUE(store) << store.error().message;
   content_reader reader;
   EXPECT_TRUE((*store)->load(reader));
@@ -55,7 +55,7 @@ TEST(backup, of_a_database_being_written_is_its_state_at_one_instant) {
   child_process writer{{STORE_WRITER, (scratch.path() / "live").string()}};
   ASSERT_EQ(writer.read_line(), "ready");
   writer.write_line("steps 1000000");
-  std::uint64_t previous = 0;
+  std::uint64_t previous_last_step = 0;
   for (int i = 0; i < 5; ++i) {
     std::string ack_line = writer.read_line().value_or("gone");
     ASSERT_TRUE(ack_line.starts_with("ack ")) << ack_line;
@@ -65,11 +65,11 @@ TEST(backup, of_a_database_being_written_is_its_state_at_one_instant) {
     ASSERT_TRUE(backup_bytes) << backup_bytes.error().message;
     EXPECT_EQ(*backup_bytes, std::filesystem::file_size(folder / "data.mdb"));
     const store_content content = content_of(folder);
-    const std::uint64_t number = tests::last_step_in(content);
-    EXPECT_GE(number, acknowledged);
-    EXPECT_GE(number, previous);
-    EXPECT_TRUE(content == content_after(number)) << "not the content after step " << number;
-    previous = number;
+    const std::uint64_t last_step = tests::last_step_in(content);
+    EXPECT_GE(last_step, acknowledged);
+    EXPECT_GE(last_step, previous_last_step);
+    EXPECT_TRUE(content == content_after(last_step)) << "not the content after step " << last_step;
+    previous_last_step = last_step;
   }
   content_reader reader;
   const auto checked = check_database(scratch.path() / "live", reader);
@@ -78,7 +78,7 @@ TEST(backup, of_a_database_being_written_is_its_state_at_one_instant) {
 
 TEST(backup, can_be_restored_as_a_replicas_database) {
   const scratch_directory scratch;
-  make_database(scratch.path() / "db", 30);
+  make_database(scratch.path() / "db", /*steps=*/30);
   ASSERT_TRUE(backup_database(scratch.path() / "db", scratch.path() / "backup"));
   EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path() / "backup"}, {}), 1) << "only the data";
   const auto restored = restore_database(scratch.path() / "backup", scratch.path() / "again");
@@ -88,7 +88,7 @@ TEST(backup, can_be_restored_as_a_replicas_database) {
 
 TEST(backup, overwrites_nothing) {
   const scratch_directory scratch;
-  make_database(scratch.path() / "db", 1);
+  make_database(scratch.path() / "db", /*steps=*/1);
   std::filesystem::create_directory(scratch.path() / "full");
   std::ofstream{scratch.path() / "full" / "letters"} << "dear";
   const std::string non_empty = (scratch.path() / "full").string();
@@ -96,7 +96,7 @@ TEST(backup, overwrites_nothing) {
             "'" + non_empty + "' is not empty: a backup needs a new or empty directory");
   EXPECT_EQ(message_of(restore_database(scratch.path() / "db", non_empty)),
             "'" + non_empty + "' is not empty: a restored database needs a new or empty directory");
-  make_database(scratch.path() / "other", 2);
+  make_database(scratch.path() / "other", /*steps=*/2);
   const auto refused = restore_database(scratch.path() / "db", scratch.path() / "other");
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::already_exists);
@@ -112,7 +112,7 @@ TEST(backup, reports_a_missing_database) {
 
 TEST(restore, refuses_a_directory_that_a_replica_owns) {
   const scratch_directory scratch;
-  make_database(scratch.path() / "db", 1);
+  make_database(scratch.path() / "db", /*steps=*/1);
   const auto owner = data_directory::acquire(scratch.path() / "owned");
   const auto refused = restore_database(scratch.path() / "db", scratch.path() / "owned");
   ASSERT_FALSE(refused);
@@ -121,7 +121,7 @@ TEST(restore, refuses_a_directory_that_a_replica_owns) {
 
 TEST(measure, counts_records_pages_and_the_log) {
   const scratch_directory scratch;
-  make_database(scratch.path(), 31);
+  make_database(scratch.path(), /*steps=*/31);
   const auto report = measure_database(scratch.path());
   ASSERT_TRUE(report) << report.error().message;
   const store_content expected = content_after(31);
@@ -147,7 +147,7 @@ TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) 
     result<void> log(replication::serial, byte_view) override { return {}; }
   };
   const scratch_directory scratch;
-  make_database(scratch.path(), 31);
+  make_database(scratch.path(), /*steps=*/31);
   failing_visitor visitor;
   EXPECT_EQ(message_of(check_database(scratch.path(), visitor)), "row 31 of table 1 is odd");
 }
@@ -155,8 +155,8 @@ TEST(check, passes_every_record_to_the_visitor_and_reports_the_visitors_errors) 
 TEST(check, finds_a_gap_in_the_log) {
   const scratch_directory scratch;
   {
-    auto owned = data_directory::acquire(scratch.path());
-    auto store = lmdb_store::open(*owned, {});
+    auto acquired = data_directory::acquire(scratch.path());
+    auto store = lmdb_store::open(*acquired, {});
     replication::commit step;
     for (const std::uint64_t number : {3U, 4U, 6U}) {
       step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{1}}});
@@ -170,7 +170,7 @@ TEST(check, finds_a_gap_in_the_log) {
 
 TEST(check, survives_damaged_pages_and_reports_them) {
   const scratch_directory scratch;
-  make_database(scratch.path() / "db", 17);
+  make_database(scratch.path() / "db", /*steps=*/17);
   const auto report = measure_database(scratch.path() / "db");
   ASSERT_TRUE(report) << report.error().message;
   ASSERT_TRUE(backup_database(scratch.path() / "db", scratch.path() / "copy"));
@@ -190,7 +190,7 @@ TEST(check, survives_damaged_pages_and_reports_them) {
     detected_pages += check_database(scratch.path() / "copy", reader) ? 0U : 1U;
     data.seekp(offset).write(page.data(), static_cast<std::streamsize>(page.size())).flush();
   }
-  // Not every damaged page can be detected: pages in the middle of a long value have no structure.
+  // LMDB has no checksums, so it does not notice damage to a page in the middle of a long value.
   EXPECT_GE(detected_pages, 5U) << "of " << pages;
   content_reader reader;
   EXPECT_TRUE(check_database(scratch.path() / "copy", reader));

@@ -19,8 +19,8 @@ namespace {
 constexpr mode_t lock_mode = 0640;
 constexpr const char* lock_name = "muster.lock";
 
-/// Names the holder of a lock for a message: "process <pid>" with the id in the lock file, or "another process" if the
-/// holder has not written its id yet.
+/// Reads the process id from a lock file and returns "process <pid>", for use in an error message. Returns "another
+/// process" if the file contains no id.
 std::string lock_owner(int fd) {
   std::array<char, 32> text{};
   const ssize_t bytes_read = ::pread(fd, text.data(), text.size(), 0);
@@ -63,8 +63,8 @@ result<file_descriptor> lock(const std::filesystem::path& directory) {
   return fd;
 }
 
-/// Ice's own ("stock") `icegridregistry` takes a write lock on `icedb.lock` before it opens its database, so a read
-/// lock keeps it out.
+/// Takes a read lock on `icedb.lock`. This keeps Ice's own ("stock") `icegridregistry` out of the directory, because
+/// that program needs a write lock on the file before it opens its database.
 result<file_descriptor> lock_out_stock(const std::filesystem::path& directory) {
   const std::filesystem::path name = directory / "icedb.lock";
   file_descriptor fd{::open(name.c_str(), O_RDONLY | O_CREAT | O_CLOEXEC, lock_mode)};
@@ -100,7 +100,7 @@ result<bool> make_directory(const std::filesystem::path& path) {
   return false;
 }
 
-result<void> check_not_foreign(const std::filesystem::path& path) {
+result<void> check_compatible(const std::filesystem::path& path) {
   auto probe = probe_database(path);
   if (!probe) return fail(std::move(probe).error());
   if (probe->kind != database_kind::none && probe->kind != database_kind::muster) {
@@ -112,23 +112,23 @@ result<void> check_not_foreign(const std::filesystem::path& path) {
 }  // namespace
 
 result<data_directory> data_directory::acquire(const std::filesystem::path& directory) {
-  // "db/" means "db".
+  // Removes a trailing slash.
   const std::filesystem::path path = directory.has_filename() ? directory : directory.parent_path();
   if (path.empty()) return fail(errc::invalid_argument, "the database directory has no name");
   auto existed = make_directory(path);
   if (!existed) return fail(std::move(existed).error());
-  // A directory without `muster.lock` may belong to another program, so it is examined before lock files are created.
-  // A directory with that file is examined only under the lock, because another replica may be writing to the database.
-  const bool is_ours = *existed && ::access((path / lock_name).c_str(), F_OK) == 0;
-  if (*existed && !is_ours) {
-    if (auto checked = check_not_foreign(path); !checked) return fail(std::move(checked).error());
+  // A directory without `muster.lock` may belong to another program, so we check its database before we leave lock
+  // files there. If `muster.lock` exists, we take the lock first, because another replica may be writing right now.
+  const bool has_lock_file = *existed && ::access((path / lock_name).c_str(), F_OK) == 0;
+  if (*existed && !has_lock_file) {
+    if (auto checked = check_compatible(path); !checked) return fail(std::move(checked).error());
   }
   auto locked = lock(path);
   if (!locked) return fail(std::move(locked).error());
   auto stock_lock = lock_out_stock(path);
   if (!stock_lock) return fail(std::move(stock_lock).error());
-  if (is_ours) {
-    if (auto checked = check_not_foreign(path); !checked) return fail(std::move(checked).error());
+  if (has_lock_file) {
+    if (auto checked = check_compatible(path); !checked) return fail(std::move(checked).error());
   }
   return data_directory{path, std::move(*locked), std::move(*stock_lock)};
 }

@@ -10,17 +10,16 @@ namespace muster::os {
 
 /// The directory that holds one replica's database, owned by at most one process.
 ///
-/// It contains `data.mdb` and `lock.mdb` (LMDB's), `muster.lock` with the owner's process id, and saved files such as
-/// `diverged-*`. The owner locks `muster.lock` with flock(2). The kernel releases that lock when the owner ends, so a
-/// killed owner leaves nothing to clean up.
+/// It contains `data.mdb` and `lock.mdb` (LMDB's), `muster.lock` with the owner's process id, and the replica's other
+/// files, such as its event log. The owner locks `muster.lock` with flock(2). The kernel releases that lock when the
+/// owner exits, so a killed owner leaves nothing to clean up.
 class data_directory {
  public:
-  /// Locks the directory, and creates it first if only its parent exists. An error leaves its content unchanged,
-  /// except for lock files. The errors include:
-  /// - `invalid_argument`: it cannot be a data directory (the parent is missing, it is a file, or permission is
-  ///   denied).
-  /// - `locked`: another process owns it.
-  /// - `incompatible`: it holds the database of another program, such as the stock `icegridregistry`.
+  /// Creates the directory if necessary, and locks it. A failed call changes no files in the directory except lock
+  /// files. The errors include:
+  /// - `invalid_argument`: the parent directory is missing, `path` names a file, or permission is denied.
+  /// - `locked`: another process owns the directory.
+  /// - `incompatible`: the database belongs to another program, such as Ice's own ("stock") `icegridregistry`.
   [[nodiscard]] static result<data_directory> acquire(const std::filesystem::path& path);
 
   [[nodiscard]] const std::filesystem::path& path() const noexcept { return path_; }
@@ -32,7 +31,7 @@ class data_directory {
 
   std::filesystem::path path_;
   file_descriptor lock_;
-  file_descriptor stock_lock_;  ///< `icedb.lock`, which keeps a stock registry out
+  file_descriptor stock_lock_;  ///< a lock on `icedb.lock`, so that `icegridregistry` cannot use the directory
 };
 
 }  // namespace muster::os

@@ -19,7 +19,7 @@ namespace {
 
 using tests::scratch_directory;
 
-/// An LMDB database with empty tables of these names.
+/// Creates an LMDB database with empty tables of these names.
 void make_tables(const std::filesystem::path& directory, const std::vector<const char*>& names) {
   auto env = lmdb::environment::open(directory, {.map_bytes = 1U << 20U});
   ASSERT_TRUE(env);
@@ -33,10 +33,10 @@ void make_tables(const std::filesystem::path& directory, const std::vector<const
 }
 
 std::string acquire_error(const std::filesystem::path& path, errc code) {
-  const auto owned = data_directory::acquire(path);
-  if (owned) return "it was not refused";
-  EXPECT_EQ(owned.error().code, code);
-  return owned.error().message;
+  const auto acquired = data_directory::acquire(path);
+  if (acquired) return "it was not refused";
+  EXPECT_EQ(acquired.error().code, code);
+  return acquired.error().message;
 }
 
 TEST(data_directory, is_created_only_if_its_parent_exists) {
@@ -63,7 +63,7 @@ TEST(data_directory, has_one_owner_and_names_it_to_others) {
   EXPECT_EQ(acquire_error(scratch.path(), errc::locked), "the database directory '" + scratch.path().string() +
                                                              "' is in use by process " + std::to_string(::getpid()) +
                                                              ": each replica needs its own directory");
-  first = fail(errc::not_found, "gone");  // releases the lock
+  first = fail(errc::not_found, "gone");  // Overwriting `first` releases the lock.
   EXPECT_TRUE(data_directory::acquire(scratch.path())) << "a lock file that its owner left behind locks nothing";
 }
 
@@ -109,9 +109,9 @@ TEST(data_directory, with_a_data_file_that_is_not_a_database_is_refused) {
 TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_formats) {
   const scratch_directory scratch;
   {
-    auto owned = data_directory::acquire(scratch.path());
-    ASSERT_TRUE(owned);
-    ASSERT_TRUE(lmdb_store::open(*owned, {}));
+    auto acquired = data_directory::acquire(scratch.path());
+    ASSERT_TRUE(acquired);
+    ASSERT_TRUE(lmdb_store::open(*acquired, {}));
     auto env = lmdb::environment::open(scratch.path(), {});
     ASSERT_TRUE(env);
     lmdb::transaction txn;
@@ -131,8 +131,8 @@ TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_form
 TEST(data_directory, with_a_truncated_database_is_refused) {
   const scratch_directory scratch;
   {
-    auto owned = data_directory::acquire(scratch.path());
-    ASSERT_TRUE(lmdb_store::open(*owned, {}));
+    auto acquired = data_directory::acquire(scratch.path());
+    ASSERT_TRUE(lmdb_store::open(*acquired, {}));
   }
   std::filesystem::resize_file(scratch.path() / "data.mdb", 8192);
   EXPECT_NE(acquire_error(scratch.path(), errc::corrupt).find("is truncated"), std::string::npos);

@@ -23,7 +23,7 @@ constexpr std::uint64_t new_database_map_bytes = std::uint64_t{1} << 20U;
 
 std::filesystem::path data_file(const std::filesystem::path& directory) { return directory / "data.mdb"; }
 
-/// Checks for tables that every database of icegridregistry 3.7 has from its first start.
+/// Whether `names` includes four tables that Ice's own ("stock") icegridregistry 3.7 always creates.
 bool has_stock_tables(const std::vector<std::string>& names) {
   return std::ranges::all_of(std::initializer_list<const char*>{"adapters", "applications", "objects", "serials"},
                              [&names](const char* name) { return std::ranges::find(names, name) != names.end(); });
@@ -34,14 +34,14 @@ result<std::optional<byte_view>> find_meta(MDB_txn* txn, std::string_view name) 
   MDB_dbi table = 0;
   MDB_val key = lmdb::value_of(name);
   MDB_val value{};
-  int status = mdb_dbi_open(txn, format::meta_table, 0, &table);
+  int status = mdb_dbi_open(txn, format::meta_table, /*flags=*/0, &table);
   if (status == 0) status = mdb_get(txn, table, &key, &value);
   if (status == MDB_NOTFOUND) return std::optional<byte_view>{};
   if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database's record '{}'", name));
   return std::optional{lmdb::view_of(value)};
 }
 
-result<database_probe> examine(MDB_txn* txn, const std::filesystem::path& directory) {
+result<database_probe> probe_tables(MDB_txn* txn, const std::filesystem::path& directory) {
   std::vector<std::string> names;
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
     return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
@@ -115,8 +115,7 @@ result<void> for_each_record(MDB_txn* txn, const std::string& name, Visit visit)
                                 : lmdb::failure(status, fmt::format("cannot read the database's table '{}'", name));
 }
 
-/// The names of the tables that hold the rows of `generation`, by table number. database_format.hpp explains
-/// generations.
+/// Returns the names of the tables `rows-<generation>-<table>`, keyed by `<table>`. See database_format.hpp.
 result<std::map<std::uint8_t, std::string>> row_tables(MDB_txn* txn, std::uint64_t generation) {
   std::vector<std::string> names;
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) {
@@ -187,7 +186,7 @@ result<database_probe> probe_database(const std::filesystem::path& directory) {
   }
   if (auto checked = check_length(*env, directory); !checked) return fail(std::move(checked).error());
   auto txn = begin_read(*env, directory);
-  return txn ? examine(txn->get(), directory) : fail(std::move(txn).error());
+  return txn ? probe_tables(txn->get(), directory) : fail(std::move(txn).error());
 }
 
 result<void> create_database_if_missing(const std::filesystem::path& directory) {
@@ -226,7 +225,7 @@ result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesys
   if (auto checked = check_length(env, directory); !checked) return fail(std::move(checked).error());
   auto txn = begin_read(env, directory);
   if (!txn) return fail(std::move(txn).error());
-  auto probe = examine(txn->get(), directory);
+  auto probe = probe_tables(txn->get(), directory);
   if (!probe) return fail(std::move(probe).error());
   if (probe->kind != database_kind::muster) return fail(errc::incompatible, "{}", probe->message);
   return generation_in(txn->get(), directory);

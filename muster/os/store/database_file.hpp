@@ -18,13 +18,13 @@ enum class database_kind {
   none,     ///< there is no such file
   muster,   ///< Muster's, in a format that this version reads
   newer,    ///< Muster's, in the format of a later version
-  stock,    ///< the stock `icegridregistry`'s
+  stock,    ///< written by Ice's own ("stock") `icegridregistry`
   foreign,  ///< an LMDB database of another program, an empty file, or no LMDB database at all
 };
 
 struct database_probe {
   database_kind kind = database_kind::none;
-  /// Set if this version cannot open the database. Says why, and what to do, in one sentence.
+  /// Tells the operator why this version of Muster cannot open the database. Empty for `none` and `muster`.
   std::string message;
 };
 
@@ -35,8 +35,8 @@ struct database_probe {
 /// durable, so a crash leaves either no database or a complete one.
 [[nodiscard]] result<void> create_database_if_missing(const std::filesystem::path& directory);
 
-/// The generation of the current rows: the number in the names of the tables that hold them (database_format.hpp).
-/// `incompatible` if this version cannot read the database, `corrupt` if the file is shorter than its header says.
+/// Returns the current generation: the rows are in the tables `rows-<generation>-*` (see database_format.hpp). Fails
+/// with `incompatible` if this version cannot read the database, and with `corrupt` if the file is truncated.
 [[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
 
 /// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
@@ -47,7 +47,7 @@ struct database_probe {
 /// The names of the tables that other programs have added to Muster's database.
 [[nodiscard]] std::vector<std::string> foreign_tables(lmdb::environment& env);
 
-/// Reads all records, in the order that the visitor expects.
+/// Passes the database to `visitor`: first the replica's metadata, then the rows, then the log.
 [[nodiscard]] result<void> read_database(lmdb::environment& env, const std::filesystem::path& directory,
                                          replication::load_visitor& visitor);
 

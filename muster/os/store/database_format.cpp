@@ -28,7 +28,7 @@ bytes encode_format() {
 }
 
 result<std::uint64_t> decode_format(byte_view record) {
-  // Ignores further bytes, because a later version may add fields after the number.
+  // Ignores further bytes, because a later version may add fields after the version number.
   byte_reader in{record};
   const std::string_view text = in.string();
   const std::uint64_t number = in.size();

@@ -11,16 +11,16 @@
 /// The format of a replica's LMDB file. It has these tables:
 ///
 /// - `meta`, keyed by name:
-///   - `format`: the text "muster registry" and the format's `version` (encoded by `byte_writer::size`)
-///   - `generation` (u64): the generation of the current rows
+///   - `format`: the text "muster registry" and the format's `version` (a varint)
+///   - `generation` (u64): the number that selects the current `rows-…` tables (see below)
 ///   - `state`: the `replication::durable_meta`, written with each commit; the store does not interpret it
-///   - `home`: the `file_identity` of the original database file. A file with another identity is a copy, until
-///     `lmdb_store::commit_and_adopt` records it here as the original.
+///   - `home`: the inode number and creation time of the original database file. A copy, such as a restored backup,
+///     is recognized because its own values differ. `lmdb_store::commit_and_adopt` makes a copy the new original.
 ///   - `instance`: the IceGrid instance name with which the replica last started; may be missing
 /// - `log`, keyed by serial (MDB_INTEGERKEY): the recent changes.
-/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the data. A *replacement* of all rows, such as a
-///   snapshot from the master, is written as a new generation. So tables whose generation is not the one in `meta`
-///   belong to a replacement that is being built or was never finished.
+/// - `rows-<generation>-<table>`, keyed by u64 (MDB_INTEGERKEY): the data. To replace all rows with a snapshot, the
+///   store fills tables with a new generation number, and then writes that number to `meta`. Tables with any other
+///   number than the one in `meta` hold an incomplete snapshot.
 ///
 /// LMDB keys have the machine's byte order, because LMDB's files depend on the machine anyway. Integers in values are
 /// little-endian.
@@ -29,7 +29,7 @@ namespace muster::os::database_format {
 /// Increased when a release of Muster writes something that the previous release cannot read.
 inline constexpr std::uint64_t version = 1;
 
-/// For LMDB: the maximum number of tables. It leaves room for `meta`, `log`, and the row tables of two generations.
+/// The number of tables that LMDB may open: enough for `meta`, `log`, and the row tables of two generations.
 inline constexpr unsigned tables_max = 600;
 
 inline constexpr const char* meta_table = "meta";
@@ -42,7 +42,7 @@ inline constexpr std::string_view original_file_key = "home";
 inline constexpr std::string_view instance_key = "instance";
 
 [[nodiscard]] bytes encode_format();
-/// The version in a format record. `corrupt` if Muster did not write the record.
+/// Returns the version in a `format` record. Fails with `corrupt` if Muster did not write the record.
 [[nodiscard]] result<std::uint64_t> decode_format(byte_view record);
 
 [[nodiscard]] bytes encode_generation(std::uint64_t generation);

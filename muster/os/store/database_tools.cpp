@@ -34,17 +34,17 @@ result<lmdb::environment> open_for_reading(const std::filesystem::path& director
   if (!std::filesystem::exists(directory / "data.mdb", ignored)) {
     return fail(errc::not_found, "there is no database in '{}'", directory.string());
   }
-  // Every replica creates LMDB's lock file and leaves it there, so without that file no replica uses the database. In
-  // that case this process creates none either, because a replica that runs as another user might be unable to open it.
-  const bool has_lock = std::filesystem::exists(directory / "lock.mdb", ignored);
+  // A replica always creates `lock.mdb`. If that file is missing, no replica is running, and we can read without locks.
+  // We avoid creating the file, because a replica that starts later as another user might be unable to open it.
+  const bool has_lock_file = std::filesystem::exists(directory / "lock.mdb", ignored);
   auto env = lmdb::environment::open(
-      directory, {.read_only = true, .without_lock_file = !has_lock, .tables_max = database_format::tables_max});
+      directory, {.read_only = true, .without_lock_file = !has_lock_file, .tables_max = database_format::tables_max});
   if (!env) return fail(std::move(env).error());
   if (auto generation = read_generation(*env, directory); !generation) return fail(std::move(generation).error());
   return env;
 }
 
-/// Passes all records on, and checks that the log has no gap.
+/// Forwards every record to `next`, and checks that the log has no gap.
 class checking_visitor final : public replication::load_visitor {
  public:
   explicit checking_visitor(replication::load_visitor& next) : next_{next} {}
@@ -86,7 +86,7 @@ int count_pages(MDB_txn* txn, database_report& out) {
   std::vector<std::string> names;
   if (const int status = lmdb::environment::list_tables(txn, names); status != 0) return status;
   std::uint64_t used = meta_pages;
-  // Tables 0 and 1 are LMDB's own: the free pages and the list of tables.
+  // Tables 0 and 1 are LMDB's own: the list of free pages and the list of tables.
   for (const MDB_dbi table : {0U, 1U}) {
     MDB_stat stat{};
     if (const int status = mdb_stat(txn, table, &stat); status != 0) return status;
@@ -95,8 +95,8 @@ int count_pages(MDB_txn* txn, database_report& out) {
   for (const std::string& name : names) {
     MDB_dbi table = 0;
     MDB_stat stat{};
-    int status = mdb_dbi_open(txn, name.c_str(), 0, &table);
-    if (status == MDB_INCOMPATIBLE) continue;  // Another program has put a plain record among the tables.
+    int status = mdb_dbi_open(txn, name.c_str(), /*flags=*/0, &table);
+    if (status == MDB_INCOMPATIBLE) continue;  // This name is not a table, but a record of another program.
     if (status == 0) status = mdb_stat(txn, table, &stat);
     if (status != 0) return status;
     used += pages_of(stat);
@@ -112,8 +112,7 @@ int count_pages(MDB_txn* txn, database_report& out) {
   return lmdb::environment::count_free_pages(txn, out.pages_free);
 }
 
-/// Whether this is a lock file, which a registry that once used the directory may have left. A directory with only such
-/// files counts as empty.
+/// A registry leaves these lock files behind when it exits. A directory that has no other files counts as empty.
 bool is_lock_file(const std::filesystem::path& name) {
   return name == "muster.lock" || name == "icedb.lock" || name == "lock.mdb";
 }
@@ -147,6 +146,7 @@ int copy_to(lmdb::environment& env, int fd, unsigned flags) {
     if (::ftruncate(fd, 0) != 0 || ::lseek(fd, 0, SEEK_SET) != 0) return errno;
     status = mdb_env_copyfd2(env.get(), fd, flags);
     if (status != MDB_MAP_RESIZED) break;
+    // Size 0 makes LMDB enlarge the map to the size that the replica has recorded in the file.
     if (status = env.set_map_bytes(0); status != 0) break;
   }
   return status;
@@ -186,7 +186,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   database_report out;
   lmdb::transaction txn;
   int status = env->begin_read(txn);
-  const std::uint64_t high_water = env->high_water_pages();
+  const std::uint64_t total_pages = env->high_water_pages();
   if (status == 0) status = count_pages(txn.get(), out);
   txn.abort();
   if (status != 0) return lmdb::failure(status, fmt::format("cannot read the database in '{}'", directory.string()));
@@ -196,7 +196,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
   out.commits = env->last_transaction();
   out.page_bytes = env->page_bytes();
   out.map_bytes = env->map_bytes();
-  out.pages_lost = high_water - std::min(high_water, out.pages_used + out.pages_free);
+  out.pages_lost = total_pages - std::min(total_pages, out.pages_used + out.pages_free);
   const auto state = read_meta_record(*env, directory, database_format::state_key);
   if (!state) return fail(state.error());
   out.state = state->value_or(bytes{});
@@ -232,8 +232,8 @@ result<std::uint64_t> restore_database(const std::filesystem::path& backup, cons
   auto env = open_for_reading(backup);
   if (!env) return fail(std::move(env).error());
   if (auto ready = check_empty(database, "a restored database"); !ready) return fail(std::move(ready).error());
-  auto owned = data_directory::acquire(database);
-  return owned ? copy_database(*env, owned->path()) : fail(std::move(owned).error());
+  auto locked_directory = data_directory::acquire(database);
+  return locked_directory ? copy_database(*env, locked_directory->path()) : fail(std::move(locked_directory).error());
 }
 
 file_owner owner_for(const std::filesystem::path& directory) {

@@ -10,9 +10,9 @@
 #include "muster/base/result.hpp"
 #include "muster/replication/store.hpp"
 
-/// The functions behind `muster db …`. They run in a process of their own, even while a replica uses the database:
-/// LMDB's readers and its writer do not wait for each other. No function changes the database that it reads. But LMDB
-/// reuses no freed pages during a read, so the replica's writes may make the file grow meanwhile.
+/// The functions behind the `muster db` commands. They may read a database while a replica in another process writes
+/// to it, because LMDB's readers and its writer do not wait for each other. No function changes the database that it
+/// reads. But the file may grow during a read, because the replica cannot reuse freed pages until the read ends.
 namespace muster::os {
 
 struct table_statistics {
@@ -41,7 +41,7 @@ struct database_report {
 /// `io_error`.
 [[nodiscard]] result<database_report> measure_database(const std::filesystem::path& directory);
 
-/// Checks the length of the file and that the log has no gap, and passes every record to `visitor` for further checks.
+/// Checks that the file is not truncated and the log has no gap. Passes every record to `visitor` for further checks.
 /// This work runs in a forked child process, so damage that crashes the reader is reported as `corrupt`. The child
 /// works on a copy of `visitor`, so the caller's `visitor` stays unchanged.
 [[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
@@ -50,9 +50,9 @@ struct database_report {
 /// Passes one consistent state of the database to `visitor`.
 [[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor);
 
-/// Copies a consistent snapshot of the database, without its free space. The target directory must be empty, or new
-/// with an existing parent. On return the copy is durable. Returns its size in bytes. `already_exists` if the directory
-/// is not empty. An error leaves no partial copy behind.
+/// Copies a consistent snapshot of the database, without its free space. Creates the directory `backup` if
+/// necessary, but not its parent. Fails with `already_exists` if `backup` is not empty. Returns the size of the copy in
+/// bytes, once the copy is durable. An error leaves no partial copy behind.
 [[nodiscard]] result<std::uint64_t> backup_database(const std::filesystem::path& database,
                                                     const std::filesystem::path& backup);
 
@@ -67,8 +67,8 @@ struct file_owner {
   gid_t group{};
 };
 
-/// The owner of the directory, or of its parent if the directory does not exist yet. For a database that root creates
-/// for a system service, this is the service's user.
+/// The owner of the directory, or of its parent if the directory does not exist yet. When root creates a database for a
+/// system service, the new files should get this owner.
 [[nodiscard]] file_owner owner_for(const std::filesystem::path& directory);
 
 /// Changes the owner of the directory and of its database. Does nothing unless the caller is root, and ignores

@@ -27,8 +27,9 @@ using tests::child_process;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// The directory of a *writer*, and the environment variables that make its disk fail. A writer is a child process
-/// (tests/support/store_writer.cpp) that commits a fixed sequence of numbered *steps* to a store.
+/// These tests start a *writer* (tests/support/store_writer.cpp), a child process that commits a fixed sequence of
+/// numbered *steps* to a store. This class provides the writer's directory and environment. The environment preloads a
+/// library (tests/support/power_cut.cpp) that simulates power cuts, a full disk and I/O errors.
 class faulty_disk {
  public:
   faulty_disk() : root_{std::filesystem::canonical(scratch_.path())} { std::filesystem::create_directory(data()); }
@@ -42,7 +43,7 @@ class faulty_disk {
     variables["LD_PRELOAD"] = POWER_CUT_SHIM;
     variables["POWER_CUT_DIR"] = data().string();
     variables["POWER_CUT_SHADOW"] = surviving_data().string();
-    // The preloaded library is loaded before AddressSanitizer's own. By default the sanitizer refuses that order.
+    // By default AddressSanitizer refuses to start if another library is preloaded ahead of its runtime.
     const char* const asan = std::getenv("ASAN_OPTIONS");
     variables["ASAN_OPTIONS"] = std::string{asan == nullptr ? "" : asan} + ":verify_asan_link_order=0:detect_leaks=0";
     return variables;
@@ -52,7 +53,7 @@ class faulty_disk {
     return {STORE_WRITER, data().string(), std::to_string(map_limit_mib)};
   }
 
-  void set_space(std::uint64_t bytes) const { std::ofstream{file("space")} << bytes; }
+  void set_capacity_bytes(std::uint64_t bytes) const { std::ofstream{file("space")} << bytes; }
 
   void reset() const {
     for (const auto& path : {data(), surviving_data()}) {
@@ -66,11 +67,11 @@ class faulty_disk {
   std::filesystem::path root_;
 };
 
-/// The content of the store in the directory. Also commits one more step, to check that the store still works.
-result<store_content> content_of(const std::filesystem::path& directory) {
-  auto owned = data_directory::acquire(directory);
-  if (!owned) return fail(std::move(owned).error());
-  auto store = lmdb_store::open(*owned, {});
+/// Loads the store, then commits one more step to check that writes work. Returns the content before that step.
+result<store_content> load_then_commit_step(const std::filesystem::path& directory) {
+  auto acquired = data_directory::acquire(directory);
+  if (!acquired) return fail(std::move(acquired).error());
+  auto store = lmdb_store::open(*acquired, {});
   if (!store) return fail(std::move(store).error());
   tests::content_reader reader;
   if (auto loaded = (*store)->load(reader); !loaded) return fail(std::move(loaded).error());
@@ -89,22 +90,22 @@ std::uint64_t last_acknowledged(const std::vector<std::string>& lines) {
   return last;
 }
 
-/// Expects the content after the last acknowledged step, or after the next one, which may have been in progress.
-/// `content_of` then commits one more step, whose number is stored in `next`.
+/// Expects that the store holds all steps up to `acknowledged`, and at most one more, which was in progress at the
+/// crash. Then commits an extra step, and stores that step's number in `*extra_step`.
 void expect_intact(const std::filesystem::path& directory, std::uint64_t acknowledged, const std::string& context,
-                   std::uint64_t* next = nullptr) {
-  const auto content = content_of(directory);
+                   std::uint64_t* extra_step = nullptr) {
+  const auto content = load_then_commit_step(directory);
   ASSERT_TRUE(content) << context << ": " << content.error().message;
   const std::uint64_t last = tests::last_step_in(*content);
   ASSERT_GE(last, acknowledged) << context << ": an acknowledged step is lost";
   ASSERT_LE(last, acknowledged + 1) << context;
   ASSERT_TRUE(*content == tests::content_after(last)) << context << ": the content is not that after step " << last;
-  if (next != nullptr) *next = last + 1;
+  if (extra_step != nullptr) *extra_step = last + 1;
 }
 
-constexpr int steps_until_cut = 19;
+constexpr int steps_per_writer = 19;
 /// Sanitizers are slow, so with them only every n-th disk event (a write or a sync) is tested. A commit has five
-/// events, so n must not be a multiple of five: the test would then hit the same event of each commit.
+/// events. If n were a multiple of five, the test would hit the same event of each commit.
 constexpr std::uint64_t event_stride = tests::threads_sanitized ? 14 : tests::sanitized ? 4 : 1;
 
 /// Cuts the power before a writer's first disk event, then before the second event of a new writer, and so on, until a
@@ -117,7 +118,7 @@ void cut_at_every_event(std::uint64_t seed_factor) {
     child_process writer{disk.writer_command(),
                          disk.environment({{"POWER_CUT_AT", std::to_string(cut_event)},
                                            {"POWER_CUT_SEED", std::to_string(cut_event * seed_factor)}})};
-    writer.write_line("steps " + std::to_string(steps_until_cut));
+    writer.write_line("steps " + std::to_string(steps_per_writer));
     writer.close_input();
     const std::uint64_t acknowledged = last_acknowledged(writer.read_all_lines());
     const int wait_status = writer.wait();
@@ -129,7 +130,7 @@ void cut_at_every_event(std::uint64_t seed_factor) {
     }
     ASSERT_EQ(WTERMSIG(wait_status), SIGKILL);
   }
-  EXPECT_GT(cut_event, 4U * steps_until_cut) << "a commit has several writes and syncs, but the shim saw fewer";
+  EXPECT_GT(cut_event, 4U * steps_per_writer) << "a commit has several writes and syncs, but the shim saw fewer";
 }
 
 TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) {
@@ -151,7 +152,7 @@ TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {
     EXPECT_EQ(writer.wait(), 0);
   }
   std::filesystem::copy(disk.surviving_data(), disk.file("honest"));
-  EXPECT_EQ(tests::last_step_in(content_of(disk.file("honest")).value()), 3U);
+  EXPECT_EQ(tests::last_step_in(load_then_commit_step(disk.file("honest")).value()), 3U);
   {
     child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_LIES", "1"}})};
     writer.write_line("steps 3");
@@ -159,7 +160,7 @@ TEST(a_power_cut, of_a_disk_whose_syncs_do_nothing_loses_steps) {
     EXPECT_EQ(last_acknowledged(writer.read_all_lines()), 6U);
     EXPECT_EQ(writer.wait(), 0);
   }
-  const auto content = content_of(disk.surviving_data());
+  const auto content = load_then_commit_step(disk.surviving_data());
   EXPECT_FALSE(content && *content == tests::content_after(6)) << "the disk has kept writes that were not synced";
 }
 
@@ -172,8 +173,8 @@ TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
     {
       child_process writer{disk.writer_command()};
       writer.write_line("steps 1000000");
-      // Kills the writer after some answers, most often during the next commit.
-      for (std::uint64_t answers = random.below(20); answers > 0; --answers) {
+      // Reads a random number of lines, then kills the writer. The kill usually lands in the middle of a commit.
+      for (std::uint64_t lines_to_read = random.below(20); lines_to_read > 0; --lines_to_read) {
         lines.push_back(writer.read_line().value_or("gone"));
       }
       writer.signal(SIGKILL);
@@ -189,7 +190,7 @@ TEST(a_kill_at_any_instant, loses_no_acknowledged_step) {
   EXPECT_GT(last, 50U);
 }
 
-/// The writer's report of a full disk.
+/// The start of the error that the writer prints when the disk is full.
 constexpr const char* disk_full = "storage_full the disk with the database in";
 
 void expect_steps(child_process& writer, int first, int last) {
@@ -206,18 +207,18 @@ enum class deletions { are_accepted, may_be_refused };
 /// select the kind of disk.
 void fill_the_disk(std::map<std::string, std::string> disk_options, deletions on_full_disk) {
   const faulty_disk disk;
-  disk.set_space(6'000'000);
+  disk.set_capacity_bytes(6'000'000);
   disk_options["POWER_CUT_SPACE"] = disk.file("space").string();
   child_process writer{disk.writer_command(), disk.environment(std::move(disk_options))};
   ASSERT_EQ(writer.read_line(), "ready");
-  expect_steps(writer, 1, 5);
+  expect_steps(writer, /*first=*/1, /*last=*/5);
 
-  writer.write_line("fill 3000");
+  writer.write_line("fill 3000");  // adds rows of 3000 bytes until one is refused
   const std::string fill_reply = writer.read_line().value_or("gone");
   ASSERT_TRUE(fill_reply.starts_with("full ")) << fill_reply;
   EXPECT_NE(fill_reply.find(disk_full), std::string::npos) << fill_reply;
   EXPECT_GT(std::stoull(fill_reply.substr(5)), 500U) << "the writer must have used a large part of the disk";
-  writer.write_line("add 1 3000");
+  writer.write_line("add 1 3000");  // adds one such row
   EXPECT_TRUE(writer.read_line().value_or("gone").starts_with(std::string{"refused "} + disk_full))
       << "a full disk must keep refusing additions";
 
@@ -226,14 +227,14 @@ void fill_the_disk(std::map<std::string, std::string> disk_options, deletions on
   if (on_full_disk == deletions::are_accepted || !erase_reply.starts_with(std::string{"refused "} + disk_full)) {
     EXPECT_EQ(erase_reply, "erased 300");
   }
-  disk.set_space(12'000'000);
+  disk.set_capacity_bytes(12'000'000);
   writer.write_line("add 600 3000");
   EXPECT_EQ(writer.read_line(), "added 600");
-  expect_steps(writer, 6, 10);
+  expect_steps(writer, /*first=*/6, /*last=*/10);
   writer.close_input();
   EXPECT_EQ(writer.wait(), 0);
 
-  const auto content = content_of(disk.data());
+  const auto content = load_then_commit_step(disk.data());
   ASSERT_TRUE(content) << content.error().message;
   EXPECT_EQ(tests::last_step_in(*content), 10U);
 }
@@ -273,10 +274,10 @@ void leave_stale_reader(const std::filesystem::path& data) {
 
 TEST(a_full_disk, accepts_deletions_after_a_backup_was_killed) {
   const faulty_disk disk;
-  disk.set_space(6'000'000);
+  disk.set_capacity_bytes(6'000'000);
   child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_SPACE", disk.file("space").string()}})};
   ASSERT_EQ(writer.read_line(), "ready");
-  expect_steps(writer, 1, 5);
+  expect_steps(writer, /*first=*/1, /*last=*/5);
   writer.write_line("fill 3000");
   ASSERT_TRUE(writer.read_line().value_or("gone").starts_with("full "));
   leave_stale_reader(disk.data());
@@ -288,9 +289,9 @@ TEST(a_full_disk, accepts_deletions_after_a_backup_was_killed) {
 
 TEST(a_failing_disk, stops_all_writes_and_leaves_the_database_intact) {
   const faulty_disk disk;
-  std::uint64_t events = 0;
-  for (std::uint64_t event = 0; event <= events; event += event_stride) {
-    // The first run has no failure. It counts the events.
+  std::uint64_t event_count = 0;
+  for (std::uint64_t event = 0; event <= event_count; event += event_stride) {
+    // Events are numbered from 1, so nothing fails in the run with `event` 0. That run only counts the events.
     disk.reset();
     child_process writer{disk.writer_command(), disk.environment({{"POWER_CUT_FAIL_AT", std::to_string(event)},
                                                                   {"POWER_CUT_COUNT", disk.file("count").string()}})};
@@ -300,13 +301,13 @@ TEST(a_failing_disk, stops_all_writes_and_leaves_the_database_intact) {
     const std::vector<std::string> lines = writer.read_all_lines();
     writer.wait();
     if (event == 0) {
-      std::ifstream{disk.file("count")} >> events;
-      ASSERT_GT(events, 20U);
+      std::ifstream{disk.file("count")} >> event_count;
+      ASSERT_GT(event_count, 20U);
     }
     const std::string context = "failure of event " + std::to_string(event);
     ASSERT_TRUE(lines.back() == "done 1" || lines.back().starts_with("refused io_error"))
         << context << ": " << lines.back();
-    const auto content = content_of(disk.data());
+    const auto content = load_then_commit_step(disk.data());
     ASSERT_TRUE(content) << context << ": " << content.error().message;
     const std::uint64_t last = tests::last_step_in(*content);
     EXPECT_GE(last, last_acknowledged(lines)) << context;

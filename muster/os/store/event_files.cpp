@@ -58,12 +58,12 @@ bool event_file_writer::has_room() const {
 result<void> event_file_writer::open_newest() {
   const auto numbers = event_file_numbers(directory_);
   if (!numbers) return fail(numbers.error());
-  if (file_) ++number_;  // The open file is full or deleted.
-  number_ = std::max<std::uint64_t>({number_, 1, numbers->empty() ? 0 : *numbers->rbegin()});
+  if (file_) ++file_number_;  // The open file is full or deleted.
+  file_number_ = std::max<std::uint64_t>({file_number_, 1, numbers->empty() ? 0 : *numbers->rbegin()});
   for (const auto number : *numbers) {
-    if (number + files_max <= number_) ::unlink((directory_ / event_file_name(number)).c_str());
+    if (number + files_max <= file_number_) ::unlink((directory_ / event_file_name(number)).c_str());
   }
-  path_ = directory_ / event_file_name(number_);
+  path_ = directory_ / event_file_name(file_number_);
   file_ = {};
   file_ = file_descriptor{::open(path_.c_str(), O_RDWR | O_CREAT | O_APPEND | O_CLOEXEC, file_mode)};
   if (!file_) {
@@ -95,19 +95,19 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     if (auto line = read_line()) return line;
     if (const int errno_value = errno; file_.bad()) {
       return storage_failure(errno_value,
-                             fmt::format("cannot read '{}'", (directory_ / event_file_name(number_)).string()));
+                             fmt::format("cannot read '{}'", (directory_ / event_file_name(file_number_)).string()));
     }
     const auto numbers = event_file_numbers(directory_);
     if (!numbers) return fail(numbers.error());
     const auto restart =
         std::ranges::find_if(*numbers, [this](std::uint64_t number) { return has_log_restarted_in(number); });
     if (restart != numbers->end()) {
-      number_ = *restart - 1;  // so that `*restart` is the next file
+      file_number_ = *restart - 1;  // so that `*restart` is the next file
       file_ = {};
     }
-    const auto next = numbers->upper_bound(number_);
+    const auto next = numbers->upper_bound(file_number_);
     if (next == numbers->end()) return std::nullopt;
-    // The writer may have added lines just before it started the later file.
+    // Reads the open file once more: the writer may have added lines to it just before it created the next file.
     if (auto line = read_line()) return line;
 
     const auto path = directory_ / event_file_name(*next);
@@ -115,8 +115,8 @@ result<std::optional<std::string>> event_file_reader::next_line() {
     if (const int errno_value = errno; !next_file && errno_value != ENOENT) {
       return storage_failure(errno_value, fmt::format("cannot open '{}'", path.string()));
     }
-    if (number_ != 0) missed_files_ += *next - number_ - (next_file ? 1U : 0U);
-    number_ = *next;
+    if (file_number_ != 0) missed_files_ += *next - file_number_ - (next_file ? 1U : 0U);
+    file_number_ = *next;
     file_ = std::move(next_file);
     struct stat status {};
     inode_at_open_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
@@ -127,10 +127,11 @@ result<std::optional<std::string>> event_file_reader::next_line() {
 }
 
 bool event_file_reader::has_log_restarted_in(std::uint64_t number) {
-  if (!file_.is_open() || number == 0 || number > number_) return false;
+  if (!file_.is_open() || number == 0 || number > file_number_) return false;
   std::error_code ignored;
-  if (number < number_) {
-    return !std::filesystem::exists(directory_ / event_file_name(number_), ignored) &&
+  if (number < file_number_) {
+    // The numbering has restarted if the open file is gone and a file with a lower number was written more recently.
+    return !std::filesystem::exists(directory_ / event_file_name(file_number_), ignored) &&
            std::filesystem::last_write_time(directory_ / event_file_name(number), ignored) > write_time_at_open_;
   }
   struct stat status {};

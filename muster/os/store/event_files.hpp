@@ -36,12 +36,12 @@ class event_file_writer {
   std::filesystem::path directory_;
   std::uint64_t file_bytes_max_;
   std::filesystem::path path_;
-  std::uint64_t number_{0};
+  std::uint64_t file_number_{0};
   file_descriptor file_;
 };
 
-/// A replica keeps its event files in its database directory. Fails with `not_found` if `directory` has neither a
-/// database nor event files.
+/// Checks that `directory` is a replica's database directory, which is where the event files are kept. Fails with
+/// `not_found` if it has neither a database nor event files.
 [[nodiscard]] result<void> check_event_directory(const std::filesystem::path& directory);
 
 /// Reads all files of a directory, the oldest first, while another process may write them.
@@ -49,20 +49,20 @@ class event_file_reader {
  public:
   explicit event_file_reader(std::filesystem::path directory) : directory_{std::move(directory)} {}
 
-  /// Returns the next complete line, or nothing at the current end of the log. A later call continues from there, or
-  /// from the new beginning if the file or the directory was emptied.
+  /// Returns the next complete line, or nothing at the current end of the log. A later call returns the lines that
+  /// were added since. If an operator has emptied the file or the directory, the reader starts over with the new lines.
   [[nodiscard]] result<std::optional<std::string>> next_line();
   /// How many files this reader has missed since the last call, because they were deleted before it reached them.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
 
  private:
   [[nodiscard]] std::optional<std::string> read_line();
-  /// Whether the log starts anew in the file with this number. That happens if an operator truncates the open file, or
-  /// deletes all files and then restarts the replica.
+  /// Whether the reader must start over at the beginning of `events-<number>.log`. That is necessary after an operator
+  /// has truncated the open file, or has deleted all files and restarted the replica, which then numbers from 1 again.
   [[nodiscard]] bool has_log_restarted_in(std::uint64_t number);
 
   std::filesystem::path directory_;
-  std::uint64_t number_{0};
+  std::uint64_t file_number_{0};
   std::ifstream file_;
   std::uint64_t inode_at_open_{0};
   std::filesystem::file_time_type write_time_at_open_{};

@@ -93,7 +93,7 @@ int environment::begin_read(transaction& out) noexcept {
   out.abort();
   int status = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &out.txn_);
   if (status == MDB_MAP_RESIZED) {
-    // A commit of another process has outgrown this map. Size 0 adopts the new size.
+    // Another process has grown the database beyond our memory map. With size 0, LMDB takes the new size from the file.
     status = mdb_env_set_mapsize(env_.get(), 0);
     if (status == 0) status = mdb_txn_begin(env_.get(), nullptr, MDB_RDONLY, &out.txn_);
   }
@@ -102,7 +102,7 @@ int environment::begin_read(transaction& out) noexcept {
 
 int environment::begin_write(transaction& out) noexcept {
   out.abort();
-  return mdb_txn_begin(env_.get(), nullptr, 0, &out.txn_);
+  return mdb_txn_begin(env_.get(), nullptr, /*flags=*/0, &out.txn_);
 }
 
 std::uint64_t environment::page_bytes() const noexcept {
@@ -133,10 +133,10 @@ int environment::clear_stale_readers() noexcept {
 
 int environment::list_tables(MDB_txn* txn, std::vector<std::string>& out) {
   out.clear();
-  MDB_dbi main = 0;
-  if (const int status = mdb_dbi_open(txn, nullptr, 0, &main); status != 0) return status;
+  MDB_dbi main_table = 0;  // LMDB's unnamed table, whose keys are the names of the other tables
+  if (const int status = mdb_dbi_open(txn, /*name=*/nullptr, /*flags=*/0, &main_table); status != 0) return status;
   cursor it;
-  if (const int status = it.open(txn, main); status != 0) return status;
+  if (const int status = it.open(txn, main_table); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
   int status = it.move(key, value, MDB_FIRST);
@@ -152,7 +152,7 @@ int environment::count_free_pages(MDB_txn* txn, std::uint64_t& out) {
   // Table 0 is the list of free pages. It has one record for each transaction that freed pages. Each record starts with
   // the number of those pages.
   cursor it;
-  if (const int status = it.open(txn, 0); status != 0) return status;
+  if (const int status = it.open(txn, /*table=*/0); status != 0) return status;
   MDB_val key{};
   MDB_val value{};
   int status = it.move(key, value, MDB_FIRST);

@@ -12,9 +12,9 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// RAII wrappers for LMDB's handles. Functions that return `int` return LMDB's own status (0 is success). The store
-/// needs that status to distinguish MDB_MAP_FULL, after which it can grow the map, from other errors such as a full
-/// disk.
+/// RAII wrappers for LMDB's handles. An `int` result is LMDB's own status (0 is success), unless a comment says
+/// otherwise. The store needs that status to recognize MDB_MAP_FULL: unlike a full disk, it can be cured by enlarging
+/// LMDB's memory map.
 namespace muster::os::lmdb {
 
 /// The error code for an LMDB status.
@@ -77,7 +77,7 @@ class cursor {
 class environment {
  public:
   struct options {
-    /// 0 means the size that the file records.
+    /// The size of the memory map. With 0, LMDB uses the size that is stored in the database file.
     std::uint64_t map_bytes = 0;
     bool read_only = false;
     /// If true, no lock file is created. Use this for databases that may belong to other programs.
@@ -103,12 +103,12 @@ class environment {
   [[nodiscard]] std::uint64_t high_water_pages() const noexcept;
   /// LMDB's id of the last committed transaction.
   [[nodiscard]] std::uint64_t last_transaction() const noexcept;
-  /// 0 adopts the size that the file records. No transaction may be open.
+  /// Resizes the memory map; 0 selects the size that is stored in the database file. No transaction may be open.
   [[nodiscard]] int set_map_bytes(std::uint64_t map_bytes) noexcept;
   /// The file descriptor of the data file.
   [[nodiscard]] int file() const noexcept;
-  /// Removes the entries of readers whose process was killed, so that the pages they held can be reused. Returns the
-  /// number of removed entries.
+  /// Removes killed processes from LMDB's table of readers, so that the pages they were reading can be reused. Returns
+  /// how many readers it removed.
   int clear_stale_readers() noexcept;
 
   /// Lists the names of all tables.

@@ -17,7 +17,7 @@ namespace format = database_format;
 
 static_assert(sizeof(std::size_t) == sizeof(std::uint64_t), "MDB_INTEGERKEY compares keys as size_t");
 
-/// LMDB's node header, the 8-byte key, and two bytes of the page's index.
+/// What a row occupies besides its value: LMDB's 8-byte header, the 8-byte key, and a 2-byte offset in the page.
 constexpr std::uint64_t row_overhead_bytes = 18;
 
 /// The average number of pages that LMDB copies to write a row in the middle of a table. The upper pages of the tree
@@ -48,8 +48,8 @@ class table_writer {
     return status == MDB_NOTFOUND ? 0 : status;
   }
 
-  /// A row with the highest key is appended, so that its page fills completely. Inserting any other row may split a
-  /// page into two half-empty ones.
+  /// Uses MDB_APPEND if the key is above all existing keys. LMDB then fills each page completely, whereas an ordinary
+  /// insert may split a page into two half-empty ones.
   [[nodiscard]] int put(std::uint64_t number, byte_view content) {
     MDB_val key = key_of(number);
     MDB_val value = value_of(content);
@@ -91,7 +91,7 @@ int erase_oldest(MDB_txn* txn, Predicate should_erase) {
   MDB_val value{};
   int status = it.move(key, value, MDB_FIRST);
   while (status == 0 && should_erase(number_of(key), stored_bytes(value.mv_size))) {
-    if (const int failure = mdb_cursor_del(it.get(), 0); failure != 0) return failure;
+    if (const int delete_status = mdb_cursor_del(it.get(), /*flags=*/0); delete_status != 0) return delete_status;
     status = it.move(key, value, MDB_FIRST);
   }
   return status == MDB_NOTFOUND ? 0 : status;
@@ -168,7 +168,7 @@ int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
   if (const int status = mdb_dbi_open(txn, format::meta_table, MDB_CREATE, &table); status != 0) return status;
   MDB_val name = value_of(key);
   MDB_val content = value_of(value);
-  return mdb_put(txn, table, &name, &content, 0);
+  return mdb_put(txn, table, &name, &content, /*flags=*/0);
 }
 
 std::uint64_t stored_bytes(std::uint64_t value_bytes) noexcept { return value_bytes + row_overhead_bytes; }
@@ -177,22 +177,22 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
                              std::uint64_t high_water_pages) noexcept {
   std::uint64_t pages = step_overhead_pages + step.meta.size() / page_bytes;
   std::uint64_t pages_copied = 0;
-  std::uint64_t new_bytes = 0;
+  std::uint64_t new_row_bytes = 0;
   for (const auto& row : step.rows) {
-    // The key of a new row is the serial of its change, which is above all earlier keys, so the row is appended.
-    // Thousands of small new rows then share a few pages, for example in a burst or when a slave catches up.
+    // A new row's key is the serial of the change that creates it, so new rows go to the end of their table. Small new
+    // rows thus share pages, and we count their bytes. This matters for large batches, as when a slave catches up.
     if (row.value && !step.log_append.empty() && row.key >= step.log_append.front().number.value()) {
-      new_bytes += stored_bytes(row.value->size());
+      new_row_bytes += stored_bytes(row.value->size());
     } else {
       pages_copied += pages_per_row;
       pages += row.value ? row.value->size() / page_bytes : 0;
     }
   }
-  // A commit of changes copies each existing page at most once, however many rows it writes. A commit that stores a
-  // snapshot creates new pages, so this cap does not apply to it.
+  // An ordinary commit copies each existing page at most once, so it cannot copy more pages than the database has. A
+  // commit that stores a snapshot fills new tables, and may need more pages than that.
   pages +=
       step.operation == replication::commit::kind::changes ? std::min(pages_copied, high_water_pages) : pages_copied;
-  pages += 2 * new_bytes / page_bytes;
+  pages += 2 * new_row_bytes / page_bytes;
   std::uint64_t log_bytes = 0;
   for (const auto& entry : step.log_append) {
     log_bytes += stored_bytes(entry.change.size_bytes());

@@ -9,32 +9,32 @@
 #include "muster/base/bytes.hpp"
 #include "muster/replication/store.hpp"
 
-/// The operations that make up a *step*, which is one `replication::commit` passed to the store. Each works inside a
-/// transaction of the caller and returns LMDB's status. If that is not 0, the caller must abort the transaction.
+/// The operations that make up a *step*, which is one `replication::commit` passed to the store. The functions that
+/// take a transaction return LMDB's status. If that is not 0, the caller must abort the transaction.
 namespace muster::os::lmdb {
 
 /// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
-/// tables (database_format.hpp). One holds the current rows; a snapshot is received into another. `tree_pages` may be
-/// null; otherwise it gets the size in pages of each changed table.
+/// tables (database_format.hpp). One generation holds the current rows, and an incoming snapshot fills the next.
+/// Unless `tree_pages` is null, it receives the number of pages of each changed table, keyed by table number.
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
                              std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
 enum class generations { only, all_but };
-/// Drops the tables of one generation, or of all others.
+/// Drops the tables of `generation` (`only`), or those of every other generation (`all_but`).
 [[nodiscard]] int drop_rows(MDB_txn* txn, generations selection, std::uint64_t generation);
 
 [[nodiscard]] int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries);
-/// Erases the log entries below `below`.
+/// Erases the log entries whose serial is less than `below`.
 [[nodiscard]] int trim_log(MDB_txn* txn, replication::serial below);
-/// Erases the oldest log entries until `bytes_to_free` are freed. Keeps those from `keep_from` on.
+/// Erases the oldest log entries until `bytes_to_free` are freed. Never erases entry `keep_from` or a later one.
 [[nodiscard]] int shorten_log(MDB_txn* txn, std::uint64_t bytes_to_free, replication::serial keep_from);
-/// Leaves an empty log table, which it creates if necessary.
+/// Empties the log table, or creates it if it is missing.
 [[nodiscard]] int clear_log(MDB_txn* txn);
 
 [[nodiscard]] int put_meta(MDB_txn* txn, std::string_view key, byte_view value);
 
-/// Pages that every commit writes besides its rows: those of the table `meta`, and of LMDB's lists of tables and of
-/// free pages.
+/// An allowance for the pages that every commit writes besides its rows. A commit also updates the table `meta`, LMDB's
+/// list of tables, and LMDB's list of free pages.
 inline constexpr std::uint64_t step_overhead_pages = 32;
 /// A generous estimate of the pages that a step needs, used to check for space before anything is written. Rare page
 /// splits may need more; if there is no space for them, LMDB itself refuses the commit cleanly. `high_water_pages` is
@@ -49,7 +49,7 @@ struct size_change {
   std::uint64_t added = 0;
   std::uint64_t removed = 0;
 };
-/// Needs a read transaction.
+/// Computes the `size_change` that writing `rows` would cause. Needs a read transaction.
 [[nodiscard]] int measure_size_change(MDB_txn* txn, std::uint64_t generation,
                                       const std::vector<replication::row_write>& rows, size_change& out);
 
