@@ -35,24 +35,22 @@ constexpr std::uint64_t map_growth_max_bytes = 1024 * mebibyte;
 /// small one wastes little disk space.
 constexpr std::uint64_t file_growth_min_bytes = mebibyte;
 constexpr std::uint64_t file_growth_max_bytes = 64 * mebibyte;
-/// The file is always this much longer than a step (one call of `commit`) needs, so that deletions find free pages on a
-/// full disk.
+/// The file is kept this much longer than the next commit needs, so that deletions find free pages on a full disk.
 constexpr std::uint64_t file_slack_bytes = mebibyte;
-/// How much of the unused end of the file is filled with zeros in advance. The first write to a page costs a commit of
-/// the file system's journal, which all replicas on a disk share. Writing zeros pays that cost once for many pages.
-/// No more zeros are written while a quarter of this amount remains, or while enough remains for the next step.
+/// How much of the unused end of the file is filled with zeros in advance. The first write to a preallocated page
+/// changes file metadata, so the commit must wait for the file system's journal, which all replicas on a disk share.
+/// Writing zeros causes that wait once for many pages.
 constexpr std::uint64_t file_prefilled_bytes = mebibyte;
-/// A *replacement* writes a snapshot from another replica in place of all rows. Its transaction is committed when it
-/// reaches this size, because its pages stay in anonymous memory until then. Each such commit is costly, since the next
-/// transaction rewrites most of these pages. So the bound is high: a million small records stay below it.
+/// The transaction that stores another replica's snapshot is committed when it reaches this size, because LMDB keeps
+/// uncommitted pages on the heap. Each such commit is costly, since the next transaction rewrites most of these pages.
+/// So the limit is high: a million small records stay below it.
 constexpr std::uint64_t replacement_transaction_bytes = 192 * mebibyte;
-/// After a transaction of this size the environment is reopened, because LMDB otherwise keeps the memory that it
+/// After a transaction of this size the store reopens the database, because LMDB otherwise keeps the memory that it
 /// allocated for the transaction's pages.
 constexpr std::uint64_t large_transaction_bytes = 16 * mebibyte;
-constexpr std::chrono::seconds measure_interval{1};
-/// The usage of map and disk is measured at least this many times while the map goes from empty to full, however fast
-/// that is.
-constexpr std::uint64_t measures_per_map = 32;
+constexpr std::chrono::seconds measurement_interval{1};
+/// However fast the map fills up, its usage is measured about this many times on the way from empty to full.
+constexpr std::uint64_t measurements_per_map_fill = 32;
 
 /// Returns 0 or an errno value.
 int write_zeros(int fd, std::uint64_t from, std::uint64_t to) noexcept {
@@ -88,7 +86,7 @@ std::uint64_t default_reserve(std::uint64_t limit_bytes) noexcept {
 
 std::uint64_t lmdb_store::replacement::pages() const noexcept {
   std::uint64_t sum = 0;
-  for (const auto& [table, count] : tree_pages) {
+  for (const auto& [table, count] : pages_by_table) {
     sum += count;
   }
   return sum;
@@ -104,7 +102,7 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
   if (!generation) return fail(std::move(generation).error());
   std::unique_ptr<lmdb_store> out{new lmdb_store{directory.path(), std::move(settings), std::move(*env), *generation}};
 
-  // Drops the rows of an unfinished replacement. On a full disk they stay until the next replacement begins.
+  // Drop the rows of an unfinished replacement. On a full disk they stay until the next replacement begins.
   if (const int status = out->drop_other_generations(); status != 0 && lmdb::code_of(status) != errc::storage_full) {
     return lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory.path().string()));
   }
@@ -117,11 +115,11 @@ result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& direc
 }
 
 result<void> lmdb_store::detect_copy() {
-  auto original = read_meta_record(env_, directory_, format::original_file_key);
-  if (!original) return fail(std::move(original).error());
+  auto original_identity = read_meta_record(env_, directory_, format::original_file_key);
+  if (!original_identity) return fail(std::move(original_identity).error());
   const bytes identity = file_identity(env_.file());
-  if (*original) {
-    is_copy_ = **original != identity;
+  if (*original_identity) {
+    is_copy_ = **original_identity != identity;
     return {};
   }
   return write_meta_record(format::original_file_key, identity);
@@ -157,7 +155,7 @@ result<void> lmdb_store::write_meta_record(std::string_view name, byte_view valu
   if (status == 0) status = lmdb::put_meta(txn.get(), name, value);
   if (status == 0) status = txn.commit();
   if (status != 0) status = diagnose_write(status, lmdb::step_overhead_pages);
-  // If there is no space for the record, the next start writes it.
+  // If there is no space for the record, the next call of `open` tries again.
   return status == 0 || lmdb::code_of(status) == errc::storage_full
              ? result<void>{}
              : lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory_.string()));
@@ -224,26 +222,29 @@ result<void> lmdb_store::commit(replication::commit&& step) {
 
 result<void> lmdb_store::commit_changes(const replication::commit& step) {
   if (replacement_.txn) {
-    // LMDB allows only one write transaction. The replacement's rows are kept, but stay invisible until it is complete.
+    // LMDB allows only one write transaction, so commit the open one. The replacement's rows stay invisible.
     if (const int status = commit_open_replacement(); status != 0) {
       is_replacement_lost_ = true;
-      if (auto refused = refuse(diagnose_write(status, replacement_.pages())); refused.error().code == errc::io_error) {
+      if (auto refused = record_failure(diagnose_write(status, replacement_.pages()));
+          refused.error().code == errc::io_error) {
         return refused;
       }
     }
   }
   const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   bool uses_reserve = false;
-  if (const int status = admit(step, pages_needed, uses_reserve); status != 0) return refuse(status);
-  if (const int status = make_room_on_disk(step, pages_needed); status != 0) return refuse(status);
+  if (const int status = check_room_in_map(step, pages_needed, uses_reserve); status != 0)
+    return record_failure(status);
+  if (const int status = make_room_on_disk(step, pages_needed); status != 0) return record_failure(status);
   while (true) {
-    const int status = try_changes(step, uses_reserve);
+    const int status = try_commit_changes(step, uses_reserve);
     if (status == 0) return {};
-    if (status != MDB_MAP_FULL || !grow_map(/*pages_end=*/0)) return refuse(diagnose_write(status, pages_needed));
+    if (status != MDB_MAP_FULL || !grow_map(/*pages_end=*/0))
+      return record_failure(diagnose_write(status, pages_needed));
   }
 }
 
-int lmdb_store::try_changes(const replication::commit& step, bool uses_reserve) {
+int lmdb_store::try_commit_changes(const replication::commit& step, bool uses_reserve) {
   lmdb::transaction txn;
   int status = env_.begin_write(txn);
   if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, /*tree_pages=*/nullptr);
@@ -271,11 +272,12 @@ result<void> lmdb_store::commit_replacement(const replication::commit& step) {
     return fail(errc::conflict, "the rows belong to a snapshot whose transfer was abandoned; start it again");
   }
   int status = add_to_replacement(step);
-  if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_replacement(step);
+  if (status == 0 && step.operation == step_kind::replacement_swap) status = swap_in_replacement(step);
   if (status != 0) {
     replacement_ = {};
     is_replacement_lost_ = true;
-    auto refused = refuse(diagnose_write(status, lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages())));
+    auto refused =
+        record_failure(diagnose_write(status, lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages())));
     if (refused.error().code == errc::storage_full) {
       // Drop the replacement's rows, because they take space that ordinary changes need. If there is no space even to
       // drop them, they stay until the next replacement begins.
@@ -300,7 +302,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     replacement_ = {};
     replacement_.generation = generation_ + 1;
     is_replacement_lost_ = false;
-    // Grows the map for the first transaction, which is the only one for most replacements.
+    // Grow the map now, so that it holds the whole first transaction. Most replacements need only that one.
     static_cast<void>(grow_map(env_.high_water_pages() + 2 * replacement_transaction_bytes / page_bytes_));
     if (const int status = env_.begin_write(replacement_.txn); status != 0) return status;
     if (const int status = lmdb::drop_rows(replacement_.txn.get(), lmdb::generations::all_but, generation_);
@@ -308,13 +310,13 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
       return status;
     }
   }
-  // The map cannot grow during a transaction, and a transaction that fills it is lost. So check the space in advance.
+  // The map cannot grow during a transaction, and a transaction fails if the map fills up. So check in advance.
   const std::uint64_t pages_needed = replacement_.pages() +
                                      lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages()) +
                                      lmdb::step_overhead_pages;
   if (env_.high_water_pages() + pages_needed > env_.map_bytes() / page_bytes_) {
     if (const int status = commit_open_replacement(); status != 0) return status;
-    // The next transaction may copy every page of the replacement, and the originals stay in use until it ends.
+    // The next transaction may copy every page of the replacement, and LMDB frees the old pages only afterwards.
     static_cast<void>(grow_map(env_.high_water_pages() + pages_needed));
   }
   if (!replacement_.txn) {
@@ -324,7 +326,7 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
     replacement_.bytes_in_txn += lmdb::stored_bytes(row.value ? row.value->size() : 0);
   }
   if (const int status =
-          lmdb::write_rows(replacement_.txn.get(), replacement_.generation, step.rows, &replacement_.tree_pages);
+          lmdb::write_rows(replacement_.txn.get(), replacement_.generation, step.rows, &replacement_.pages_by_table);
       status != 0) {
     return status;
   }
@@ -341,8 +343,8 @@ int lmdb_store::commit_open_replacement() {
   return status;
 }
 
-int lmdb_store::swap_replacement(const replication::commit& step) {
-  // Dropping the old tables needs pages only for the list of freed pages, with 8 bytes for each.
+int lmdb_store::swap_in_replacement(const replication::commit& step) {
+  // Dropping the old tables needs space only in LMDB's list of free pages: 8 bytes for each page that is freed.
   const std::uint64_t free_list_pages = 2 * (env_.high_water_pages() * sizeof(std::uint64_t) / page_bytes_) + 1;
   const std::uint64_t pages_end = env_.high_water_pages() + replacement_.pages() + free_list_pages +
                                   lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
@@ -370,7 +372,7 @@ int lmdb_store::swap_replacement(const replication::commit& step) {
 
 // ------------------------------------------------------------------------------------------------------------ space
 
-int lmdb_store::admit(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve) {
+int lmdb_store::check_room_in_map(const replication::commit& step, std::uint64_t pages_needed, bool& uses_reserve) {
   const std::uint64_t high_water = env_.high_water_pages();
   if (high_water + pages_needed + reserve_pages_ <= pages_limit_) return 0;
   env_.clear_stale_readers();
@@ -390,18 +392,18 @@ int lmdb_store::make_room_on_disk(const replication::commit& step, std::uint64_t
   // The disk is full, so the step must fit into the file as it is. A step that does not enlarge the database is always
   // accepted. Other steps need enough free pages in the file.
   bool is_shrinking = false;
-  if (const int failure = check_if_shrinking(step, is_shrinking); failure != 0) return failure;
+  if (const int check_status = check_if_shrinking(step, is_shrinking); check_status != 0) return check_status;
   std::uint64_t free_pages = 0;
-  if (const int failure = count_free_pages(free_pages); failure != 0) return failure;
+  if (const int check_status = count_free_pages(free_pages); check_status != 0) return check_status;
   return is_shrinking || free_pages >= pages_needed + file_slack_bytes / page_bytes_ ? 0 : status;
 }
 
-int lmdb_store::check_if_shrinking(const replication::commit& step, bool& out) {
+int lmdb_store::check_if_shrinking(const replication::commit& step, bool& is_shrinking) {
   lmdb::transaction txn;
   lmdb::size_change change;
   int status = env_.begin_read(txn);
   if (status == 0) status = lmdb::measure_size_change(txn.get(), generation_, step.rows, change);
-  out = change.added <= change.removed;
+  is_shrinking = change.added <= change.removed;
   return status;
 }
 
@@ -445,6 +447,7 @@ int lmdb_store::preallocate_file(std::uint64_t pages_end) {
 void lmdb_store::prefill_with_zeros(std::uint64_t pages_needed) {
   const std::uint64_t high_water = env_.high_water_pages();
   const std::uint64_t prefill_pages = file_prefilled_bytes / page_bytes_;
+  // Do nothing while the remaining zeroed pages cover this step, or amount to a quarter of `prefill_pages`.
   if (high_water + std::min(pages_needed, prefill_pages / 4) <= zeroed_pages_end_) return;
   const std::uint64_t from = std::max(zeroed_pages_end_, high_water);
   const std::uint64_t to = std::min(high_water + prefill_pages, file_pages_);
@@ -454,8 +457,8 @@ void lmdb_store::prefill_with_zeros(std::uint64_t pages_needed) {
 
 int lmdb_store::diagnose_write(int status, std::uint64_t pages_needed) {
   if (status != EIO && !is_disk_full(status)) return status;
-  // A failure changes nothing if it occurs before LMDB writes the page that makes the commit current. If the write of
-  // that page failed, LMDB accepts no further transaction. So beginning a transaction tells the two cases apart.
+  // LMDB writes a commit's data pages first and its meta page last. If writing a data page fails, nothing has changed.
+  // If writing the meta page fails, LMDB refuses all further transactions. A probe tells these two cases apart.
   lmdb::transaction probe;
   if (has_failed_ || env_.begin_write(probe) != 0) return EIO;
   if (status == EIO && disk_free_bytes() < pages_needed * page_bytes_) return ENOSPC;
@@ -468,7 +471,7 @@ std::uint64_t lmdb_store::disk_free_bytes() const noexcept {
   return std::uint64_t{disk.f_bavail} * disk.f_frsize;
 }
 
-result<void> lmdb_store::refuse(int status) {
+result<void> lmdb_store::record_failure(int status) {
   if (lmdb::code_of(status) != errc::storage_full) {
     has_failed_ = true;
     return fail(errc::io_error, "the database in '{}' has failed: {}", directory_.string(), mdb_strerror(status));
@@ -486,16 +489,16 @@ result<void> lmdb_store::refuse(int status) {
 }
 
 void lmdb_store::refresh_usage(std::uint64_t pages_written) {
-  // Measure after a number of pages as well as after a time, so that a map which fills up quickly still causes a
-  // warning.
+  // Also measure after many written pages. Otherwise the map could fill up within one interval, without a warning.
   pages_unmeasured_ += pages_written;
-  const bool should_measure = os::now() >= next_measure_ || pages_unmeasured_ > pages_limit_ / measures_per_map;
+  const bool should_measure =
+      os::now() >= next_measurement_ || pages_unmeasured_ > pages_limit_ / measurements_per_map_fill;
   if (replacement_.txn) {
     return;  // The usage is updated after the next step that leaves no transaction open.
   }
   std::uint64_t disk_free = 0;
   if (should_measure) {
-    next_measure_ = os::now() + measure_interval;
+    next_measurement_ = os::now() + measurement_interval;
     pages_unmeasured_ = 0;
     disk_free = disk_free_bytes();
     static_cast<void>(count_free_pages(free_pages_));
@@ -530,7 +533,7 @@ result<void> lmdb_store::load(replication::load_visitor& visitor) {
   // the transaction of a replacement must end first.
   if (const int status = commit_open_replacement(); status != 0) {
     is_replacement_lost_ = true;
-    return refuse(diagnose_write(status, replacement_.pages()));
+    return record_failure(diagnose_write(status, replacement_.pages()));
   }
   if (auto read = read_database(env_, directory_, visitor); !read) return read;
   // Reopening unmaps the pages that were read, so that they no longer count as this process's memory.

@@ -25,7 +25,7 @@ using tests::content_reader;
 using tests::scratch_directory;
 using tests::store_content;
 
-/// "done" or the error's message, so that a failed expectation shows it.
+/// Returns "done" or the error's message. Comparing the result with "done" makes a failing test print the error.
 std::string outcome(const result<void>& committed) { return committed ? "done" : committed.error().message; }
 
 constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
@@ -33,15 +33,15 @@ constexpr std::uint64_t mebibyte = std::uint64_t{1} << 20U;
 bytes bytes_of(std::string_view text) { return {text.begin(), text.end()}; }
 bytes filled(std::size_t size, std::uint64_t value) { return bytes(size, static_cast<std::uint8_t>(value)); }
 
-/// A directory and the store in it, which can be closed and opened again.
+/// A store in a scratch directory. `reopen` simulates a restart.
 class database {
  public:
   explicit database(lmdb_store::options options = {}) : options_{std::move(options)} { open(); }
 
   void open() {
-    auto owned = data_directory::acquire(scratch_.path());
-    ASSERT_TRUE(owned) << owned.error().message;
-    directory_.emplace(std::move(*owned));
+    auto locked_directory = data_directory::acquire(scratch_.path());
+    ASSERT_TRUE(locked_directory) << locked_directory.error().message;
+    directory_.emplace(std::move(*locked_directory));
     auto opened = lmdb_store::open(*directory_, options_);
     ASSERT_TRUE(opened) << opened.error().message;
     store_ = std::move(*opened);
@@ -68,16 +68,17 @@ class database {
   std::unique_ptr<lmdb_store> store_;
 };
 
-commit change(std::uint64_t number, std::vector<row_write> rows) {
+/// An ordinary commit with one log entry. The tests write each row as {table, key, value}; `nullopt` erases the row.
+commit change(std::uint64_t serial_number, std::vector<row_write> rows) {
   commit out;
   out.rows = std::move(rows);
-  out.log_append = {{serial{number}, shared_bytes{filled(60, number)}}};
-  out.log_needed_from = serial{number};
-  out.meta = bytes_of("meta " + std::to_string(number));
+  out.log_append = {{serial{serial_number}, shared_bytes{filled(60, serial_number)}}};
+  out.log_needed_from = serial{serial_number};
+  out.meta = bytes_of("meta " + std::to_string(serial_number));
   return out;
 }
 
-commit replacement(commit::kind kind, bool is_first, std::vector<row_write> rows) {
+commit replacement_step(commit::kind kind, bool is_first, std::vector<row_write> rows) {
   commit out;
   out.operation = kind;
   out.replacement_begins = is_first;
@@ -115,9 +116,9 @@ TEST(lmdb_store, reports_a_copied_file_as_a_copy_until_commit_and_adopt_is_calle
   const scratch_directory scratch;
   const auto copy = scratch.path() / "copy";
   const auto with_store = [](const std::filesystem::path& path, const auto& use_store) {
-    const auto owned = data_directory::acquire(path);
-    ASSERT_TRUE(owned);
-    const auto store = lmdb_store::open(*owned, {});
+    const auto locked_directory = data_directory::acquire(path);
+    ASSERT_TRUE(locked_directory);
+    const auto store = lmdb_store::open(*locked_directory, {});
     ASSERT_TRUE(store);
     use_store(**store);
   };
@@ -142,15 +143,16 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
   database db;
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}, {9, 1, bytes_of("old")}})));
   const store_content before = db.content();
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true,
-                                     {{1, 5, bytes_of("new")}, {1, 3, bytes_of("new")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/false, {{2, 1, bytes_of("new")}})));
+  ASSERT_TRUE(db->commit(replacement_step(commit::kind::replacement_rows, /*is_first=*/true,
+                                          {{1, 5, bytes_of("new")}, {1, 3, bytes_of("new")}})));
+  ASSERT_TRUE(
+      db->commit(replacement_step(commit::kind::replacement_rows, /*is_first=*/false, {{2, 1, bytes_of("new")}})));
   store_content expected;
   expected.rows = {
       {{1, 3}, bytes_of("new")}, {{1, 5}, bytes_of("new")}, {{2, 1}, bytes_of("new")}, {{4, 4}, bytes_of("last")}};
   expected.meta = bytes_of("after the swap");
   EXPECT_EQ(db.content(), before);
-  commit swap = replacement(commit::kind::replacement_swap, /*is_first=*/false, {{4, 4, bytes_of("last")}});
+  commit swap = replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {{4, 4, bytes_of("last")}});
   swap.log_append = {{serial{900}, shared_bytes{bytes_of("recent")}}};
   expected.log = {{900, bytes_of("recent")}};
   ASSERT_TRUE(db->commit(std::move(swap)));
@@ -162,14 +164,15 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
 TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   database db;
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
+  ASSERT_TRUE(
+      db->commit(replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
   // An ordinary change makes the rows written so far for the replacement durable, but not visible.
   ASSERT_TRUE(db->commit(change(2, {{1, 2, bytes_of("between")}})));
   const store_content before = db.content();
   db.reopen();
   EXPECT_EQ(db.content(), before);
   const auto swapped =
-      db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}}));
+      db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}}));
   ASSERT_FALSE(swapped) << "the copy would lack the rows that were dropped";
   EXPECT_EQ(swapped.error().code, errc::conflict);
   EXPECT_EQ(db.content(), before);
@@ -177,9 +180,11 @@ TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
 
 TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_between_its_steps) {
   database db;
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
+  ASSERT_TRUE(
+      db->commit(replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("new")}})));
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("between")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}})));
+  ASSERT_TRUE(
+      db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}})));
   const store_content content = db.content();
   EXPECT_EQ(content.rows.size(), 2U);
   EXPECT_TRUE(content.log.empty());
@@ -188,36 +193,36 @@ TEST(lmdb_store, keeps_the_rows_of_a_replacement_if_an_ordinary_change_comes_bet
 TEST(lmdb_store, drops_the_rows_of_the_first_attempt_when_a_replacement_begins_again) {
   database db;
   ASSERT_TRUE(
-      db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("first try")}})));
+      db->commit(replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 5, bytes_of("first try")}})));
   ASSERT_TRUE(db->commit(change(1, {})));
-  ASSERT_TRUE(
-      db->commit(replacement(commit::kind::replacement_rows, /*is_first=*/true, {{1, 6, bytes_of("second try")}})));
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {})));
+  ASSERT_TRUE(db->commit(
+      replacement_step(commit::kind::replacement_rows, /*is_first=*/true, {{1, 6, bytes_of("second try")}})));
+  ASSERT_TRUE(db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {})));
   EXPECT_EQ(db.content().rows.size(), 1U);
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/true, {})));
+  ASSERT_TRUE(db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/true, {})));
   EXPECT_TRUE(db.content().rows.empty()) << "a replacement may be empty";
 }
 
 TEST(lmdb_store, accepts_a_large_replacement_with_keys_in_any_order) {
   database db{{.map_bytes = mebibyte}};
-  constexpr std::uint64_t rows = 60'000;
-  std::vector<std::uint64_t> keys(rows);
-  for (std::uint64_t i = 0; i < rows; ++i) {
-    keys[i] = i * 7919 % rows;
+  constexpr std::uint64_t row_count = 60'000;
+  std::vector<std::uint64_t> keys(row_count);
+  for (std::uint64_t i = 0; i < row_count; ++i) {
+    keys[i] = i * 7919 % row_count;  // a permutation, because 7919 is prime
   }
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
   bool is_first = true;
-  for (std::size_t from = 0; from < rows; from += 2000) {
+  for (std::size_t from = 0; from < row_count; from += 2000) {
     std::vector<row_write> part;
     for (std::size_t i = from; i < from + 2000; ++i) {
       part.push_back({1, keys[i], filled(150, keys[i])});
     }
     ASSERT_TRUE(
-        db->commit(replacement(commit::kind::replacement_rows, std::exchange(is_first, false), std::move(part))));
+        db->commit(replacement_step(commit::kind::replacement_rows, std::exchange(is_first, false), std::move(part))));
   }
-  ASSERT_TRUE(db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/false, {})));
+  ASSERT_TRUE(db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {})));
   const store_content content = db.content();
-  ASSERT_EQ(content.rows.size(), rows);
+  ASSERT_EQ(content.rows.size(), row_count);
   EXPECT_EQ(content.rows.at({1, 12'345}), filled(150, 12'345));
   EXPECT_GT(db->measure().map_bytes, mebibyte) << "the map has grown";
 }
@@ -237,7 +242,7 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = mebibyte}};
   std::uint64_t number = 0;
   std::vector<std::uint64_t> stored_keys;
-  const auto add = [&](std::size_t count) {
+  const auto add_rows = [&](std::size_t count) {
     commit step = change(number + count, {});
     for (std::size_t i = 0; i < count; ++i) {
       step.rows.push_back({1, ++number, filled(150, number)});
@@ -248,25 +253,25 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
     }
     return committed;
   };
-  const auto fill = [&] {
-    while (add(10)) {
+  const auto add_until_refused = [&] {
+    while (add_rows(10)) {
     }
-    auto committed = add(1);
+    auto committed = add_rows(1);
     while (committed) {
-      committed = add(1);
+      committed = add_rows(1);
     }
     return committed;
   };
-  const auto refused = fill();
+  const auto refused = add_until_refused();
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::storage_full);
   EXPECT_NE(refused.error().message.find("its map has reached its limit of 1 MiB"), std::string::npos)
       << refused.error().message;
   EXPECT_GT(stored_keys.size(), 1'000U);
-  EXPECT_EQ(db->measure().commits_refused_as_full, 2U);
+  EXPECT_EQ(db->measure().commits_refused_as_full, 2U);  // one commit of ten rows, one of a single row
   const store_content full_content = db.content();
   EXPECT_EQ(full_content.rows.size(), stored_keys.size());
-  EXPECT_FALSE(add(1)) << "a full map must keep refusing additions";
+  EXPECT_FALSE(add_rows(1)) << "a full map must keep refusing additions";
   EXPECT_EQ(db.content(), full_content);
 
   // A record can still be replaced by one of the same size, and records can be deleted in any order.
@@ -275,8 +280,8 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   for (std::size_t i = stored_keys.size(); i > 1; --i) {
     std::swap(stored_keys[i - 1], stored_keys[random.below(i)]);
   }
-  const std::size_t before = stored_keys.size();
-  while (stored_keys.size() > before / 20) {
+  const std::size_t initial_count = stored_keys.size();
+  while (stored_keys.size() > initial_count / 20) {
     commit step = change(number + 5, {});
     step.log_append.clear();
     for (int i = 0; i < 5; ++i) {
@@ -285,12 +290,13 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
       stored_keys.pop_back();
     }
     const auto deleted = db->commit(std::move(step));
-    ASSERT_TRUE(deleted) << deleted.error().message << " with " << stored_keys.size() << " of " << before << " left";
+    ASSERT_TRUE(deleted) << deleted.error().message << " with " << stored_keys.size() << " of " << initial_count
+                         << " left";
   }
   db.reopen();
   EXPECT_EQ(db.content().rows.size(), stored_keys.size());
   for (int i = 0; i < 50; ++i) {
-    ASSERT_TRUE(add(10)) << "there must be space again, at step " << i;
+    ASSERT_TRUE(add_rows(10)) << "there must be space again, at step " << i;
   }
 }
 
@@ -341,14 +347,14 @@ TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_copy)
   bool is_first = true;
   for (std::uint64_t i = 0; i < 100 && committed; ++i) {
     committed = db->commit(
-        replacement(commit::kind::replacement_rows, std::exchange(is_first, false), {{1, i, filled(100'000, i)}}));
+        replacement_step(commit::kind::replacement_rows, std::exchange(is_first, false), {{1, i, filled(100'000, i)}}));
   }
   ASSERT_FALSE(committed);
   EXPECT_EQ(committed.error().code, errc::storage_full);
   EXPECT_EQ(db.content(), before);
   EXPECT_EQ(outcome(db->commit(change(2, {{1, 2, bytes_of("goes on")}}))), "done");
-  ASSERT_TRUE(
-      db->commit(replacement(commit::kind::replacement_swap, /*is_first=*/true, {{1, 9, bytes_of("a smaller copy")}})));
+  ASSERT_TRUE(db->commit(
+      replacement_step(commit::kind::replacement_swap, /*is_first=*/true, {{1, 9, bytes_of("a smaller copy")}})));
   EXPECT_EQ(db.content().rows.size(), 1U);
 }
 
@@ -356,7 +362,7 @@ TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
   for (const std::uint64_t limit : {mebibyte, 3 * mebibyte, 12 * mebibyte}) {
     std::vector<event> warnings;
     database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = limit, .report = [&](const event& warning) {
-                   if (warning.fields.at(1).value == "map") warnings.push_back(warning);  // not about the disk
+                   if (warning.fields.at(1).value == "map") warnings.push_back(warning);  // skip disk warnings
                  }}};
     std::uint64_t number = 0;
     result<void> committed;
@@ -371,7 +377,7 @@ TEST(lmdb_store, warns_before_it_refuses_even_if_a_small_map_fills_quickly) {
 
 TEST(lmdb_store, warns_once_at_each_threshold) {
   std::vector<event> warnings;
-  storage_watch watch{"db", 80, [&](const event& warning) { warnings.push_back(warning); }};
+  storage_watch watch{"db", /*warn_percent=*/80, [&](const event& warning) { warnings.push_back(warning); }};
   storage_usage usage;
   usage.map_limit_bytes = 1000;
   usage.disk_free_bytes = 1'000'000;
@@ -398,7 +404,7 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
   prng random{*rc::gen::arbitrary<std::uint64_t>()};
   const int steps = *rc::gen::inRange(1, 16);
   store_content expected;
-  std::optional<store_content> incoming;
+  std::optional<store_content> pending_replacement;
   std::uint64_t number = 0;
   const auto random_rows = [&] {
     std::vector<row_write> rows;
@@ -423,24 +429,24 @@ RC_GTEST_PROP(lmdb_store, behaves_like_a_plain_map, ()) {
       expected.apply(step);
       RC_ASSERT(outcome(db->commit(std::move(step))) == "done");
     } else if (choice < 9) {
-      const bool is_first = !incoming || random.chance(1, 5);
+      const bool is_first = !pending_replacement || random.chance(1, 5);
       const bool is_swap = random.chance(1, 3);
-      auto step = replacement(is_swap ? commit::kind::replacement_swap : commit::kind::replacement_rows, is_first,
-                              random_rows());
-      if (is_first) incoming.emplace();
-      incoming->write(step.rows);
+      auto step = replacement_step(is_swap ? commit::kind::replacement_swap : commit::kind::replacement_rows, is_first,
+                                   random_rows());
+      if (is_first) pending_replacement.emplace();
+      pending_replacement->write(step.rows);
       if (is_swap) {
         for (std::uint64_t n = random.below(4); n > 0; --n) {
           step.log_append.push_back({serial{++number}, shared_bytes{filled(random.below(500), number)}});
         }
-        incoming->append_log(step.log_append);
-        incoming->meta = step.meta;
-        expected = *std::exchange(incoming, std::nullopt);
+        pending_replacement->append_log(step.log_append);
+        pending_replacement->meta = step.meta;
+        expected = *std::exchange(pending_replacement, std::nullopt);
       }
       RC_ASSERT(outcome(db->commit(std::move(step))) == "done");
     } else {
       db.reopen();
-      incoming.reset();
+      pending_replacement.reset();
     }
     RC_ASSERT(db.content() == expected);
   }

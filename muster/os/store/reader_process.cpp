@@ -49,9 +49,9 @@ result<void> become_reader(const std::filesystem::path& directory) {
                 "user, on a writable mount",
                 name.string(), system_message(errno));
   }
-  // LMDB identifies readers by process id, so fork until no other reader has this process's id. Avoid id 1, which a
-  // replica may get if it starts meanwhile in another container. If the id still clashes after the last attempt, LMDB
-  // reports the clash.
+  // LMDB identifies readers by process id, so fork until no other reader has this process's id. Also avoid id 1: a
+  // replica that starts later in another container may have that id. If the id still clashes after the last attempt,
+  // LMDB reports the clash.
   constexpr int attempts = 16;
   for (int i = 0; i < attempts && (::getpid() == 1 || is_byte_locked(lock_file, ::getpid())); ++i) {
     if (auto forked = continue_in_child(); !forked) return forked;

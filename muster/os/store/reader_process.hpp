@@ -6,13 +6,13 @@
 
 namespace muster::os {
 
-/// Prepares a tool to read a database that a replica in another container may be using.
+/// Prepares this process to read an LMDB database that a registry replica in another container may be using.
 ///
 /// LMDB identifies its readers by process id, and each container numbers its processes from 1. If another reader has
-/// this process's id, the call forks and returns in a child with a free id. The parent waits, and exits with the
-/// child's status. Therefore the caller must have no other thread and no open database.
+/// this process's id, the call forks and returns in a child with an unused id. The parent waits, and exits with the
+/// child's status. Because of the fork, the caller must have no other thread and no open database.
 ///
-/// `permission_denied` if a replica runs and this process cannot register as a reader, as on a read-only mount.
+/// Fails with `permission_denied` if a replica is running and this process may not write to LMDB's lock file.
 [[nodiscard]] result<void> become_reader(const std::filesystem::path& directory);
 
 }  // namespace muster::os

@@ -6,7 +6,7 @@
 namespace muster::os {
 namespace {
 
-/// The usage must fall this far below a threshold before the threshold is reported again.
+/// The usage must fall more than this many percentage points below a threshold before the threshold is reported again.
 constexpr unsigned hysteresis_percent = 5;
 
 }  // namespace

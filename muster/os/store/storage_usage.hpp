@@ -16,10 +16,10 @@ struct storage_usage {
   std::uint64_t map_bytes = 0;                ///< the current size of the map
   std::uint64_t map_limit_bytes = 0;          ///< the size up to which the map grows
   std::uint64_t reserved_bytes = 0;           ///< the part of that limit that is kept for deletions
-  std::uint64_t file_bytes = 0;               ///< the data file's length; it never shrinks, but backups omit free pages
-  std::uint64_t disk_free_bytes = 0;          ///< free space for this process's user
-  std::uint64_t commits = 0;                  ///< since the start of the process
-  std::uint64_t commits_refused_as_full = 0;  ///< commits refused because map or disk was full, since the start
+  std::uint64_t file_bytes = 0;               ///< the data file's length; it never shrinks (a backup may be smaller)
+  std::uint64_t disk_free_bytes = 0;          ///< the disk space available to unprivileged users
+  std::uint64_t commits = 0;                  ///< successful commits since the store was opened
+  std::uint64_t commits_refused_as_full = 0;  ///< commits refused because the map or the disk was full
 };
 
 /// Warns when the map or the disk fills up: once at `warn_percent`, once at 90 percent and once at 95 percent. For the
