@@ -7,9 +7,9 @@
 namespace muster::receptionist::testing {
 namespace {
 
-/// `start_nodes` starts the nodes and registers one actor on each.
 class leaving : public ::testing::Test {
  protected:
+  /// Starts the nodes A, B, C and so on, and registers one actor, /user/host, on each.
   void start_nodes(std::size_t count = 3) {
     nodes_.start_all(count);
     for (std::size_t i = 0; i < count; ++i) nodes_.add(test_cluster::name_of(i), "host");
@@ -33,7 +33,7 @@ class leaving : public ::testing::Test {
   receptionists nodes_;
 };
 
-/// Looks up an actor every millisecond and sends it a message.
+/// Every millisecond, node A looks up an actor of node C and sends it a message. Meanwhile C leaves or shuts down.
 TEST_F(leaving, loses_no_message_sent_to_a_listed_actor) {
   for (const bool shuts_down : {false, true}) {
     receptionists nodes;
@@ -174,8 +174,8 @@ TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_ret
   ASSERT_TRUE(
       nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
   nodes_.cluster.run(milliseconds{100});
-  // `join` releases the system's old `remote_route` after it has spawned the new node, and before it updates the node's
-  // handle. The test gives that route a deleter, which runs the actors at exactly that moment.
+  // `join` spawns the new node actor, replaces the actor system's `remote_route`, and then updates the node's handle.
+  // The test gives the old route a deleter that runs the actors. So they run before the handle is updated.
   bool has_run = false;
   const auto old_route = nodes_.cluster.system("C").kernel()->route();
   nodes_.cluster.system("C").set_route(
@@ -196,8 +196,8 @@ TEST_F(leaving, does_not_lose_a_deregistration_that_races_with_joining_again) {
     ASSERT_TRUE(
         nodes.cluster.run_until([&] { return nodes.cluster.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
     nodes.cluster.run(milliseconds{100});
-    // The receptionist handles the registration first. Then, in one turn, it handles the deregistration and the
-    // `directory_update` that the rejoin causes.
+    // The receptionist handles the registration first. Then it finds two messages in its mailbox at once: the
+    // deregistration, and the `directory_update` that reports the rejoin.
     nodes.at("B").tell(register_{texts_key, new_actor.ref()});
     nodes.cluster.join_again("B", {"A"});
     (void)nodes.cluster.executor->step();

@@ -14,8 +14,8 @@
 
 namespace muster {
 
-/// An immutable list of refs, ordered by node and then path, so the order is the same on all nodes. Copies share their
-/// data. The refs are built on first access, so an unread listing costs almost nothing.
+/// An immutable list of actor refs, ordered by node and then path, so the order is the same on all nodes. Copies share
+/// their data. The refs are built on first access, so a list that nobody reads costs almost nothing.
 template <typename T>
 class ref_list {
  public:
@@ -58,16 +58,18 @@ class ref_list {
 /// it.
 template <typename T>
 struct listing {
-  static constexpr bool is_subscription_update = true;  ///< see conflated_ref.hpp
+  /// A listing for a subscriber that has stopped does not become a dead letter; see conflated_ref.hpp.
+  static constexpr bool is_subscription_update = true;
 
   service_key<T> key;
   ref_list<T> refs;      ///< actors on reachable nodes
-  ref_list<T> all_refs;  ///< also those on nodes that are unreachable but not yet removed
+  ref_list<T> all_refs;  ///< `refs`, plus the actors on unreachable nodes that are still in the cluster
 
   listing() noexcept = default;
   listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
-    // Actors that are registered with a type other than T are left out. Log them now: the listing may never be read.
+    // The listing omits actors that are registered with a type other than T. Log these mismatches here, because the
+    // refs are built only if someone reads them.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }

@@ -26,8 +26,9 @@ class listing_channel {
   listing_channel& operator=(const listing_channel&) = delete;
   virtual ~listing_channel() = default;
   virtual void tell(const any_key& key, const snapshot_ptr& rows) const = 0;
-  /// Sends a listing after the key's registrations have changed from `before` to `rows`. Sends nothing and returns
-  /// false if the change affects only message types that the subscriber did not ask for.
+  /// Sends a listing after the key's registrations have changed from `before` to `rows`. A subscriber to
+  /// `listing<T>` sees only actors that are registered with type T. If those are unchanged, this sends nothing and
+  /// returns false.
   virtual bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const = 0;
 };
 
@@ -62,11 +63,11 @@ class typed_channel final : public listing_channel {
   explicit typed_channel(actor_ref<Listing> to) : to_{std::move(to)} {}
   void tell(const any_key& key, const snapshot_ptr& rows) const override { to_.tell(Listing{key, rows}); }
   bool tell_change(const any_key& key, const snapshot_ptr& before, const snapshot_ptr& rows) const override {
-    // Only typed listings filter changes. An `any_listing` shows them all.
+    // Only a `listing<T>` can skip a change. An `any_listing` shows the actors of every message type.
     if constexpr (requires { typename decltype(Listing::key)::message_type; }) {
       using requested_type = typename decltype(Listing::key)::message_type;
       if (!differs_for_type(before, rows, message_name<requested_type>)) {
-        // Log type mismatches even if no listing is sent.
+        // No listing is sent, but still log the actors that are registered with another type.
         if (rows) typed_rows<requested_type>::log_type_mismatches(*rows);
         return false;
       }

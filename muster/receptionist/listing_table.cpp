@@ -14,8 +14,8 @@ listing_table::listing_table(const bounds& settings, std::shared_ptr<snapshot_ta
       own_name_{std::move(own_name)},
       own_origin_{new origin_record{{own_name_, gossip::incarnation{0}}, /*is_this_node=*/true, resolver_}} {}
 
-listing_table::origin_entry& listing_table::origin_of(const gossip::origin_id& id) {
-  origin_entry& found = origins_[id];
+listing_table::known_origin& listing_table::origin_of(const gossip::origin_id& id) {
+  known_origin& found = origins_[id];
   if (!found.record) found.record = new origin_record{id, /*is_this_node=*/false, resolver_};
   return found;
 }
@@ -32,7 +32,7 @@ bool listing_table::has_row(const any_key& key, const row& value) const {
 
 listing_table::key_changes& listing_table::touch(const any_key& key) {
   const auto [found, is_new] = changes_.try_emplace(key);
-  if (is_new) touched_.push_back(key);
+  if (is_new) touched_keys_.push_back(key);
   return found->second;
 }
 
@@ -132,7 +132,7 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
     if (incoming.origin.node == own_name_ || std::ranges::find(*batch.hidden, incoming.origin) != batch.hidden->end()) {
       continue;
     }
-    origin_entry& source = origin_of(incoming.origin);
+    known_origin& source = origin_of(incoming.origin);
     if (apply(any_key{incoming.key},
               {source.record, incoming.entry.path, incoming.entry.incarnation, incoming.entry.type},
               incoming.vanished)) {
@@ -140,8 +140,8 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
     }
   }
   if (batch.next < batch.update.changes.size()) return false;
-  // Apply reachability last. Removing a node also takes it out of the unreachable set. If that happened before its rows
-  // were deleted, those rows would appear reachable.
+  // Apply reachability last. The status `gone` takes a node out of the unreachable set, so any rows that the node still
+  // had would appear reachable.
   for (const reachability& change : batch.update.reachability_changes) set_reachability(change);
   return true;
 }
@@ -162,7 +162,7 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     if (incoming.vanished) {
       ++it->second;
     } else {
-      // The node has rejoined within this batch and has registrations, so it must not be hidden.
+      // The update adds a registration of the removed node. So that node has rejoined, and must not be hidden.
       it = rows_lost.erase(it);
       it = rows_lost.end();
     }
@@ -171,7 +171,7 @@ std::vector<gossip::origin_id> listing_table::hide_removed_origins(const directo
     const auto found = origins_.find(origin);
     if (lost_count == 0 || lost_count != found->second.row_count) continue;
     hide(found->second.record);
-    // If the node rejoins, it gets a new record.
+    // If the node rejoins, it gets a new `origin_record`, so its new rows are not hidden.
     origins_.erase(found);
     out.push_back(origin);
   }
@@ -291,7 +291,7 @@ std::vector<listing_table::notice> listing_table::poll_notices() {
   publish_reachability();
   pending_count_ = 0;
   std::vector<notice> out;
-  for (const any_key& key : std::exchange(touched_, {})) {
+  for (const any_key& key : std::exchange(touched_keys_, {})) {
     const auto found = changes_.find(key);
     const snapshot_ptr before{published_->peek(key)};
     snapshot_ptr after = before;
@@ -316,12 +316,12 @@ void listing_table::collect_notice(const any_key& key, const snapshot_ptr& befor
   if (found == subscriptions_.end()) return;
   notice key_notice{key, after, {}};
   // A node can be removed and rejoin with the same registrations between two calls of `poll_notices`. The new snapshot
-  // is then a different object with the same content. So while the rows of a removed node are hidden, the contents are
-  // always compared.
+  // is then a different object with the same content, which must cause no notice. In that case the node's old rows are
+  // still hidden. So while any rows are hidden, compare contents instead of pointers.
   const bool is_hiding = unreachable_ && !unreachable_->gone.empty();
   for (auto& [id, last_sent] : found->second) {
-    // If no rows are hidden and the subscriber last saw the published snapshot, comparing pointers is enough. For a
-    // subscriber that was added since the last `poll_notices`, the contents must be compared.
+    // Comparing pointers is also not enough if the subscriber last saw a snapshot other than `before`. For example, it
+    // may have subscribed during this turn and received an unpublished snapshot.
     const bool differs =
         last_sent != after && (last_sent == before && !is_hiding ? after != before : !same_content(last_sent, after));
     snapshot_ptr previous = std::exchange(last_sent, after);
@@ -331,9 +331,9 @@ void listing_table::collect_notice(const any_key& key, const snapshot_ptr& befor
 }
 
 void listing_table::drop_unused_origins() {
-  if (origins_.size() <= origins_max_) return;
+  if (origins_.size() <= origins_cleanup_threshold_) return;
   std::erase_if(origins_, [](const auto& entry) { return entry.second.record->use_count() == 1; });
-  origins_max_ = std::max<std::size_t>(64, origins_.size() * 2);
+  origins_cleanup_threshold_ = std::max<std::size_t>(64, origins_.size() * 2);
 }
 
 // --- subscriptions ---

@@ -26,16 +26,16 @@ namespace muster::receptionist {
 using subscriber_id = strong<struct subscriber_id_tag, std::uint64_t>;
 
 /// The receptionist's sans-IO state: the registrations under each key (the key's *snapshot*), the subscribers, and the
-/// last snapshot that each subscriber received. A *row* is one registration in a snapshot, and its *origin* is the
-/// incarnation of the node that made it. The table is not thread-safe. Other threads read the results from
-/// `snapshot_table`.
+/// last snapshot that each subscriber received. A *row* is one registration in a snapshot. Its *origin* is the node
+/// incarnation on which the actor was registered. The table is not thread-safe, so it *publishes* its snapshots in a
+/// `snapshot_table`, where other threads read them.
 ///
-/// The owner passes any number of inputs (a *turn*) and then calls `poll_notices`, which publishes the changes and
+/// In each *turn*, the owner passes any number of inputs and then calls `poll_notices`, which publishes the changes and
 /// returns the subscribers to notify. Invariants:
 /// - `current` reflects each input immediately. Published snapshots change only in `poll_notices`.
 /// - A subscriber is notified exactly when the snapshot differs from the last one that it received. Duplicates, and
 ///   changes that cancel out within a turn, cause no notice.
-/// - Subscriptions stay within the bounds. A rejected or ended subscription keeps no memory.
+/// - The number of subscriptions stays within `bounds`. A rejected or ended subscription occupies no memory.
 class listing_table {
  public:
   struct bounds {
@@ -43,7 +43,7 @@ class listing_table {
     std::size_t subscribers_total_max{10'000};
   };
 
-  /// `own_name` is this node's name. `resolver` may be null if rows are never turned into refs.
+  /// `own_name` is this node's name. `resolver` may be null if nobody builds an `actor_ref` from a row.
   listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own_name,
                 std::shared_ptr<row_resolver> resolver);
   listing_table(const listing_table&) = delete;
@@ -68,18 +68,18 @@ class listing_table {
                                                        std::uint64_t incarnation) const;
   /// All local registrations. Takes time proportional to the number of keys.
   [[nodiscard]] std::vector<gossip::registration> own_registrations() const;
-  /// Applies the changes of other nodes, ignoring those of this node. The rows of a removed node are hidden immediately
-  /// under all keys. They are then deleted gradually, some in each `poll_notices`.
+  /// Applies the changes in other nodes' registrations, and in any node's reachability. If a node was removed from the
+  /// cluster, its rows are hidden immediately under all keys. Each `poll_notices` then deletes some of those rows.
   void handle(directory_update update);
-  /// An update that is applied over several calls.
+  /// An update that is applied over several calls of `handle_some`.
   struct pending_update {
     directory_update update;
     std::size_t next{0};  ///< the index of the next change
-    /// The removed origins that the first call has hidden. Their changes are skipped.
+    /// The origins whose rows the first call has hidden. `handle_some` skips the changes of these origins.
     std::optional<std::vector<gossip::origin_id>> hidden{};
   };
-  /// Applies up to `changes_max` changes, and returns true when the batch is done. The caller must handle
-  /// `update.refused`.
+  /// Like `handle`, but applies at most `changes_max` changes. Returns true when the whole update is applied. The table
+  /// ignores `batch.update.refused`; the caller must withdraw those registrations.
   bool handle_some(pending_update& batch, std::size_t changes_max);
 
   /// The key's snapshot, including unpublished changes; null if it is empty.
@@ -89,8 +89,8 @@ class listing_table {
 
   enum class outcome : std::uint8_t {
     subscribed,
-    already_subscribed,  ///< not counted towards the bounds again
-    over_key_limit,      ///< checked first
+    already_subscribed,  ///< the subscription still counts only once towards the limits
+    over_key_limit,      ///< takes precedence if both limits are reached
     over_total_limit,
   };
   struct subscribe_result {
@@ -113,9 +113,9 @@ class listing_table {
     snapshot_ptr rows;
     std::vector<recipient> to;
   };
-  /// True if `poll_notices` has work. Large jobs take several calls, so that each stays short.
+  /// True if `poll_notices` has work. If many snapshots must be rebuilt, that work is spread over several calls.
   [[nodiscard]] bool has_changes() const noexcept {
-    return !touched_.empty() || reachability_changed_ || rebuild_scan_.has_value();
+    return !touched_keys_.empty() || reachability_changed_ || rebuild_scan_.has_value();
   }
   /// The number of changes since the last `poll_notices`.
   [[nodiscard]] std::size_t pending() const noexcept { return pending_count_; }
@@ -140,12 +140,12 @@ class listing_table {
     std::uint64_t preview_version{0};
   };
 
-  struct origin_entry {
+  struct known_origin {
     origin_ptr record;
     std::size_t row_count{0};  ///< including unpublished changes
   };
 
-  [[nodiscard]] origin_entry& origin_of(const gossip::origin_id& id);
+  [[nodiscard]] known_origin& origin_of(const gossip::origin_id& id);
   [[nodiscard]] row own_row(gossip::entry entry) const {
     return {own_origin_, std::move(entry.path), entry.incarnation, std::move(entry.type)};
   }
@@ -154,8 +154,9 @@ class listing_table {
   bool apply(const any_key& key, row value, bool is_removal);
   /// Records an edit. A removed row must exist, and an added row must not.
   void record_edit(const any_key& key, row value, bool is_removal);
+  /// Returns the key's unpublished changes, and makes the next `poll_notices` visit the key.
   key_changes& touch(const any_key& key);
-  /// Hides and returns each origin for which the update both reports `gone` and deletes every row.
+  /// Hides an origin if the update reports it as `gone` and deletes all its rows. Returns the origins that it hid.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.
@@ -164,8 +165,8 @@ class listing_table {
     return unreachable_ && unreachable_->is_gone(origin);
   }
   void set_reachability(const reachability& change);
-  /// Publishes the set of unreachable nodes. Only the snapshots of subscribed keys are rebuilt immediately. For any
-  /// other key, a lookup applies the new set to a copy of the snapshot, until `rebuild_some` reaches that key.
+  /// Publishes the set of unreachable nodes. The snapshots of subscribed keys are rebuilt in the same turn, the others
+  /// later by `rebuild_some`. Until then, each lookup applies the new set to a copy of the old snapshot.
   void publish_reachability();
   void rebuild_some();
   /// The snapshot that the key will have once its changes are published.
@@ -179,8 +180,8 @@ class listing_table {
   const std::shared_ptr<row_resolver> resolver_;
   const gossip::node_id own_name_;
   const origin_ptr own_origin_;
-  std::map<gossip::origin_id, origin_entry> origins_;
-  std::size_t origins_max_{64};  ///< above this count, origins without rows are dropped
+  std::map<gossip::origin_id, known_origin> origins_;
+  std::size_t origins_cleanup_threshold_{64};  ///< if `origins_` grows larger, its unused entries are dropped
 
   unreachable_ptr unreachable_;  ///< including unpublished changes
   unreachable_ptr unreachable_published_;
@@ -193,12 +194,13 @@ class listing_table {
   std::optional<rebuild_scan> rebuild_scan_;
   std::uint64_t reachability_version_{1};  ///< increases when reachability changes, which invalidates previews
 
-  std::vector<any_key> touched_;
+  std::vector<any_key> touched_keys_;
   std::unordered_map<any_key, key_changes> changes_;
   std::size_t pending_count_{0};
   std::size_t row_count_{0};
 
-  std::unordered_map<any_key, std::map<subscriber_id, snapshot_ptr>> subscriptions_;  ///< with the last snapshot sent
+  /// For each key, its subscribers and the last snapshot that each of them received.
+  std::unordered_map<any_key, std::map<subscriber_id, snapshot_ptr>> subscriptions_;
   std::map<subscriber_id, std::set<any_key>> keys_by_subscriber_;
   std::size_t subscription_count_{0};
 };

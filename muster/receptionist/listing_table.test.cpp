@@ -20,7 +20,7 @@ gossip::entry entry_of(std::string_view path, std::uint64_t incarnation = 1, std
   return {gossip::shared_text{path}, incarnation, gossip::shared_text{type}};
 }
 
-/// Returns the paths of the rows. An unreachable row ends with a question mark.
+/// Returns the node and path of each row (registration), such as "n2/a", or "n2/a?" if the node is unreachable.
 std::vector<std::string> paths_of(const snapshot_ptr& rows) {
   std::vector<std::string> out;
   if (!rows) return out;
@@ -38,13 +38,13 @@ class a_listing_table : public ::testing::Test {
   void reset_table(listing_table::bounds limits) {
     table_ = std::make_unique<listing_table>(limits, snapshots_, gossip::node_id{"own"}, nullptr);
   }
-  void change_remote(std::string_view key, std::string_view node, std::string_view path, bool vanished = false) {
+  void report_remote_change(std::string_view key, std::string_view node, std::string_view path, bool vanished = false) {
     table_->handle({{{gossip::shared_text{key}, gossip::make_origin(node, 1), entry_of(path), vanished}}, {}, {}});
   }
   void set_reachability(std::string_view node, reachability::state status) {
     table_->handle({{}, {{gossip::make_origin(node, 1), status}}, {}});
   }
-  /// Returns the subscriber ids and the listed paths of each notice.
+  /// Ends the turn, which publishes the changes. Returns the subscriber ids and the listed paths of each notice.
   std::vector<std::pair<std::vector<std::uint64_t>, paths>> poll() {
     std::vector<std::pair<std::vector<std::uint64_t>, paths>> out;
     for (const auto& notice : table_->poll_notices()) {
@@ -76,7 +76,7 @@ TEST_F(a_listing_table, gives_a_subscriber_the_current_snapshot_and_then_each_ch
   EXPECT_EQ(first.status, listing_table::outcome::subscribed);
   EXPECT_EQ(paths_of(first.rows), paths{"own/a"});
   EXPECT_TRUE(poll().empty()) << "the subscriber already has this snapshot";
-  change_remote("api", "n2", "/b");
+  report_remote_change("api", "n2", "/b");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/b", "own/a"}}}));
   EXPECT_TRUE(poll().empty());
 }
@@ -84,7 +84,7 @@ TEST_F(a_listing_table, gives_a_subscriber_the_current_snapshot_and_then_each_ch
 TEST_F(a_listing_table, makes_one_notice_of_all_changes_of_a_turn) {
   (void)table_->subscribe(api_, subscriber_id{1});
   for (int i = 0; i < 10; ++i) (void)table_->add_own(api_, entry_of("/" + std::to_string(i)));
-  change_remote("api", "n2", "/x");
+  report_remote_change("api", "n2", "/x");
   EXPECT_EQ(poll().size(), 1U);
 }
 
@@ -110,24 +110,24 @@ TEST_F(a_listing_table, updates_a_subscriber_that_joined_during_the_turn) {
 
 TEST_F(a_listing_table, ignores_duplicates_and_removals_of_absent_rows) {
   (void)table_->subscribe(api_, subscriber_id{1});
-  change_remote("api", "n2", "/never", /*vanished=*/true);
+  report_remote_change("api", "n2", "/never", /*vanished=*/true);
   EXPECT_TRUE(poll().empty());
-  change_remote("api", "n2", "/a");
+  report_remote_change("api", "n2", "/a");
   (void)poll();
-  change_remote("api", "n2", "/a");
+  report_remote_change("api", "n2", "/a");
   EXPECT_FALSE(table_->add_own(api_, entry_of("/b")) && table_->add_own(api_, entry_of("/b")));
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/a", "own/b"}}}));
 }
 
 TEST_F(a_listing_table, ignores_news_about_its_own_node) {
-  table_->handle({{{api_.text(), gossip::make_origin("own", 7), entry_of("/a"), false}}, {}, {}});
+  table_->handle({{{api_.text(), gossip::make_origin("own", 7), entry_of("/a"), /*vanished=*/false}}, {}, {}});
   EXPECT_EQ(table_->current(api_), nullptr);
 }
 
 TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
-  change_remote("api", "n2", "/a");
-  change_remote("api", "n3", "/b");
-  change_remote("other", "n3", "/c");
+  report_remote_change("api", "n2", "/a");
+  report_remote_change("api", "n3", "/b");
+  report_remote_change("other", "n3", "/c");
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(any_key{"other"}, subscriber_id{2});
   (void)poll();
@@ -141,7 +141,7 @@ TEST_F(a_listing_table, keeps_the_rows_of_an_unreachable_node_and_marks_them) {
 }
 
 TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
-  change_remote("api", "n2", "/a");
+  report_remote_change("api", "n2", "/a");
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
   set_reachability("n2", reachability::state::unreachable);
@@ -153,7 +153,7 @@ TEST_F(a_listing_table, sends_no_notice_for_a_node_that_flaps_within_a_turn) {
 TEST_F(a_listing_table, marks_new_rows_of_an_unreachable_node_as_unreachable) {
   set_reachability("n2", reachability::state::unreachable);
   (void)poll();
-  change_remote("api", "n2", "/a");
+  report_remote_change("api", "n2", "/a");
   (void)poll();
   EXPECT_EQ(paths_of(snapshots_->find(api_)), paths{"n2/a?"});
 }
@@ -163,7 +163,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   std::vector<any_key> keys;
   for (int i = 0; i < key_count; ++i) {
     keys.emplace_back(std::to_string(i));
-    change_remote(keys.back().id(), "n2", "/a");
+    report_remote_change(keys.back().id(), "n2", "/a");
   }
   (void)table_->subscribe(keys[7], subscriber_id{1});
   (void)poll();
@@ -174,7 +174,7 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   for (const auto& key : keys) {
     const auto rows = snapshots_->find(key);
     ASSERT_EQ(paths_of(rows), paths{"n2/a?"});
-    // Two lookups return the same pointer only if the stored snapshot was rebuilt; otherwise each gets its own copy.
+    // Until the stored snapshot is rebuilt, each lookup returns a new copy in which n2 is marked unreachable.
     rebuilt_count += rows == snapshots_->find(key) ? 1U : 0U;
   }
   EXPECT_LT(rebuilt_count, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
@@ -188,11 +188,11 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
 }
 
 TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_snapshots_are_rebuilt) {
-  for (int i = 0; i < 20'000; ++i) change_remote(std::to_string(i), "n2", "/a");
+  for (int i = 0; i < 20'000; ++i) report_remote_change(std::to_string(i), "n2", "/a");
   (void)poll();
   set_reachability("n2", reachability::state::unreachable);
   (void)poll();
-  for (int i = 0; i < 20'000; ++i) change_remote("later " + std::to_string(i), "n2", "/a");
+  for (int i = 0; i < 20'000; ++i) report_remote_change("later " + std::to_string(i), "n2", "/a");
   (void)poll();
   set_reachability("n2", reachability::state::reachable);
   while (table_->has_changes()) EXPECT_TRUE(poll().empty());
@@ -203,15 +203,15 @@ TEST_F(a_listing_table, is_correct_if_a_node_becomes_reachable_while_its_snapsho
 }
 
 TEST_F(a_listing_table, drops_all_rows_of_a_removed_node_in_one_notice) {
-  change_remote("api", "n2", "/a");
-  change_remote("api", "n2", "/b");
+  report_remote_change("api", "n2", "/a");
+  report_remote_change("api", "n2", "/b");
   (void)table_->add_own(api_, entry_of("/c"));
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)poll();
   set_reachability("n2", reachability::state::unreachable);
   (void)poll();
-  table_->handle({{{api_.text(), gossip::make_origin("n2", 1), entry_of("/a"), true},
-                   {api_.text(), gossip::make_origin("n2", 1), entry_of("/b"), true}},
+  table_->handle({{{api_.text(), gossip::make_origin("n2", 1), entry_of("/a"), /*vanished=*/true},
+                   {api_.text(), gossip::make_origin("n2", 1), entry_of("/b"), /*vanished=*/true}},
                   {{gossip::make_origin("n2", 1), reachability::state::gone}},
                   {}});
   EXPECT_EQ(poll(), (notices{{{1}, {"own/c"}}}));
@@ -223,9 +223,9 @@ class removal_of_a_large_node : public a_listing_table {
   static constexpr std::size_t key_count = 6'000;
 
   removal_of_a_large_node() {
-    table_->handle(changes("n2", 1, /*vanished=*/false));
+    table_->handle(changes("n2", /*incarnation=*/1, /*vanished=*/false));
     for (std::size_t i = 0; i < 3; ++i) (void)table_->subscribe(key(i), subscriber_id{1});
-    change_remote("k0", "n3", "/stays");
+    report_remote_change("k0", "n3", "/stays");
     (void)table_->poll_notices();
   }
   static any_key key(std::size_t number) { return any_key{"k" + std::to_string(number)}; }
@@ -238,7 +238,7 @@ class removal_of_a_large_node : public a_listing_table {
     return out;
   }
   static directory_update removal() {
-    directory_update out = changes("n2", 1, /*vanished=*/true);
+    directory_update out = changes("n2", /*incarnation=*/1, /*vanished=*/true);
     out.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::gone});
     return out;
   }
@@ -273,7 +273,7 @@ TEST_F(removal_of_a_large_node, is_visible_in_the_same_turn_and_cleaned_up_in_la
 TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
   table_->handle(removal());
   (void)table_->poll_notices();
-  table_->handle(changes("n2", 2, /*vanished=*/false));
+  table_->handle(changes("n2", /*incarnation=*/2, /*vanished=*/false));
   EXPECT_EQ(poll().size(), 3U);
   EXPECT_EQ(visible_key_count(), key_count);
   (void)turns_until_done();
@@ -288,11 +288,11 @@ TEST_F(removal_of_a_large_node, does_not_affect_its_next_incarnation) {
 TEST_F(removal_of_a_large_node, does_not_affect_the_same_incarnation_when_it_rejoins) {
   table_->handle(removal());
   (void)table_->poll_notices();
-  change_remote("k1", "n2", "/again");
+  report_remote_change("k1", "n2", "/again");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
-  change_remote("k1", "n2", "/again", /*vanished=*/true);
+  report_remote_change("k1", "n2", "/again", /*vanished=*/true);
   EXPECT_EQ(poll(), (notices{{{1}, {}}}));
-  change_remote("k2", "n2", "/again");
+  report_remote_change("k2", "n2", "/again");
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again"}}}));
   set_reachability("n2", reachability::state::unreachable);
   EXPECT_EQ(poll(), (notices{{{1}, {"n2/again?"}}}));
@@ -312,7 +312,7 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
 TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining_rows) {
   directory_update update = removal();
   std::erase_if(update.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
-  update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), false});
+  update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), /*vanished=*/false});
   table_->handle(std::move(update));
   EXPECT_EQ(sorted(poll()), (notices{{{1}, {"n2/new"}}, {{1}, {"n3/stays"}}}));
   EXPECT_EQ(visible_key_count(), 3U);
@@ -323,14 +323,14 @@ TEST_F(a_listing_table, applies_a_batch_of_news_in_pieces) {
   listing_table::pending_update batch{{}};
   for (int i = 0; i < 10; ++i) {
     batch.update.changes.push_back(
-        {api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), false});
+        {api_.text(), gossip::make_origin("n2", 1), entry_of("/" + std::to_string(i)), /*vanished=*/false});
   }
   batch.update.reachability_changes.push_back({gossip::make_origin("n2", 1), reachability::state::unreachable});
-  EXPECT_FALSE(table_->handle_some(batch, 4));
+  EXPECT_FALSE(table_->handle_some(batch, /*changes_max=*/4));
   EXPECT_EQ(table_->current(api_)->size(), 4U);
-  EXPECT_FALSE(table_->handle_some(batch, 4));
+  EXPECT_FALSE(table_->handle_some(batch, /*changes_max=*/4));
   EXPECT_TRUE(table_->current(api_)->is_reachable(table_->current(api_)->front())) << "reachability is applied last";
-  EXPECT_TRUE(table_->handle_some(batch, 4));
+  EXPECT_TRUE(table_->handle_some(batch, /*changes_max=*/4));
   EXPECT_EQ(table_->current(api_)->size(), 10U);
   EXPECT_FALSE(table_->current(api_)->is_reachable(table_->current(api_)->front()));
 }
@@ -347,7 +347,7 @@ TEST_F(a_listing_table, counts_a_repeated_subscription_once_and_returns_the_snap
 }
 
 TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
-  reset_table({2, 2});
+  reset_table({/*subscribers_per_key_max=*/2, /*subscribers_total_max=*/2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(api_, subscriber_id{2});
   EXPECT_EQ(table_->subscribe(api_, subscriber_id{3}).status, listing_table::outcome::over_key_limit);
@@ -355,7 +355,7 @@ TEST_F(a_listing_table, checks_the_limit_per_key_before_the_total_limit) {
 }
 
 TEST_F(a_listing_table, frees_the_subscriptions_of_an_unsubscribed_or_stopped_actor) {
-  reset_table({1, 2});
+  reset_table({/*subscribers_per_key_max=*/1, /*subscribers_total_max=*/2});
   (void)table_->subscribe(api_, subscriber_id{1});
   (void)table_->subscribe(any_key{"other"}, subscriber_id{1});
   EXPECT_FALSE(table_->unsubscribe(api_, subscriber_id{2}));
@@ -370,7 +370,7 @@ TEST_F(a_listing_table, frees_the_subscriptions_of_an_unsubscribed_or_stopped_ac
 }
 
 TEST_F(a_listing_table, keeps_nothing_of_10000_rejected_subscriptions_to_fresh_keys) {
-  reset_table({10, 1});
+  reset_table({/*subscribers_per_key_max=*/10, /*subscribers_total_max=*/1});
   (void)table_->subscribe(api_, subscriber_id{1});
   for (std::uint64_t i = 0; i < 10'000; ++i) {
     const auto answer = table_->subscribe(any_key{"fresh-" + std::to_string(i)}, subscriber_id{2 + i});
@@ -397,9 +397,9 @@ TEST_F(a_listing_table, finds_the_registrations_of_an_actor_with_any_type) {
 TEST_F(a_listing_table, forgets_nodes_without_registrations) {
   for (int i = 0; i < 1000; ++i) {
     const std::string node = "n" + std::to_string(i);
-    change_remote("api", node, "/a");
+    report_remote_change("api", node, "/a");
     (void)poll();
-    change_remote("api", node, "/a", /*vanished=*/true);
+    report_remote_change("api", node, "/a", /*vanished=*/true);
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);
@@ -411,7 +411,8 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
 RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t seed)) {
   prng random{seed};
   const auto snapshots = std::make_shared<snapshot_table>();
-  listing_table table{{3, 8}, snapshots, gossip::node_id{"own"}, nullptr};
+  listing_table table{
+      {/*subscribers_per_key_max=*/3, /*subscribers_total_max=*/8}, snapshots, gossip::node_id{"own"}, nullptr};
   std::map<std::string, std::set<std::string>> model;
   std::set<std::string> unreachable;
   std::map<std::pair<std::string, std::uint64_t>, paths> last_sent;
@@ -423,7 +424,7 @@ RC_GTEST_PROP(listing_table_property, agrees_with_a_plain_model, (std::uint64_t 
     return out;
   };
   const std::vector<std::string> nodes{"n1", "n2", "own"};
-  const bool is_large = random.chance(1, 4);  // so many rows that a snapshot stores them in several chunks
+  const bool is_large = random.chance(1, 4);  // if true, snapshots grow beyond one chunk of 256 rows
   for (int step = 0; step < (tests::sanitized ? 150 : 400); ++step) {
     const std::string key = "k" + std::to_string(random.below(3));
     const std::string node = nodes[random.below(3)];

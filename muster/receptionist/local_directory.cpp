@@ -14,11 +14,11 @@ result<std::unique_ptr<local_directory>> local_directory::make(const gossip::opt
 }
 
 result<void> local_directory::add(const gossip::shared_text& key, const gossip::entry& entry) {
-  auto checked = gossip::check_own_bounds(bounds_, key, entry, count_);
-  if (checked) ++count_;
+  auto checked = gossip::check_own_bounds(bounds_, key, entry, registration_count_);
+  if (checked) ++registration_count_;
   return checked;
 }
 
-void local_directory::remove(const gossip::shared_text&, const gossip::entry&) { --count_; }
+void local_directory::remove(const gossip::shared_text&, const gossip::entry&) { --registration_count_; }
 
 }  // namespace muster::receptionist

@@ -14,7 +14,7 @@ namespace muster::receptionist {
 /// node to share them with. It only enforces the limits on registrations that would apply in a cluster.
 class local_directory final : public directory {
  public:
-  /// Fails with `invalid_argument` for invalid bounds or an invalid node name.
+  /// `name` is this node's name. Fails with `invalid_argument` if `bounds` or `name` is invalid.
   [[nodiscard]] static result<std::unique_ptr<local_directory>> make(const gossip::options& bounds,
                                                                      std::string_view name);
 
@@ -32,7 +32,7 @@ class local_directory final : public directory {
 
   const gossip::options bounds_;
   const gossip::node_id self_;
-  std::int64_t count_{0};
+  std::int64_t registration_count_{0};
 };
 
 }  // namespace muster::receptionist

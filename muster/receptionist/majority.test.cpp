@@ -3,7 +3,8 @@
 
 #include "muster/receptionist/test_receptionists.hpp"
 
-/// With `keep_majority`, the first actor of a listing can act as the leader.
+/// With `keep_majority`, the minority side of a network partition soon lists no actors. Listings have the
+/// same order on all nodes, so the first actor in the listing can act as the leader.
 namespace muster::receptionist::testing {
 namespace {
 
@@ -18,7 +19,7 @@ class election : public ::testing::Test {
     ASSERT_TRUE(nodes_->cluster.run_until([&] { return nodes_->all_nodes_list(count); }, seconds{2}));
     nodes_->cluster.run(seconds{5});
   }
-  /// The nodes whose own actor is the first of their listing.
+  /// Returns each node that sees its own actor first in its listing.
   [[nodiscard]] std::set<std::string> leaders() const {
     std::set<std::string> out;
     for (const std::string& name : nodes_->cluster.running()) {
@@ -41,7 +42,7 @@ class election : public ::testing::Test {
 
 TEST_F(election, never_has_two_leaders_when_a_split_puts_the_leader_on_the_smaller_side) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
-    start_nodes(seed, 5);
+    start_nodes(seed, /*count=*/5);
     ASSERT_EQ(leaders(), std::set<std::string>{"A"});
     nodes_->cluster.split({"A", "E"});
     expect_at_most_one_leader(seconds{20}, seed);
@@ -53,28 +54,28 @@ TEST_F(election, never_has_two_leaders_when_a_split_puts_the_leader_on_the_small
 }
 
 TEST_F(election, has_no_second_leader_when_the_smaller_side_joins_again_during_the_split) {
-  start_nodes(/*seed=*/1, 5);
+  start_nodes(/*seed=*/1, /*count=*/5);
   nodes_->cluster.split({"A", "E"});
-  expect_at_most_one_leader(seconds{20}, 1);
+  expect_at_most_one_leader(seconds{20}, /*seed=*/1);
   nodes_->cluster.join_again("A", {"B", "E"});
   nodes_->cluster.join_again("E", {"A", "B"});
-  expect_at_most_one_leader(seconds{10}, 1);
+  expect_at_most_one_leader(seconds{10}, /*seed=*/1);
   nodes_->cluster.network.heal_all();
   EXPECT_TRUE(nodes_->cluster.run_until([&] { return nodes_->all_nodes_list(5); }, seconds{60}));
 }
 
 TEST_F(election, has_a_new_leader_immediately_when_the_leader_is_killed) {
-  start_nodes(/*seed=*/1, 5);
+  start_nodes(/*seed=*/1, /*count=*/5);
   nodes_->kill("A");
   EXPECT_TRUE(nodes_->cluster.run_until([&] { return leaders() == std::set<std::string>{"B"}; }, seconds{1}));
 }
 
 TEST_F(election, lists_all_candidates_again_when_a_short_split_heals) {
-  start_nodes(/*seed=*/1, 5);
+  start_nodes(/*seed=*/1, /*count=*/5);
   nodes_->cluster.split({"A", "B"});
-  expect_at_most_one_leader(seconds{5}, 1);
+  expect_at_most_one_leader(seconds{5}, /*seed=*/1);
   nodes_->cluster.network.heal_all();
-  expect_at_most_one_leader(seconds{20}, 1);
+  expect_at_most_one_leader(seconds{20}, /*seed=*/1);
   EXPECT_TRUE(nodes_->all_nodes_list(5));
   EXPECT_EQ(leaders(), std::set<std::string>{"A"});
 }

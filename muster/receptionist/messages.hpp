@@ -26,7 +26,7 @@ struct registered {
   any_ref ref;
 };
 
-/// The actor is not registered under this key on this node. The answer does not say whether it was registered before.
+/// This node now has no registration of the actor under this key. The answer is the same if there never was one.
 struct deregistered {
   any_key key;
   any_ref ref;
@@ -35,16 +35,16 @@ struct deregistered {
 enum class refusal : std::uint8_t {
   null_ref,
   stopped,      ///< the actor has stopped
-  remote,       ///< the actor belongs to another node or system; register it there
-  invalid_key,  ///< the key has no id
-  over_bound,   ///< a limit was reached; `sentence` names it
-  closed,       ///< this node is leaving its cluster or has left it; `sentence` says why
+  remote,       ///< the actor belongs to another node or actor system; register it there
+  invalid_key,  ///< the key's `id()` is empty
+  over_bound,   ///< a limit was reached; `register_refused::sentence` names it
+  closed,       ///< this node is leaving its cluster or has left it; `register_refused::sentence` says why
 };
 [[nodiscard]] std::string_view to_string(refusal reason) noexcept;
 
-/// The registration failed. If the request's `reply_to` does not accept this type, there are two cases. If `reply_to`
-/// belongs to an `ask`, the `ask` fails with an error. If `reply_to` is an actor, this answer becomes a dead letter and
-/// an error is logged.
+/// The registration failed. The receptionist sends this answer to the request's `reply_to`. An `ask` that does not
+/// accept this type fails with an error instead. For an actor that does not accept it, the answer becomes a dead letter
+/// and an error is logged.
 struct register_refused {
   any_key key;
   any_ref ref;
@@ -79,8 +79,8 @@ inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 ///
 ///     receptionist.tell(register_{api_key, api}.while_alive());
 ///
-/// With `while_alive()` the registration ends when the actor stops. Otherwise it stays until `deregister`, and messages
-/// to the stopped actor become dead letters.
+/// With `while_alive()` the registration ends when the actor stops. Without it, even a stopped actor stays listed
+/// until `deregister`, and messages to that actor become dead letters.
 class register_ {  // NOLINT(readability-identifier-naming): `register` is a keyword
  public:
   /// The receptionist may handle this request on the sender's thread, inside `tell`.
@@ -118,7 +118,7 @@ class deregister {
 };
 
 /// Requests one `listing<T>` with this node's current view; other nodes are not asked. With an `any_key`, the answer is
-/// an `any_listing`, which has the registrations of every type.
+/// an `any_listing`, which lists the key's actors of every message type.
 class find {
  public:
   static constexpr bool may_run_inline = true;
@@ -138,9 +138,9 @@ class find {
 /// `subscribe_rejected<T>`. Subscribing again resends the current listing and does not count towards the limits again.
 /// A subscriber that stops is unsubscribed.
 ///
-/// With an `any_key`, an actor that accepts `any_listing` subscribes to the registrations of every type. The same rules
-/// and limits apply. An actor has at most one subscription to a key; its latest request decides which kind of listing
-/// it gets.
+/// With an `any_key`, the subscriber gets an `any_listing`, which lists the key's actors of every message type. The
+/// same rules and limits apply. An actor has at most one subscription to a key; its latest request decides which kind
+/// of listing it gets.
 class subscribe {
  public:
   static constexpr bool may_run_inline = true;

@@ -22,12 +22,12 @@ struct complaint {
 };
 struct local_wish {
   static constexpr std::string_view message_name = "test.local_wish";
-  const int* pointer{nullptr};
+  const int* pointer{nullptr};  ///< cannot be encoded, so this message cannot be sent to another node
 };
-using post = std::variant<wish, complaint>;
+using wish_or_complaint = std::variant<wish, complaint>;
 
-/// The key in this function makes its message types decodable, although the function is never called.
-[[maybe_unused]] bool never_called() { return service_key<post>{"post"}.id().empty(); }
+/// Merely compiling this `service_key` registers the decoders of `wish` and `complaint` when the program starts.
+[[maybe_unused]] bool never_called() { return service_key<wish_or_complaint>{"post"}.id().empty(); }
 
 class recording_route final : public remote_route {
  public:

@@ -29,30 +29,31 @@ class greeter {
   actor_ref<listing<text_message>> ref_;
 };
 
-std::string node_number(std::size_t number) { return "N" + std::to_string(number); }
+std::string numbered_node_name(std::size_t number) { return "N" + std::to_string(number); }
 
-/// Starts nodes that each register an actor and greet every listed actor. The first `settled` nodes form the cluster;
-/// then the others join simultaneously. Checks that every node's greeting reaches every actor.
-/// With a `host_step` above 1, only the nodes whose number is a multiple of it register an actor.
-void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t newcomers, bool in_order,
-                          std::size_t host_step = 1) {
+/// Starts a cluster of `founders` nodes, which `newcomers` more nodes then join simultaneously. One node in every
+/// `nodes_per_host` registers an actor, named "host". Every node greets every host that it sees in a listing. Checks
+/// that all greetings arrive. If `in_order` is false, the network may reorder messages.
+void expect_all_greetings(std::uint64_t seed, std::size_t founders, std::size_t newcomers, bool in_order,
+                          std::size_t nodes_per_host = 1) {
   receptionists nodes{seed};
   nodes.cluster.network.link_faults.in_order = in_order;
   nodes.cluster.network.link_faults.delay_max = milliseconds{5};
   std::map<std::string, greeter> greeters;
   std::map<std::string, const probe<text_message>*> hosts;
   const auto start = [&](std::size_t number) {
-    const std::string name = node_number(number);
-    nodes.start(name, {node_number(number < settled ? 0 : nodes.cluster.random().below(settled))});
-    if (number % host_step == 0) hosts.emplace(name, &nodes.add(name, "host"));
+    const std::string name = numbered_node_name(number);
+    nodes.start(name, {numbered_node_name(number < founders ? 0 : nodes.cluster.random().below(founders))});
+    if (number % nodes_per_host == 0) hosts.emplace(name, &nodes.add(name, "host"));
     greeters.emplace(name, greeter{nodes, name});
   };
-  const std::size_t node_count = settled + newcomers;
-  for (std::size_t i = 0; i < settled; ++i) start(i);
+  const std::size_t node_count = founders + newcomers;
+  for (std::size_t i = 0; i < founders; ++i) start(i);
   ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(hosts.size()); }, seconds{30}));
   nodes.cluster.run(seconds{5});
-  for (std::size_t i = settled; i < node_count; ++i) start(i);
-  // Wait for up to a minute. `run_until` would check all nodes after every turn, which is slow with many nodes.
+  for (std::size_t i = founders; i < node_count; ++i) start(i);
+  // Wait for up to a minute. `run_until` would check all nodes after every step of the simulation, which is slow with
+  // many nodes.
   for (int i = 0; i < 600 && !nodes.all_nodes_list(hosts.size()); ++i) nodes.cluster.run(milliseconds{100});
   ASSERT_TRUE(nodes.all_nodes_list(hosts.size())) << "seed " << seed;
   nodes.cluster.run(seconds{3});
@@ -70,22 +71,29 @@ void expect_all_greetings(std::uint64_t seed, std::size_t settled, std::size_t n
 }
 
 TEST(a_newcomer, exchanges_messages_with_all_actors_of_its_first_listing) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, /*settled=*/9, 1, /*in_order=*/true);
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    expect_all_greetings(seed, /*founders=*/9, /*newcomers=*/1, /*in_order=*/true);
+  }
 }
 
 TEST(a_newcomer, loses_no_message_that_arrives_before_the_news_of_its_joining) {
-  for (std::uint64_t seed = 1; seed <= 20; ++seed) expect_all_greetings(seed, /*settled=*/9, 1, /*in_order=*/false);
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    expect_all_greetings(seed, /*founders=*/9, /*newcomers=*/1, /*in_order=*/false);
+  }
 }
 
 TEST(nodes_that_start_together, lose_no_greeting) {
-  for (std::uint64_t seed = 1; seed <= 5; ++seed) expect_all_greetings(seed, /*settled=*/1, 19, /*in_order=*/true);
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    expect_all_greetings(seed, /*founders=*/1, /*newcomers=*/19, /*in_order=*/true);
+  }
 }
 
 TEST(nodes_that_start_together, lose_no_greeting_among_two_hundred) {
-  // Both values of `newcomers` exceed `gossip::options::push_peers_max`, so peers relay the registrations.
+  // Both values of `newcomers` exceed `gossip::options::push_peers_max`, so a node sends its registrations to only a
+  // few peers, which relay them to the rest.
   constexpr std::size_t newcomers = tests::sanitized ? 70 : 200;
-  constexpr std::size_t host_step = newcomers / 5;
-  expect_all_greetings(/*seed=*/1, /*settled=*/1, newcomers, /*in_order=*/true, host_step);
+  constexpr std::size_t nodes_per_host = newcomers / 5;
+  expect_all_greetings(/*seed=*/1, /*founders=*/1, newcomers, /*in_order=*/true, nodes_per_host);
 }
 
 }  // namespace

@@ -27,44 +27,45 @@ std::optional<bool> boolean_of(std::string_view text) {
   return std::nullopt;
 }
 
-/// Reads properties and keeps the first error.
+/// Reads each setting from `setter_value` if there is one, or else from its property. Keeps the first error.
 class reader {
  public:
   explicit reader(const property_map& properties) : properties_{properties} {}
 
-  [[nodiscard]] std::size_t count(std::string_view suffix, std::optional<std::int64_t> option, std::size_t fallback) {
+  [[nodiscard]] std::size_t count(std::string_view suffix, std::optional<std::int64_t> setter_value,
+                                  std::size_t fallback) {
     const auto [name, text] = find(suffix);
-    std::optional<std::int64_t> value = option;
-    std::string value_text = option ? std::to_string(*option) : text;
-    if (!option && text.empty()) return fallback;
-    if (!option) value = integer_of(text);
+    std::optional<std::int64_t> value = setter_value;
+    std::string value_text = setter_value ? std::to_string(*setter_value) : text;
+    if (!setter_value && text.empty()) return fallback;
+    if (!setter_value) value = integer_of(text);
     if (value && *value >= 1 && *value <= subscribers_max) return static_cast<std::size_t>(*value);
     reject(name, value_text, fmt::format("a number from 1 to {}", subscribers_max));
     return fallback;
   }
 
-  [[nodiscard]] duration interval(std::string_view suffix, std::optional<duration> option, duration fallback) {
+  [[nodiscard]] duration interval(std::string_view suffix, std::optional<duration> setter_value, duration fallback) {
     const auto [name, text] = find(suffix);
-    if (!option && text.empty()) return fallback;
-    const std::optional<duration> value = option ? option : parse_duration(text);
+    if (!setter_value && text.empty()) return fallback;
+    const std::optional<duration> value = setter_value ? setter_value : parse_duration(text);
     if (value && *value >= std::chrono::milliseconds{interval_min_ms} &&
         *value <= std::chrono::milliseconds{interval_max_ms}) {
       return *value;
     }
-    reject(name, option ? fmt::format("{}ns", option->count()) : text, "a duration from 1ms to 1h");
+    reject(name, setter_value ? fmt::format("{}ns", setter_value->count()) : text, "a duration from 1ms to 1h");
     return fallback;
   }
 
-  [[nodiscard]] bool flag(std::string_view suffix, std::optional<bool> option, bool fallback) {
+  [[nodiscard]] bool flag(std::string_view suffix, std::optional<bool> setter_value, bool fallback) {
     const auto [name, text] = find(suffix);
-    if (option) return *option;
+    if (setter_value) return *setter_value;
     if (text.empty()) return fallback;
     if (const auto value = boolean_of(text)) return *value;
     reject(name, text, "true or false");
     return fallback;
   }
 
-  /// An unknown property name is probably a typo.
+  /// Rejects any property that starts with `prefix` but was never looked up. Its name is probably a typo.
   void refuse_unknown() {
     for (auto property = properties_.lower_bound(prefix);
          property != properties_.end() && property->first.starts_with(prefix); ++property) {

@@ -16,23 +16,25 @@ namespace muster::receptionist {
 /// The validated options, with defaults filled in.
 struct settings {
   std::size_t max_subscribers_per_key{1'000};
-  std::size_t max_subscribers_total{10'000};  ///< counts each pair of key and subscriber
+  std::size_t max_subscribers_total{10'000};  ///< a subscriber to three keys counts three times
   duration gossip_interval{std::chrono::seconds{1}};
-  /// Every registration ends when its actor stops, as if it had been made with `while_alive()`.
+  /// If true, every registration ends when its actor stops, as if it had been made with `while_alive()`.
   bool watch_registered{false};
 };
 
 /// Properties by name. An empty value means the same as no value.
 using property_map = std::map<std::string, std::string, std::less<>>;
 
-/// The options of a receptionist. A value that a setter gives overrides the property, which overrides the default:
+/// The options of a receptionist. Each can be given as a property (see `configuration`) or through its setter. The
+/// setter takes precedence. For example:
 ///
 ///     receptionist::start(system, nullptr, receptionist::options{}.max_subscribers_per_key(50));
 ///
 /// The properties have the prefix `cluster.receptionist.`:
 /// - `max-subscribers-per-key` and `max-subscribers-total`: each from 1 to 1,000,000,000.
 /// - `gossip-interval`: a duration such as `500ms` or `1s`; a number alone is in milliseconds. It must be between 1 ms
-///   and 1 h. A value above 1 s may be at most a twelfth of the node's `cluster.removed-horizon`.
+///   and 1 h. In a cluster, an interval above 1 s must also not exceed a twelfth of `cluster.removed-horizon`, the time
+///   for which the cluster remembers a removed node.
 /// - `watch-registered`: true or false.
 class options {
  public:
@@ -40,7 +42,7 @@ class options {
   options& max_subscribers_total(std::int64_t value);
   options& gossip_interval(duration value);
   options& watch_registered(bool value);
-  /// Sets the process's properties. Only `cluster.receptionist.*` is read.
+  /// Supplies the properties. Those without the prefix `cluster.receptionist.` are ignored.
   options& configuration(property_map properties);
 
   /// Validates the options, using `gossip_interval` as the default interval. Fails with `invalid_argument` and a
