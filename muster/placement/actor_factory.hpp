@@ -11,9 +11,9 @@
 
 namespace muster::placement {
 
-/// The actor of this key has stopped, and its instance is destroyed. A key names one entity or singleton.
+/// Reports that the actor for `key` has stopped and has been destroyed. A key names one entity or singleton.
 struct actor_ended {
-  static constexpr bool skips_dead_letter = true;  // if the receiver has stopped
+  static constexpr bool skips_dead_letter = true;  // no dead letter is made if the receiver has stopped
 
   std::string key;
   actor_incarnation incarnation;
@@ -21,17 +21,17 @@ struct actor_ended {
 
 /// The functions that a `region` needs for one actor class. A region runs singletons or entities on this node.
 struct actor_factory {
-  /// Creates the cell (the kernel's object for one actor) for a key, without running user code. The cell will send
-  /// `actor_ended` to `region`.
+  /// Creates the actor for a key, without running user code. Returns its *cell*, the object that holds the mailbox and
+  /// runs the user's instance. When the actor has ended, `region` gets an `actor_ended`.
   std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
                                                          const actor_ref<actor_ended>& region)>
       make_cell;
   erased_message::deliver_function deliver{nullptr};
 };
 
-/// Creates the instances of the actor class for one key: one at the start, and one at each restart. The cell destroys
-/// this object after the last instance, so the destructor can report that the actor has ended. Watching the actor
-/// instead would increase the memory for each actor by a third.
+/// Creates the instances of the actor class for one key: one at the start, and one at each restart. This object is
+/// destroyed after the last instance, so its destructor sends `actor_ended` to the region. The region could `watch` the
+/// actor instead, but that would increase the memory for each actor by a third.
 template <typename M, typename Make>
 class keyed_factory final : public actor_kernel::instance_factory<M> {
  public:

@@ -81,8 +81,8 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
 }
 
 bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
-  // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for this entity
-  // count twice towards that limit, so one stuck entity can use only half of the limit.
+  // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for `key` count
+  // twice in this check, so that one stuck entity can use only half of the limit.
   const auto key_queue = locked.waiting.find(key);
   const std::size_t waiting_for_key =
       setup_.kind == layout::entities && key_queue != locked.waiting.end() ? key_queue->second.size() : 0;
@@ -94,9 +94,10 @@ std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoi
                                                  byte_view encoded) const {
   if (locked.local[to.slot()]) return locked.actors->deliver(to, item);
   const actor_node* const owner = locked.remote_owner(to.slot());
-  const auto route = owner != nullptr ? setup_.kernel->route() : nullptr;
-  if (route == nullptr) return std::nullopt;
-  const auto outcome = route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
+  const auto cluster_route = owner != nullptr ? setup_.kernel->route() : nullptr;
+  if (cluster_route == nullptr) return std::nullopt;
+  const auto outcome =
+      cluster_route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
   if (outcome) return tell_outcome::accepted;
   if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
   return std::nullopt;  // the node is unreachable, or its send queue is full
@@ -130,7 +131,8 @@ void dispatcher::flush() {
 void dispatcher::close() {
   set_lease(nullptr);
   (void)vacate(~slot_set{});
-  // Destroy `actors` outside the lock. Its factory holds the user's arguments, whose destructors are user code.
+  // Destroy `actors` outside the lock. It holds the constructor arguments for the user's actor class, and destroying
+  // those runs user code.
   const auto actors = state_.with([](state& locked) {
     locked.is_closed = true;
     return std::move(locked.actors);

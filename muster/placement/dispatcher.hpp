@@ -16,10 +16,11 @@
 
 namespace muster::placement {
 
-/// Routes the messages of a *region*: one node's share of a singleton or of one kind of entities. Each message goes to
-/// the local actor for its key, to the node that owns the key's slot (see slots.hpp), or to a bounded queue if neither
-/// can take it yet. This happens on the sender's thread, with no actor in between. Messages from other nodes reach the
-/// dispatcher because it is the `mount` that resolves the paths of the keys, such as `/system/entities/NAME/KEY`.
+/// Routes the messages that this node has for one singleton or for one kind of entities. Each actor has a *key*, and
+/// keys are hashed into *slots*, which are assigned to nodes (slots.hpp). A message goes to the local actor for its
+/// key, or to the node that owns the key's slot. If neither can take the message yet, it waits in a bounded queue.
+/// Routing happens on the sender's thread, with no actor in between. Messages from other nodes also arrive here,
+/// because the actor system asks this `mount` to resolve paths such as `/system/entities/NAME/KEY`.
 ///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
@@ -39,11 +40,12 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
 
-  // --- from the region's actor ---
+  // --- from `region_actor` only ---
 
+  /// Prepares to run actors on this node. `factory` creates them, and `region` is told when one has ended.
   void host(actor_factory factory, actor_ref<actor_ended> region);
-  /// Sets the lease under which actors that start from now on will run, and suspends local delivery until the next
-  /// `set_routes`.
+  /// Sets the lease (the time-limited right to run) for actors that start from now on. Also suspends local delivery
+  /// until the next `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(const slot_set& local, remote_slots remote);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
@@ -70,8 +72,9 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   struct state {
     slot_set local;
-    /// Slots that are moving away and accept no new messages here. Messages that were queued while the slot was
-    /// local are still delivered here. If they were forwarded to the next owner, later messages could overtake them.
+    /// Slots that are moving to another node and accept no new messages here. Messages that were queued while the slot
+    /// was local are still delivered here. If they were forwarded to the next owner, later messages could overtake
+    /// them.
     slot_set vacating;
     remote_slots remote;
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
@@ -87,7 +90,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Returns nullopt if the message has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
                                                                    erased_message_ptr& item, byte_view encoded) const;
-  /// Moves the messages that need not wait any longer to `finished`.
+  /// Sends or expires messages from the front of `queue`, until one has to wait. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
 
   const region_setup setup_;

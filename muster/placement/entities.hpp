@@ -15,7 +15,7 @@ namespace muster {
 /// stops when it is idle. With the cluster option `keep_majority`, a key never has two actors at the same time. Without
 /// it, each side of a partition may run its own actor for the key.
 ///
-///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that sends or hosts
+///     const muster::entities<cart_message> carts{system, cluster, "cart"};   // on each node that uses or runs carts
 ///     carts.host<cart>(database);                                            // on each node that runs carts
 ///     carts.tell("4711", add_item{"tea"});
 ///
@@ -30,8 +30,8 @@ class entities {
       : region_{system, cluster_node, placement::layout::entities,
                 name,   options,      placement::region::acceptors_for<T>()} {}
 
-  /// Lets this node take its share of the keys. Each entity is constructed as `A(key, args...)`, from a `std::string`
-  /// and copies of the arguments. A second call throws `refused`.
+  /// Lets this node run entities. The keys are spread over all nodes that call this. Each entity is constructed as
+  /// `A(key, args...)`, where `key` is a `std::string` and `args` are copies. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
     region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
@@ -39,12 +39,12 @@ class entities {
     })});
   }
 
-  /// A ref that follows the key from node to node, for `tell`, `try_tell` and `ask`. A watcher of this ref never
-  /// gets `terminated`. Throws `refused` unless the key has 1 to 255 bytes.
+  /// A ref that reaches the key's entity wherever it runs, for `tell`, `try_tell` and `ask`. A watcher of this ref
+  /// never gets `terminated`. Throws `refused` unless the key has 1 to 255 bytes.
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const { return region_.ref<T>(key); }
   void tell(std::string_view key, T content) const { ref(key).tell(std::move(content)); }
 
-  /// The node that currently gets the messages for this key. It is empty while no node does; messages are queued then.
+  /// The node that currently gets the messages for this key, or nullopt if there is none. In that case messages wait.
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const { return region_.node_of(key); }
   /// The number of entities that run on this node.
   [[nodiscard]] std::size_t local_count() const { return region_.actor_count(); }

@@ -2,7 +2,7 @@
 
 namespace muster::placement::testing {
 
-/// Calls a function whenever it is moved, written or destroyed.
+/// A message that calls `hook` whenever the message is moved, encoded or destroyed.
 struct hooked_message {
   static constexpr std::string_view message_name = "test.placement.hooked";
   static inline std::function<void()> hook;
@@ -168,7 +168,7 @@ TEST_F(an_entity, does_not_deadlock_when_moving_encoding_or_destroying_a_message
   const entities<hooked_message> sinks_b{nodes_.system("B"), nodes_.at("B").handle, "sink", small_limits};
   hooked_message::hook = [&] { EXPECT_LE(sinks_a.local_count() + sinks_b.local_count(), 1U); };
   sinks_a.host<sink>();
-  // In the first round the messages are queued until node A may run entity "1". In both rounds, some are refused.
+  // In the first round, messages wait until node A may run entity "1". In both rounds, some exceed `small_limits`.
   for (int round = 0; round < 2; ++round) {
     for (const auto* sender : {&sinks_a, &sinks_a, &sinks_a, &sinks_b}) sender->tell("1", {});
     nodes_.run(seconds{1});
@@ -187,7 +187,8 @@ TEST_F(an_entity, refuses_bad_arguments_with_an_error_message) {
   EXPECT_TRUE(refusal_for("a/b", {}).starts_with("the name of an entity type"));
   EXPECT_EQ(refusal_for("b", {.idle_timeout = {}}), "placement_options::idle_timeout must be above 0");
   EXPECT_EQ(refusal_of([&] { carts_.at("A").tell("", {}); }), "a key of 'cart' has 0 bytes; it must have 1 to 255");
-  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node already hosts 'notes'");  // the fixture's singleton
+  // `host("A")` throws at its first step, which is to host the fixture's singleton "notes".
+  EXPECT_EQ(refusal_of([&] { host("A"); }), "this node already hosts 'notes'");
 }
 
 }  // namespace

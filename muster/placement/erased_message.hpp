@@ -10,17 +10,17 @@
 
 namespace muster::placement {
 
-/// A type-erased user message, so that the routing code is compiled only once. It derives from `envelope`, the item of
-/// a mailbox, so a mailbox takes it without a copy. The dispatcher can therefore put it into a queue or a mailbox under
-/// a lock, without running a constructor or destructor of the user's type.
+/// A user's message with its type erased, so that the routing code is compiled only once. A mailbox holds `envelope`s,
+/// and this class is one. So the `dispatcher` can put the message into a mailbox while it holds its lock: doing so runs
+/// no constructor or destructor of the user's type.
 class erased_message : public actor_kernel::envelope {
  public:
   /// A pointer to an instantiation of `deliver_as`.
   using deliver_function = void (*)(erased_message& item, actor_kernel::cell& receiver);
 
   virtual void write(byte_writer& into) const = 0;
-  /// Sets the function that passes the message to the actor. Call it before the message enters a mailbox. The sender
-  /// cannot set it, because the sender does not know the actor's type.
+  /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
+  /// function is not a constructor argument, because the message's sender does not know the actor's type.
   void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }
   void deliver(actor_kernel::cell& to) final { deliver_function_(*this, to); }
 
@@ -42,7 +42,8 @@ class typed_message final : public erased_message {
   T content_;
 };
 
-/// Passes `item` to an actor that takes M, if `item` holds a T or an alternative of the variant T. Else does nothing.
+/// Passes the content of `item` to `receiver`, an actor with message type M. Does nothing unless the content is a T. If
+/// T is a variant, the content must be one of T's alternatives instead.
 template <typename T, typename M>
 void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
   if constexpr (actor_kernel::is_variant<T>) {

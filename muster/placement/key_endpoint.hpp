@@ -13,11 +13,12 @@ namespace muster::placement {
 
 class dispatcher;
 
-/// The target of a ref to a singleton or to an entity, which is addressed by its key. The endpoint stands for whichever
-/// actor runs for that key, on any node, so it never stops.
+/// What an `actor_ref` to a singleton or to an entity points to. A string, the *key*, identifies the actor. The
+/// endpoint stands for whichever actor currently runs for that key, on any node, so the endpoint itself never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// Returns the `accept<A>` for a message type A, or null if the ref does not take that type.
+  /// A function that returns `accept<A>`, given the description of a message type A. It returns null if the endpoint
+  /// does not take messages of that type.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
   key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);

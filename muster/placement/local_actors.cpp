@@ -21,7 +21,7 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   auto& actors = by_slot_[to.slot()];
   auto found = actors.find(to.key());
   if (found == actors.end()) {
-    if (setup_.kind == layout::singleton) return std::nullopt;  // `region_actor` starts a singleton, not a message
+    if (setup_.kind == layout::singleton) return std::nullopt;  // only `region_actor` starts a singleton
     if (size_ >= setup_.options.entities_max) return actor_kernel::tell_outcome::full;
     if (!start(to.slot(), to.key())) return actor_kernel::tell_outcome::stopped;
     found = actors.find(to.key());
@@ -40,8 +40,8 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   auto args = actor_kernel::prepare_spawn({.kernel = setup_.kernel}, setup_.options.actors, /*actor_type=*/{},
                                           /*can_restart=*/true);
   if (!args) return nullptr;
-  // `prepare_spawn` has made the path unique. Append the region's name and the key to make the log readable.
-  // The key must come last, because `by_slot_` stores a view of that end of the path.
+  // `prepare_spawn` has chosen a unique path. Append the name of the singleton or entity type, and the key, to make the
+  // log readable. The key must come last, because `by_slot_` stores it as a view of the path's last bytes.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);

@@ -14,27 +14,27 @@
 
 namespace muster::placement {
 
-/// The actors that run on this node for one region (one singleton, or one kind of entities), by key. A key gets a new
-/// actor only after the former one has ended. Keys are hashed into *slots*, and each slot is assigned to one node
-/// (slots.hpp). Used under the dispatcher's lock.
+/// The actors that run on this node for one *region*, that is, for one singleton or one kind of entities. Each actor
+/// has a key, and a key gets a new actor only after the former one has ended. Keys are hashed into *slots*, and each
+/// slot is assigned to one node (slots.hpp). Not thread-safe: the `dispatcher` calls this class under a lock.
 class local_actors {
  public:
-  /// The number of times that `stop_idle` must be called in each `idle_timeout`.
+  /// Call `stop_idle` for each slot this many times per `placement_options::idle_timeout`. Each call is a *sweep*.
   static constexpr std::uint8_t sweeps_per_timeout = 4;
 
   local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region);
 
-  /// Sets the lease under which actors that start from now on will run. They stop when it expires.
+  /// Sets the lease (the time-limited right to run) for actors that start from now on. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Passes the message to the key's actor, and starts an entity if necessary. Takes ownership of the message if it is
-  /// accepted. Returns nullopt if the message has to wait.
+  /// Passes the message to the key's actor. An entity that is not running is started first. Takes ownership of `item`
+  /// if the outcome is `accepted`. Returns nullopt if the message has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, erased_message_ptr& item);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
   void handle_ended(const actor_ended& notice);
 
-  /// Lets the slot's actors finish their messages and stop. Returns true if none is left.
+  /// Asks the slot's actors to handle their queued messages and then stop. Returns true if all have already ended.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void stop_idle(std::size_t slot);
 

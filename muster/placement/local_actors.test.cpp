@@ -7,8 +7,8 @@
 namespace muster::placement {
 namespace {
 
-/// Starts a timer, a child with its own timer, and an ask that times out. Adds one to `calls` for each message that it
-/// or its child handles, for the ask's result, and for `on_stop`.
+/// Starts a timer, a child with its own timer, and an ask that times out. `calls` counts the messages that this actor
+/// and its child handle, the ask's callback, and this actor's `on_stop`.
 class busy_parent final : public actor<int> {
  public:
   explicit busy_parent(int& calls) : calls_{calls} {}

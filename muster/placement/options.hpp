@@ -13,19 +13,19 @@ namespace muster {
 /// The options of a `cluster::singleton` or of `entities` on one node. Counts and times must be above zero.
 struct placement_options {
   /// After its start, this node runs neither the singleton nor an entity until it has seen this many members, including
-  /// itself. The default is 1. A new process cannot know whether it is cut off from a running cluster; a higher value
-  /// keeps it from starting duplicates of that cluster's actors on its own. With the cluster option `keep_majority`
+  /// itself. The default is 1. A new process cannot know whether it is cut off from a running cluster. A higher value
+  /// keeps such a process from starting duplicates of that cluster's actors. With the cluster option `keep_majority`
   /// there is a second condition, which applies at all times: the number of reachable members must exceed half the
-  /// number of seeds.
+  /// number of seeds (the addresses that a node contacts to join).
   std::optional<std::size_t> members_min{};
 
-  /// The maximum number of messages that wait on this node for their actor to move or start. At most half of them may
-  /// be for the same entity.
+  /// The maximum number of messages that wait on this node for their actor to move or start. The messages for one
+  /// entity may use at most half of this limit.
   std::size_t waiting_max{10'000};
-  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on their total encoded size
+  std::size_t waiting_bytes_max{std::size_t{16} * 1024 * 1024};  ///< the limit on those messages' encoded size
   /// A message that has waited this long becomes a dead letter.
   duration waiting_timeout{std::chrono::seconds{30}};
-  /// How long a leaving node waits for its actors to finish their messages.
+  /// How long a node that leaves the cluster waits for its singleton or entities to handle their queued messages.
   duration handover_timeout{std::chrono::seconds{5}};
 
   /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.
@@ -39,7 +39,7 @@ struct placement_options {
 
 namespace placement {
 
-/// Fails with `invalid_argument`, naming the option.
+/// Fails with `invalid_argument` if a count or time is not above zero. The error names the option.
 [[nodiscard]] result<void> validate(const placement_options& options);
 
 }  // namespace placement

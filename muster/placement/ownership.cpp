@@ -30,8 +30,8 @@ void ownership::handle_lease(bool has_new_lease) {
   stopping_ |= std::exchange(open_, {}) | std::exchange(closing_, {});
   claiming_.reset();
   if (!has_new_lease) return;
-  // While this node had no lease (the right to run actors), other nodes may have taken over its slots (the singleton,
-  // or groups of entities). So ask all peers again.
+  // While this node had no lease (the right to run actors), other nodes may have taken over its actors. So its old
+  // status no longer counts as confirmed: all peers must confirm a new version.
   ++version_;
   for (auto& [node, other] : peers_) {
     other.is_absent = false;
@@ -40,8 +40,8 @@ void ownership::handle_lease(bool has_new_lease) {
 }
 
 void ownership::handle_status(const status& received) {
-  // Ignore outdated statuses, and senders that are not peers. If this node answered a non-peer, that sender would
-  // wrongly believe that this node has recorded its claims. The sender will repeat its status.
+  // Ignore outdated statuses, and senders that are not peers. This node records only the claims of peers, so it must
+  // not confirm the status of any other node. Ignoring is harmless, because the sender repeats its status.
   const auto found = peers_.find(received.from);
   if (found == peers_.end() || received.version < found->second.version) return;
   peer& sender = found->second;
@@ -49,8 +49,8 @@ void ownership::handle_status(const status& received) {
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
-  // A sender that has confirmed no version of ours needs our status: it has just started, or it had silenced this
-  // node and has forgotten our status.
+  // If `confirmed` is 0, the sender does not know this node's status. Either the sender has just started, or it dropped
+  // this node from its peers for a while and forgot the status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
 }
 
@@ -81,7 +81,7 @@ bool ownership::are_all_reachable() const {
 bool ownership::has_enough_members() const noexcept {
   const std::size_t count = peers_.size() + 1;
   return (was_admitted_ || count >= members_min_) &&
-         (trusts_cluster_ || count >= first_host_members_min_ || has_other_hosts());
+         (waives_first_host_min_ || count >= first_host_members_min_ || has_other_hosts());
 }
 
 void ownership::try_admit() {
@@ -90,7 +90,7 @@ void ownership::try_admit() {
   is_admitted_ = std::ranges::all_of(peers_, [&](const auto& entry) {
     return entry.second.is_absent || entry.second.announced.members_hash == members_hash_;
   });
-  if (is_admitted_) was_admitted_ = trusts_cluster_ = true;
+  if (is_admitted_) was_admitted_ = waives_first_host_min_ = true;
 }
 
 void ownership::update_share() {
@@ -116,9 +116,9 @@ void ownership::advance_slots() {
     claiming_ &= contested;
   }
 
-  // While this node is a host (a node that may claim slots), it closes a slot outside its share only after another node
-  // has claimed the slot. All peers must also be reachable, because the claiming node needs their confirmation before
-  // it can open the slot.
+  // An open slot may now belong on another node. While this node is still a host (a node that may claim slots), it
+  // keeps that slot open until another node has claimed it. All peers must also be reachable, because the claiming node
+  // needs their confirmation before it can open the slot.
   slot_set to_close = open_ & ~desired_slots;
   if (is_host()) to_close &= are_all_reachable() ? contested : slot_set{};
   if (to_close.any()) close_version_ = version_ + 1;
@@ -134,7 +134,7 @@ void ownership::announce() {
   if (current == announced_ && std::max(claim_version_, close_version_) <= version_) return;
   announced_ = current;
   ++version_;
-  handle_retry();  // sends the new version
+  handle_retry();  // marks all peers that need the new version
 }
 
 // --- output ---

@@ -12,42 +12,41 @@
 
 namespace muster::placement {
 
-/// The slots for which other nodes take messages.
+/// Other nodes, each with the slots (groups of actors) for which it currently accepts messages.
 using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
 /// Agrees with the other nodes on which node runs each slot of one region. A *region* manages one singleton or one kind
-/// of entities, and a *slot* is a group of its keys that move between nodes together. This class does no I/O, and only
-/// the region's actor uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these
+/// of entities, and a *slot* is a group of its actors that move between nodes together. This class does no I/O, and
+/// only `region_actor` uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these
 /// states:
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
-/// The *peers* are the other members of the cluster, except the *silenced* ones. Those are taken to have stopped their
-/// actors, so this node may take over their work (`cluster::tenant_news::silenced`). A *host* is a node that may claim
-/// slots. Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot
-/// itself.
+/// The *peers* are the other members of the cluster, except the *silenced* ones: unreachable members that are assumed
+/// to have stopped their actors (`cluster::tenant_news::silenced`). A *host* is a node that may claim slots. Each node
+/// sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
+/// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself.
 class ownership {
  public:
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
   /// To be *admitted* (allowed to be a host) for the first time, this node must see this many members, itself included.
   void set_members_min(std::size_t count) noexcept { members_min_ = count; }
-  /// A second minimum for the admission. It applies only while no peer is a host.
+  /// A second minimum of members for being admitted. It applies only while no peer is a host yet.
   void set_first_host_members_min(std::size_t count) noexcept { first_host_members_min_ = count; }
-  /// Revokes this node's admission, and makes `first_host_members_min` apply again. Call it when other nodes may have
-  /// formed a second cluster unnoticed.
-  void suspect_second_cluster() noexcept { trusts_cluster_ = is_admitted_ = false; }
+  /// Call it when other nodes may have formed a second cluster unnoticed. This node must then be admitted anew, and the
+  /// minimum from `set_first_host_members_min` applies again.
+  void suspect_second_cluster() noexcept { waives_first_host_min_ = is_admitted_ = false; }
   void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
-  /// Whether this node wants to run actors.
   void set_wants_to_host(bool wants_to_host) noexcept { wants_to_host_ = wants_to_host; }
   void handle_status(const status& received);
   /// Records that the member `node` does not have this region, and therefore claims nothing.
   void handle_absent(const actor_node& node);
-  /// All actors of these stopping slots have ended.
+  /// Call it when all actors of these stopping slots have ended. The slots become free.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
-  /// Sends this node's `status` again to the members that have not confirmed it.
+  /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
 
   /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
@@ -60,7 +59,7 @@ class ownership {
   };
   [[nodiscard]] effects poll_effects();
 
-  /// True if all reachable members have confirmed this node's status.
+  /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
@@ -72,10 +71,10 @@ class ownership {
  private:
   struct peer {
     bool is_reachable{true};
-    bool is_absent{false};
+    bool is_absent{false};       ///< it does not have this region (see `handle_absent`)
     bool needs_status{true};     ///< the next `poll_effects` sends it a status
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
-    std::uint64_t confirmed{0};  ///< the latest of our versions that it has seen
+    std::uint64_t confirmed{0};  ///< the latest version of this node's status that it has confirmed
     announcement announced{};
 
     [[nodiscard]] bool has_confirmed(std::uint64_t own_version) const noexcept {
@@ -96,27 +95,27 @@ class ownership {
   const layout kind_;
   std::size_t members_min_{0};
   std::size_t first_host_members_min_{0};
-  bool was_admitted_{false};    // `is_admitted_` has been true before, so `members_min_` does not apply
-  bool trusts_cluster_{false};  // admitted and no second cluster suspected since; waives `first_host_members_min_`
+  bool was_admitted_{false};           // `is_admitted_` has been true before, so `members_min_` does not apply
+  bool waives_first_host_min_{false};  // set by an admission, cleared by `suspect_second_cluster`
   actor_node self_;
   std::map<actor_node, peer> peers_;  // the other members, except silenced ones
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   bool wants_to_host_{false};
-  bool is_admitted_{false};  // under this lease, all peers have confirmed our status and seen the same members
+  bool is_admitted_{false};  // this node may be a host; see `try_admit` for the conditions
 
   std::vector<actor_node> other_hosts_;
-  slot_set share_;  // the slots that belong here while this node is a host
+  slot_set share_;  // the slots that `share_of` assigns to this node, assuming that it is a host
 
   slot_set claiming_;
   slot_set open_;
   slot_set closing_;
   slot_set stopping_;
-  std::uint64_t claim_version_{0};  // the version that announces the latest addition to `claiming_`
+  std::uint64_t claim_version_{0};  // the `version_` that first announces the slots last added to `claiming_`
   std::uint64_t close_version_{0};  // the same for `closing_`
 
   announcement announced_;
-  std::uint64_t version_{1};
+  std::uint64_t version_{1};  // of this node's status
 };
 
 }  // namespace muster::placement

@@ -14,17 +14,17 @@ const std::vector<actor_node> five_nodes{{"A", node_incarnation{1}},
                                          {"D", node_incarnation{4}},
                                          {"E", node_incarnation{5}}};
 
-/// The slots of `five_nodes[host]` if it and the first `count` nodes are the hosts.
+/// The slots that belong on `five_nodes[host]`, if the hosts are that node and the first `count` of `five_nodes`.
 slot_set share_among(std::size_t count, std::size_t host) {
   return share_of(layout::entities, five_nodes[host], std::span{five_nodes}.first(count));
 }
 
 TEST(slots, are_spread_evenly_and_move_only_to_a_new_host) {
-  slot_set assigned = share_among(5, 4);
+  slot_set assigned = share_among(/*count=*/5, /*host=*/4);
   for (std::size_t host = 0; host < 4; ++host) {
-    const slot_set share = share_among(5, host);
-    EXPECT_NEAR(static_cast<double>(share.count()), 205, 30);
-    EXPECT_EQ(share, share_among(4, host) & ~share_among(5, 4));
+    const slot_set share = share_among(/*count=*/5, host);
+    EXPECT_NEAR(static_cast<double>(share.count()), 205, 30);  // a fifth of the 1,024 slots
+    EXPECT_EQ(share, share_among(/*count=*/4, host) & ~share_among(/*count=*/5, /*host=*/4));
     EXPECT_TRUE((assigned & share).none());
     assigned |= share;
   }
@@ -33,17 +33,21 @@ TEST(slots, are_spread_evenly_and_move_only_to_a_new_host) {
 
 TEST(slots, are_the_same_in_every_build) {
   EXPECT_EQ(slot_of(layout::entities, "4711"), 594U);
-  EXPECT_EQ((share_among(2, 0) >> 992).to_ulong(), 2899504015U);
+  EXPECT_EQ((share_among(/*count=*/2, /*host=*/0) >> 992).to_ulong(), 2899504015U);  // the last 32 slots
 }
 
 TEST(a_status, has_the_golden_bytes) {
-  const status sample{five_nodes[0], 2, 3, true, {true, 4, slot_set{5}.set(64), slot_set{1}}};
+  const status sample{five_nodes[0],
+                      /*version=*/2,
+                      /*confirmed=*/3,
+                      /*wants_answer=*/true,
+                      {/*is_host=*/true, /*members_hash=*/4, /*claimed=*/slot_set{5}.set(64), /*open=*/slot_set{1}}};
   const bytes content = tests::golden("placement-1").at("status");
   EXPECT_EQ(tests::as_hex(message::testing::content_of(sample)), tests::as_hex(content));
   EXPECT_EQ(message::testing::message_of<status>(content), sample);
 }
 
-/// Node A wants to host the singleton. Node B only answers A's statuses.
+/// Node A wants to run the singleton, and needs node B to confirm that claim. B claims nothing itself.
 class a_claim : public ::testing::Test {
  protected:
   a_claim() {
@@ -82,7 +86,7 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
 }
 
 TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
-  set_members(b_, /*self=*/1, /*count=*/2, {five_nodes[0]});
+  set_members(b_, /*self=*/1, /*count=*/2, /*silenced=*/{five_nodes[0]});
   EXPECT_FALSE(claim_succeeds());
 }
 

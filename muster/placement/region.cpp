@@ -22,7 +22,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   throw_if_failed(
       actor_kernel::check_name(is_singleton ? "the key of a singleton" : "the name of an entity type", name));
   throw_if_failed(validate(options));
-  // This `prepare_spawn` only validates the options. It needs the name for its error message.
+  // This `prepare_spawn` only validates the options. The name is set just for its error message.
   options.actors.name = name;
   throw_if_failed(actor_kernel::prepare_spawn(system.here(), options.actors, /*actor_type=*/{}, /*can_restart=*/true));
   options.actors.name.clear();

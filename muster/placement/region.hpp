@@ -15,7 +15,7 @@
 
 namespace muster::placement {
 
-/// Asks a region to host actors on this node.
+/// Asks a `region` (see below) to run singleton or entity actors on this node.
 struct host_request {
   actor_factory factory;
   std::function<void(const any_ref&)> on_singleton_start{};
@@ -30,7 +30,7 @@ class region {
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
          placement_options options, key_endpoint::acceptor_finder find_acceptor);
 
-  /// Lets this process decode messages of type T, and returns the constructor's `find_acceptor` argument for them.
+  /// Returns the `find_acceptor` to pass to the constructor for messages of type T. Also registers T's decoder.
   template <typename T>
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();

@@ -46,9 +46,9 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     is_leaving_ = true;
     leave_guard_ = std::move(update.leave_guard);
     self.cancel(handover_timer_);
-    handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover);
+    handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
   }
-  if (update.members->phase == cluster::phase::ended) is_leaving_ = false;  // the system may join again
+  if (update.members->phase == cluster::phase::ended) is_leaving_ = false;  // the node may join a cluster again
 }
 
 void region_actor::update_host_conditions(context& self, const cluster::tenant_news& update) {
@@ -65,11 +65,11 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
-  // (docs/protocols/placement.md). A node that is cut off may still have valid votes from processes that have since
-  // restarted. The new processes do not know about that node, so they run no actors until those votes have expired.
-  // They skip this wait if they find a member that is already allowed to run actors, or if they reach as many members
-  // as there are seeds. A node that has lost its lease waits in the same way, because other nodes may have started the
-  // actors meanwhile.
+  // (docs/protocols/placement.md). Suppose that node A is cut off, and B and C restart. A's lease still rests on the
+  // votes of the old B and C, but the new B and C do not know about A. So they run no actors until those votes have
+  // expired, which `first_host_timer_` measures. They skip this wait if they find a member that is already allowed to
+  // run actors, or if they reach as many members as there are seeds. A node that has lost its lease waits in the same
+  // way, because other nodes may have started the actors meanwhile.
   const bool keeps_lease = update.lease != nullptr && update.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.suspect_second_cluster();
   if (has_enough_members && keeps_lease && first_host_timer_) return;
@@ -77,7 +77,7 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   if (first_host_timer_) self.cancel(*first_host_timer_);
   first_host_timer_.reset();
   if (has_enough_members && update.lease) {
-    first_host_timer_ = self.after(update.majority_delay, region_timer::first_host);
+    first_host_timer_ = self.after(update.majority_delay, region_timer::first_host_wait);
   }
 }
 
@@ -88,7 +88,7 @@ void region_actor::handle(context& self, host_request& request) {
   dispatcher_->set_lease(lease_);
   if (setup_.kind == layout::entities) {
     self.every(std::max(setup_.options.idle_timeout / local_actors::sweeps_per_timeout, sweep_interval_min),
-               region_timer::sweep);
+               region_timer::idle_sweep);
   }
 }
 
@@ -102,10 +102,10 @@ void region_actor::handle(context& self, const actor_ended& notice) {
 void region_actor::handle(context& self, region_timer timer) {
   switch (timer) {
     case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
-    case region_timer::sweep: dispatcher_->stop_idle(); return;
-    case region_timer::restart: has_just_started_singleton_ = false; return;
-    case region_timer::first_host: core_.set_first_host_members_min(0); return;  // the wait to be first host is over
-    case region_timer::handover:
+    case region_timer::idle_sweep: dispatcher_->stop_idle(); return;
+    case region_timer::allow_restart: has_just_started_singleton_ = false; return;
+    case region_timer::first_host_wait: core_.set_first_host_members_min(0); return;
+    case region_timer::handover_timeout:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}
                      .with("name", setup_.name)
@@ -118,8 +118,8 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
-  // If the node has no quorum, its lease (the right to run actors) will expire. So give up the slots (the groups of
-  // keys whose actors run here) now, while the actors can still stop gracefully.
+  // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
+  // give the actors up now, while they can still stop gracefully.
   core_.set_wants_to_host(has_factory_ && !is_leaving_ && has_quorum_);
   while (apply(self, core_.poll_effects())) {
   }
@@ -144,7 +144,7 @@ bool region_actor::apply(context& self, ownership::effects effects) {
 void region_actor::start_singleton(context& self) {
   if (has_just_started_singleton_ || dispatcher_->actor_count() != 0) return;
   has_just_started_singleton_ = true;
-  self.after(restart_interval, region_timer::restart);
+  self.after(restart_interval, region_timer::allow_restart);
   if (const any_ref new_actor = dispatcher_->start_singleton()) {
     self.write(event{severity::info, "singleton_started"}.with("name", setup_.name).with("actor", new_actor.address()));
     on_singleton_start_(new_actor);

@@ -10,14 +10,14 @@
 
 namespace muster::placement {
 
-enum class region_timer : std::uint8_t { retry, sweep, restart, handover, first_host };
+enum class region_timer : std::uint8_t { retry, idle_sweep, allow_restart, handover_timeout, first_host_wait };
 
 using region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
 
-/// The actor behind a `region`. It passes its input to an `ownership`, which decides which of the region's actors run
-/// on this node, and applies those decisions to the `dispatcher`. Users' messages do not pass through this actor.
-/// Internal to this folder.
+/// The system actor that manages one singleton or one kind of entities on this node (see `region`). `core_` decides
+/// which of those actors run here. This actor passes its input to `core_`, and applies the decisions to the
+/// `dispatcher`. Users' messages do not pass through this actor. Internal to this folder.
 class region_actor final : public actor<region_message> {
  public:
   explicit region_actor(std::shared_ptr<dispatcher> region_dispatcher);
@@ -36,7 +36,7 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, region_timer timer);
 
   void update_host_conditions(context& self, const cluster::tenant_news& update);
-  /// Returns true if this gave `core_` new input, so that the caller must poll its effects again.
+  /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
   void start_singleton(context& self);
@@ -53,10 +53,10 @@ class region_actor final : public actor<region_message> {
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
   bool is_leaving_{false};
-  std::shared_ptr<void> leave_guard_;
+  std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
   timer_id handover_timer_;
   // A node that would be the first to run the region's actors waits for this timer (see `update_host_conditions`).
-  // Set while the node has `lease_` and reaches enough members.
+  // The optional is set while the node has `lease_` and reaches enough members, even after the timer has fired.
   std::optional<timer_id> first_host_timer_;
 };
 

@@ -14,12 +14,12 @@ namespace muster::placement {
 inline constexpr std::size_t key_bytes_max = 255;
 inline constexpr std::string_view singleton_key = "instance";
 
-/// The parts of a `region` that never change. A region is one node's share of a singleton or of one kind of entities.
+/// The parts of a `region` that never change. A region manages one singleton or one kind of entities on this node.
 struct region_setup {
   std::shared_ptr<actor_kernel::kernel_state> kernel;
   layout kind{};
   std::string name;
-  std::string path;  ///< the path of the region's actor, which is the same on all nodes
+  std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
   key_endpoint::acceptor_finder find_acceptor{nullptr};
 };

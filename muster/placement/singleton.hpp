@@ -14,8 +14,9 @@ namespace muster::cluster {
 /// `keep_majority` there are never two such actors at the same time. Without it, each side of a partition runs one. The
 /// running actor is registered with the receptionist under the singleton's service key.
 ///
-///     const muster::cluster::singleton tickets{system, cluster, services, ticket_key};   // where it is used or hosted
-///     tickets.host<ticket_office>(database);                                             // where it may run
+///     // On each node that uses or runs the actor:
+///     const muster::cluster::singleton tickets{system, cluster, services, ticket_key};
+///     tickets.host<ticket_office>(database);   // only on the nodes that may run it
 ///     tickets.tell(ticket_request{reply_to});
 ///
 /// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop the actor. See
@@ -48,12 +49,12 @@ class singleton {
     region_.host({placement::make_factory<T, A>(std::move(make)), std::move(register_actor)});
   }
 
-  /// A ref that follows the singleton from node to node, for `tell`, `try_tell` and `ask`. Messages wait while it
-  /// moves. A watcher of this ref never gets `terminated`.
+  /// A ref that follows the singleton from node to node, for `tell`, `try_tell` and `ask`. Messages wait while the
+  /// singleton moves. A watcher of this ref never gets `terminated`.
   [[nodiscard]] const actor_ref<T>& ref() const noexcept { return ref_; }
   void tell(T content) const { ref_.tell(std::move(content)); }
 
-  /// The node that currently gets the messages. It is empty while no node does; messages are queued then.
+  /// The node that currently gets the singleton's messages, or nullopt if there is none. In that case messages wait.
   [[nodiscard]] std::optional<actor_node> location() const { return region_.node_of(placement::singleton_key); }
 
  private:

@@ -21,7 +21,7 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
   nodes_.start("A");
   start_hosts({"B"});
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
-  // B's singleton and B's entities each sent one status, for which A has no receiver.
+  // The fixture gives B a singleton and entities. B sent A one `placement::status` for each, and A has neither.
   EXPECT_EQ(nodes_.inspect("A", [](const auto& core) { return core.counters().actors.undelivered; }), 2U);
   EXPECT_EQ(dead_letters_of("B"), 0U);
 }
@@ -112,7 +112,8 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
   EXPECT_EQ(singleton_history_.concurrent_max, 1U);
 
-  // C restarts on A's side of a partition. C's previous process voted that B may serve, and that vote is still valid.
+  // C restarts on A's side of a partition. B's right to run the singleton still rests on a vote from C's previous
+  // process. So A must not start the singleton until that vote has expired.
   nodes_.kill("C", /*quietly=*/true);
   nodes_.network.heal_all();
   nodes_.split({"A", "C"});
@@ -140,7 +141,7 @@ TEST_F(a_singleton, logs_which_member_delays_its_start_when_the_link_to_that_mem
   nodes_.network.cut("at-B", "at-D");
   nodes_.leave("A");
   nodes_.run(seconds{12});
-  // The singleton and the entities each log it.
+  // The event is logged twice: for the singleton, and for the entities that the fixture also starts.
   EXPECT_EQ(nodes_.at("B").log.values("placement_stalled", "awaited"), (std::vector<std::string>{"D", "D"}));
   nodes_.network.heal_all();
   nodes_.run(seconds{1});
@@ -199,7 +200,8 @@ TEST_F(a_singleton, delays_a_leave_only_until_the_handover_timeout) {
   nodes_.leave("A");
   nodes_.run(seconds{1});
   EXPECT_EQ(singleton_history_.running_on, names{});
-  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);  // the singleton and the entities
+  // The event is logged twice: for the singleton, and for the entities that the fixture also starts.
+  EXPECT_EQ(nodes_.at("A").log.values("handover_timed_out", "name").size(), 2U);
 }
 
 }  // namespace

@@ -11,7 +11,8 @@ std::size_t slot_of(layout kind, std::string_view key) noexcept {
 }
 
 slot_set share_of(layout kind, const actor_node& host, std::span<const actor_node> others) {
-  slot_set share = ~slot_set{} >> (slots_max - slot_count(kind));  // all slots, less those that others win
+  // Start with all slots, then remove those that belong on another host.
+  slot_set share = ~slot_set{} >> (slots_max - slot_count(kind));
   const std::uint64_t own_hash = gossip::hash_text(host.name);
   for (const actor_node& other : others) {
     if (kind == layout::singleton) {

@@ -8,11 +8,11 @@
 
 namespace muster::placement {
 
-/// The state that a node announces. Each placed actor is identified by a key, and a *slot* is a group of keys whose
-/// actors run on the same node (slots.hpp).
+/// What a node tells the other nodes about one singleton or one kind of entities. A *slot* is a group of these actors
+/// that always run on the same node (slots.hpp).
 struct announcement {
-  bool is_host{false};
-  std::uint64_t members_hash{0};  ///< a hash of the node itself and of its peers
+  bool is_host{false};            ///< the node is ready to run these actors
+  std::uint64_t members_hash{0};  ///< a hash of the node and of the members that must confirm its status
   slot_set claimed{};             ///< the node runs actors for these slots, or wants to
   slot_set open{};                ///< the node accepts messages for these slots
 
@@ -23,11 +23,11 @@ struct announcement {
 /// replaces a lost one.
 struct status {
   static constexpr std::string_view message_name = "muster.placement.status";
-  static constexpr bool skips_dead_letter = true;  // if the receiver has stopped
+  static constexpr bool skips_dead_letter = true;  // no dead letter is made if the receiver has stopped
 
   actor_node from;
   std::uint64_t version{0};    ///< rises with each change of `announced`
-  std::uint64_t confirmed{0};  ///< the receiver's latest version that the sender has acted on
+  std::uint64_t confirmed{0};  ///< the `version` of the last status that the sender has processed from the receiver
   bool wants_answer{false};
   announcement announced{};
 
