@@ -29,12 +29,12 @@ inline const service_key<note> note_key{"notes"};
 
 /// Records the actions of all instances of one entity, or of the singleton, on all nodes.
 struct history {
-  names running_on;
+  names running_on;  ///< the node of each living instance
   std::size_t concurrent_max{0};
   std::size_t starts{0};
-  std::size_t orderly_stops{0};
-  std::vector<std::int32_t> numbers;
-  std::function<void()> during_stop;
+  std::size_t orderly_stops{0};       ///< calls of `on_stop`
+  std::vector<std::int32_t> numbers;  ///< the `number` of each received note
+  std::function<void()> during_stop;  ///< runs once, in the next `on_stop`
 };
 
 class recorder final : public actor<note> {
@@ -61,7 +61,7 @@ class recorder final : public actor<note> {
   history& history_;
 };
 
-/// A cluster in virtual time whose nodes have a singleton and entities.
+/// A cluster in virtual time whose nodes can run a singleton and entities (the carts). All are `recorder`s.
 class hosts : public ::testing::Test {
  protected:
   hosts() {
@@ -80,7 +80,7 @@ class hosts : public ::testing::Test {
     singletons_.at(name).host<recorder>(std::string{"singleton"}, name, &histories_);
     carts_.at(name).host<recorder>(name, &histories_);
   }
-  /// Starts the hosts one after another, so that the first is the oldest. Then runs until the cluster has settled.
+  /// Starts each node and calls `host` for it, so the first is the oldest host. Then runs until the cluster settles.
   void start_hosts(const std::vector<std::string>& host_names) {
     for (const std::string& name : host_names) {
       start_sender(name);
@@ -112,7 +112,7 @@ class hosts : public ::testing::Test {
   std::map<std::string, history> histories_;
   history& singleton_history_{histories_["singleton"]};
   placement_options options_;
-  std::vector<std::string> seeds_;  // if empty, the running nodes
+  std::vector<std::string> seeds_;  // if empty, a new node uses all running nodes as its seeds
   cluster::testing::test_cluster nodes_;
   std::map<std::string, cluster::singleton<note>> singletons_;
   std::map<std::string, entities<note>> carts_;

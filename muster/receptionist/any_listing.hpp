@@ -17,14 +17,14 @@ namespace muster {
 /// cheap to copy, and any thread may use it.
 class any_listing {
  public:
-  static constexpr bool is_subscription_update = true;  ///< see conflated_ref.hpp
+  static constexpr bool is_subscription_update = true;  ///< no dead letter if the subscriber has stopped
 
   struct entry {
     any_ref ref;
-    /// The `message_name` of the actor's message type. It is empty for an unnamed type, which cannot be sent to other
-    /// nodes.
+    /// The `message_name` of the actor's message type. It is empty if the type declares none; such messages cannot be
+    /// sent to other nodes.
     std::string type;
-    /// False if the actor's node is unreachable but not yet removed.
+    /// False if the actor's node is unreachable but not yet removed from the cluster.
     bool is_reachable{true};
 
     friend bool operator==(const entry&, const entry&) = default;
@@ -39,7 +39,8 @@ class any_listing {
   /// each type.
   [[nodiscard]] std::vector<entry> entries() const;
 
-  /// Returns the typed listing of the same snapshot. Registrations of other types are left out, logged and counted.
+  /// Returns the typed listing of the same snapshot. It leaves out registrations of other types, and the receptionist
+  /// logs and counts these mismatches.
   template <typename T>
   [[nodiscard]] listing<T> as() const {
     return listing<T>{key, rows_};

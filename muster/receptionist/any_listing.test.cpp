@@ -17,6 +17,7 @@ struct odd_message {
 };
 struct nameless_message {};
 
+// Both keys have the same id as `api_key`, so all three name the same registrations.
 const service_key<odd_message> odd_key{"api-service"};
 const any_key untyped_api_key{"api-service"};
 
@@ -59,7 +60,7 @@ TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path)
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, api});
   receptionist_.tell(register_{service_key<nameless_message>{"api-service"}, spawn<nameless_message>("plain")});
-  directory_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "far.away");
+  directory_->tell("api-service", "n2", "/user/x", /*vanished=*/false, /*type=*/"far.away");
   env_.run();
   const auto snapshot = receptionist_.lookup(untyped_api_key);
   EXPECT_EQ(format_entries(snapshot),
@@ -200,7 +201,7 @@ TEST_F(an_any_listing, replaces_an_older_listing_in_the_mailbox) {
   std::vector<std::size_t> sizes;
   const auto slow = env_.system.spawn<std::variant<int, any_listing>>("slow", [&, this](const auto& message) {
     if (const auto* update = std::get_if<any_listing>(&message)) return sizes.push_back(update->size());
-    // Run the other actors while this actor is busy with the message.
+    // Stay busy with the `int` and run the other actors meanwhile, so that five listings are sent to this actor.
     for (int i = 0; i < 5; ++i) {
       receptionist_.tell(register_{odd_key, spawn<odd_message>("")});
       for (int turns = 0; turns < 10; ++turns) (void)env_.executor->step();

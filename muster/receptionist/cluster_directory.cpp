@@ -21,8 +21,8 @@ reachability::state state_of(cluster::registration_news::reach status) noexcept 
 
 }  // namespace
 
-/// Forwards changes of registrations and of reachability from the cluster node to the receptionist. It runs in the
-/// turns of the node's actor, not in those of the receptionist.
+/// Forwards changes of registrations and of reachability from the cluster node to the receptionist. The node's actor
+/// calls it, not the receptionist's actor.
 class cluster_directory::listener final : public cluster::registration_observer {
  public:
   explicit listener(gossip::node_id self) noexcept : self_{std::move(self)} {}
@@ -42,8 +42,8 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     }
-    // With `keep_majority`, this node reports itself as unreachable while it cannot be sure of a majority. It uses
-    // incarnation 0, under which the receptionist always lists its own node, even after a rejoin.
+    // With the option `keep_majority`, `serves` is false while this node cannot be sure of a majority. Report this node
+    // as unreachable for that time. The receptionist always knows its own node as incarnation 0, even after a rejoin.
     if (news.serves) {
       out.reachability_changes.push_back(
           {{self_, gossip::incarnation{0}},

@@ -100,6 +100,7 @@ TEST(refs_of_a_remote_listing, equal_those_that_arrive_in_a_message) {
   nodes.start_all(2);
   probe<text_message>& service = nodes.add("A", "one");
   ASSERT_TRUE(nodes.cluster.run_until([&] { return nodes.all_nodes_list(1); }, nodes.hop_time()));
+  // Build the ref as if it had arrived at B in a message.
   const auto decoded =
       muster::message::remote_ref_of<text_message>(nodes.cluster.system("B").kernel(), service.ref().address());
   EXPECT_EQ(any_ref{nodes.at("B").lookup(texts_key).refs[0]}, any_ref{decoded});
@@ -270,7 +271,7 @@ TEST(a_node_that_comes_back_under_a_new_incarnation, changes_nothing_for_its_own
 // --- random sequences of changes ---
 
 /// Registers and deregisters on all nodes, while the network loses, duplicates and reorders frames. No subscriber may
-/// see a removed entry return, and in the end all subscribers must see the same entries.
+/// see a removed entry come back, and in the end all subscribers must see the same entries.
 TEST(a_subscriber, never_sees_an_entry_come_back_that_was_removed) {
   for (std::uint64_t seed = 1; seed <= 20; ++seed) {
     receptionists nodes{seed};
@@ -382,7 +383,7 @@ TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
   const auto first = nodes.at("A");
   nodes.cluster.system("A").stop(first.ref());
   ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
-  nodes.open("A");
+  nodes.open("A");  // starts a new receptionist
   EXPECT_NE(nodes.at("A"), first);
   nodes.at("A").tell(register_{texts_key, survivor});
   EXPECT_TRUE(nodes.run_until_refs("B", {"A/user/kept"}, seconds{1}));
@@ -407,7 +408,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   const auto first = nodes.at("A");
   nodes.cluster.system("A").stop(first.ref());
   ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
-  nodes.open("A");
+  nodes.open("A");  // starts a new receptionist
   nodes.at("A").tell(register_{service_key<text_message>{"k17"}, service});
   EXPECT_TRUE(nodes.cluster.run_until([&] { return count_at("A") == 1 && count_at("B") == 1; }, seconds{5}));
   nodes.cluster.run(seconds{3});
@@ -472,16 +473,16 @@ TEST(the_gossip_interval, that_is_too_long_for_the_removed_horizon_is_refused) {
 
 TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
   test_cluster nodes;
-  const auto accepts = [&](const std::string& name, duration horizon, duration interval) {
+  const auto accepts_interval = [&](const std::string& name, duration horizon, duration interval) {
     nodes.settings.membership.removed_horizon = horizon;
     nodes.start(name);
     return try_start(nodes.system(name), nodes.at(name).handle, options{}.gossip_interval(interval)).has_value();
   };
-  EXPECT_TRUE(accepts("A", minutes{60}, minutes{5}));
-  EXPECT_TRUE(accepts("B", minutes{720}, minutes{60}));
-  EXPECT_TRUE(accepts("C", seconds{1}, seconds{1}));
-  EXPECT_FALSE(accepts("D", seconds{1}, milliseconds{1001}));
-  EXPECT_TRUE(accepts("E", seconds{60}, milliseconds{1}));
+  EXPECT_TRUE(accepts_interval("A", minutes{60}, minutes{5}));
+  EXPECT_TRUE(accepts_interval("B", minutes{720}, minutes{60}));
+  EXPECT_TRUE(accepts_interval("C", seconds{1}, seconds{1}));
+  EXPECT_FALSE(accepts_interval("D", seconds{1}, milliseconds{1001}));
+  EXPECT_TRUE(accepts_interval("E", seconds{60}, milliseconds{1}));
 }
 
 // --- routers ---

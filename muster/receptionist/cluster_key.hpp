@@ -7,8 +7,8 @@
 
 namespace muster {
 
-/// A `service_key` for services that other nodes use. It does not compile if T cannot be sent, and the error names the
-/// reason. Define it once, in a header that the service and its clients share:
+/// A `service_key` for services that other nodes use. If T cannot be sent to other nodes, the key does not compile, and
+/// the error says why. Define the key once, in a header that the service and its clients share:
 ///
 ///     inline const muster::cluster_key<api_message> api_key{"api-service"};
 template <typename T>

@@ -13,8 +13,8 @@
 
 namespace muster::receptionist {
 
-/// The base of an immutable, reference-counted `Self` whose items follow it in the same allocation. Pointers to it may
-/// be copied and dropped on any thread.
+/// A CRTP base that makes `Self` an immutable, reference-counted array. The items follow the `Self` object, in the
+/// same allocation. Any thread may copy and drop pointers to the object.
 template <typename Self, typename Item>
 class alignas(Item) counted_array {
  public:

@@ -20,13 +20,13 @@ struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
-    gone,         ///< removed from the cluster, but may rejoin; `directory_update::changes` deletes its registrations
+    gone,  ///< removed from the cluster; may rejoin. Its deleted registrations appear in `directory_update::changes`
   };
   gossip::origin_id origin;  ///< may be this node, which is `unreachable` while it cannot be sure of a majority
   state status{state::reachable};
 };
 
-/// A local registration that `directory::add` accepted, but that later exceeded a limit.
+/// A local registration that `directory::add` accepted, but that the cluster node then refused because of a limit.
 struct late_refusal {
   gossip::registration registration;
   std::string reason;  ///< an error text that names the limit
@@ -39,13 +39,13 @@ struct directory_update {
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reachability_changes{};
-  /// The receptionist withdraws these registrations. It may already have answered `registered`, so it cannot send a
-  /// refusal, and logs an error instead.
+  /// The receptionist withdraws these registrations and logs an error. It sends no refusal, because it may already have
+  /// answered `registered`.
   std::vector<late_refusal> refused{};
-  /// The directory accepts no more registrations.
+  /// Says that the directory has closed: it accepts no more registrations.
   struct closing {
     std::string reason;      ///< the error text for refused registrations
-    bool is_failure{false};  ///< if true, the existing local registrations are not valid any more
+    bool is_failure{false};  ///< the node was forced to leave, so the existing local registrations are invalid
   };
   std::optional<closing> closed{};
   /// True if a closed directory accepts registrations again. The earlier local registrations are gone from the cluster;
@@ -53,11 +53,11 @@ struct directory_update {
   bool reopened{false};
 };
 
-/// The interface to the registrations of all nodes. The receptionist writes the local registrations and is notified of
-/// those of other nodes. The implementations are `local_directory` and `cluster_directory`.
+/// The interface to the registrations of all nodes. The receptionist adds and removes local registrations, and hears
+/// about remote ones. The implementations are `local_directory` and `cluster_directory`.
 ///
 /// The receptionist calls the directory only from the receptionist's actor, one call at a time. That actor may run
-/// inside a user's `tell`, so an implementation must not block or take a lock that the sender may hold.
+/// inside a user's `tell`, so an implementation must not block, or take a lock that the caller of `tell` may hold.
 class directory {
  public:
   directory() = default;
@@ -65,8 +65,8 @@ class directory {
   directory& operator=(const directory&) = delete;
   virtual ~directory() = default;
 
-  /// This node's name. The receptionist ignores reported changes of this node's registrations, because it made them
-  /// itself.
+  /// This node's name. The receptionist ignores any reported change that comes from this node, because the receptionist
+  /// itself made that change.
   [[nodiscard]] virtual gossip::node_id self() const = 0;
   /// True if other nodes see the registrations.
   [[nodiscard]] virtual bool is_shared() const noexcept = 0;
@@ -75,7 +75,8 @@ class directory {
 
   /// How often nodes compare their registrations.
   [[nodiscard]] virtual duration gossip_interval() const { return std::chrono::seconds{1}; }
-  /// May be called only before `attach`. Fails with `invalid_argument` or `conflict`.
+  /// May be called only before `attach`. Fails with `invalid_argument` if the interval is out of bounds, or with
+  /// `conflict` if the node was configured with another interval.
   [[nodiscard]] virtual result<void> set_gossip_interval(duration) { return {}; }
 
   /// Calls `on_update` with the current state, then with each batch of changes, in order. Calls come from any thread,
@@ -90,9 +91,9 @@ class directory {
   [[nodiscard]] virtual result<void> add(const gossip::shared_text& key, const gossip::entry& entry) = 0;
   /// Removes a registration that `add` accepted. Does nothing if the node refused that registration later.
   virtual void remove(const gossip::shared_text& key, const gossip::entry& entry) = 0;
-  /// True if the directory accepts registrations, even if `directory_update::reopened` has not arrived yet.
+  /// True if the directory accepts registrations now. It can become true before `directory_update::reopened` arrives.
   [[nodiscard]] virtual bool is_open() const { return true; }
-  /// Forgets the local registrations after a reopening, so that they can be added again.
+  /// Forgets the local registrations, so that the receptionist can add them again (see `directory_update::reopened`).
   virtual void forget_own() {}
   /// Sends the additions and removals made since the last call. The receptionist calls it before it notifies local
   /// actors.

@@ -7,8 +7,8 @@
 
 namespace muster {
 
-/// Sends messages to the reachable actors that are currently registered under a key. If there is none, a message
-/// becomes a dead letter addressed to the receptionist. The base class `router` has the functions that send.
+/// Distributes messages among the reachable actors that are currently registered under a key. If there is none, a
+/// message becomes a dead letter addressed to the receptionist. The base class `router` has `tell` and `broadcast`.
 ///
 ///     muster::group_router<job> workers{receptionist, worker_key};                     // round robin
 ///     muster::group_router<job> by_user{receptionist, worker_key,

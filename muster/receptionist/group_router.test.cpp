@@ -17,8 +17,8 @@ namespace {
 class routing : public ::testing::Test {
  protected:
   test_system env_;
-  std::shared_ptr<fake_directory> cluster_{std::make_shared<fake_directory>()};
-  handle receptionist_{start(env_.system, cluster_)};
+  std::shared_ptr<fake_directory> directory_{std::make_shared<fake_directory>()};
+  handle receptionist_{start(env_.system, directory_)};
   std::vector<std::unique_ptr<probe<api_message>>> workers_;
 
   void SetUp() override { env_.run(); }
@@ -28,7 +28,7 @@ class routing : public ::testing::Test {
     receptionist_.tell(register_{api_key, workers_.back()->ref()}.while_alive());
     env_.run();
   }
-  std::vector<std::size_t> loads() {
+  std::vector<std::size_t> take_message_counts() {
     env_.run();
     std::vector<std::size_t> out;
     for (const auto& worker : workers_) out.push_back(worker->take().size());
@@ -43,23 +43,23 @@ TEST_F(routing, by_round_robin_shares_messages_equally_as_actors_come_and_go) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 2; ++i) add_worker();
   for (int i = 0; i < 10; ++i) router.tell(api_message{i});
-  EXPECT_EQ(loads(), (std::vector<std::size_t>{5, 5}));
+  EXPECT_EQ(take_message_counts(), (std::vector<std::size_t>{5, 5}));
   add_worker();
   for (int i = 0; i < 9; ++i) router.tell(api_message{i});
-  EXPECT_EQ(loads(), (std::vector<std::size_t>{3, 3, 3}));
+  EXPECT_EQ(take_message_counts(), (std::vector<std::size_t>{3, 3, 3}));
   env_.system.stop(workers_[0]->ref());
   env_.run();
   for (int i = 0; i < 6; ++i) router.tell(api_message{i});
-  EXPECT_EQ(loads(), (std::vector<std::size_t>{0, 3, 3}));
+  EXPECT_EQ(take_message_counts(), (std::vector<std::size_t>{0, 3, 3}));
 }
 
 TEST_F(routing, at_random_gives_each_about_its_share) {
   const group_router<api_message> router{receptionist_, api_key, group_router<api_message>::random(/*seed=*/7)};
   for (int i = 0; i < 4; ++i) add_worker();
   for (int i = 0; i < 4000; ++i) router.tell(api_message{i});
-  for (const std::size_t load : loads()) {
-    EXPECT_GT(load, 900U);
-    EXPECT_LT(load, 1100U);
+  for (const std::size_t count : take_message_counts()) {
+    EXPECT_GT(count, 900U);
+    EXPECT_LT(count, 1100U);
   }
 }
 
@@ -67,7 +67,7 @@ TEST_F(routing, by_broadcast_sends_to_all_actors) {
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 3; ++i) add_worker();
   EXPECT_EQ(router.broadcast(api_message{1}), 3U);
-  EXPECT_EQ(loads(), (std::vector<std::size_t>{1, 1, 1}));
+  EXPECT_EQ(take_message_counts(), (std::vector<std::size_t>{1, 1, 1}));
 }
 
 TEST_F(routing, by_hash_maps_equal_keys_to_one_actor_and_moves_only_the_keys_of_a_stopped_actor) {
@@ -138,19 +138,19 @@ TEST_F(routing, by_least_in_flight_chooses_the_least_loaded_actor) {
   auto pick_c = router.pick_least_in_flight();
   EXPECT_EQ((std::set<any_ref>{pick_a.first, pick_b.first, pick_c.first}).size(), 3U);
   EXPECT_EQ(router.in_flight_to(pick_b.first), 1U);
-  pick_b.second.reset();  // releases the `in_flight` token
+  pick_b.second.reset();  // drops the token, so the message no longer counts as in flight
   EXPECT_EQ(router.in_flight_to(pick_b.first), 0U);
   EXPECT_EQ(router.pick_least_in_flight().first, pick_b.first);
 }
 
 TEST_F(routing, skips_unreachable_actors) {
   add_worker();
-  cluster_->tell("api-service", "n2", "/user/x");
-  cluster_->tell("n2", reachability::state::unreachable);
+  directory_->tell("api-service", "n2", "/user/x");  // reports a registration on node n2
+  directory_->tell("n2", reachability::state::unreachable);
   env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 4; ++i) router.tell(api_message{i});
-  EXPECT_EQ(loads(), std::vector<std::size_t>{4});
+  EXPECT_EQ(take_message_counts(), std::vector<std::size_t>{4});
 }
 
 TEST_F(routing, without_an_actor_gives_a_dead_letter_or_an_error) {

@@ -1,4 +1,4 @@
-// The examples of docs/guide-receptionist.md, unchanged except for the names of the surrounding actors.
+// Runs the examples of docs/guide-receptionist.md, with other names and with actors that complete them.
 
 #include <gtest/gtest.h>
 
@@ -120,7 +120,7 @@ TEST(the_guide_to_the_receptionist, waits_until_a_service_is_registered) {
   }
 }
 
-/// Sends a charge to a registered actor and watches it.
+/// Receives order numbers. For each, it watches a registered worker and sends that worker a `charge`.
 class customer : public muster::actor<std::variant<int, muster::terminated>> {
  public:
   customer(receptionist::handle services, std::vector<std::string>& events)

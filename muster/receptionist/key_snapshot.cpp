@@ -15,7 +15,7 @@ constexpr std::size_t chunk_rows_target = 128;
 /// A chunk with fewer rows than this is merged with the next one, so that removals do not leave many tiny chunks.
 constexpr std::size_t chunk_rows_min = 32;
 
-/// Returns true if `visit(origin)` is true for any origin that is in the `origins` of exactly one of the two sets.
+/// Returns true if `visit(origin)` is true for any origin in the symmetric difference of `a->origins` and `b->origins`.
 template <typename Visit>
 bool any_of_difference(const unreachable_origins* a, const unreachable_origins* b, Visit&& visit) {
   const std::span<const origin_ptr> left = a ? std::span{a->origins} : std::span<const origin_ptr>{};
@@ -45,7 +45,7 @@ class builder {
     flush();
     chunks_.push_back(unchanged);
   }
-  /// Makes chunks of the rows that were added.
+  /// Turns the rows that were added since the last flush into chunks.
   void flush() {
     const std::size_t count = rows_.size();
     const std::size_t pieces = count == 0                ? 0
@@ -59,7 +59,7 @@ class builder {
     rows_.clear();
   }
   [[nodiscard]] std::vector<chunk_ptr>& chunks() noexcept { return chunks_; }
-  /// Returns the row if there is exactly one, or else null.
+  /// Returns the builder's only row, if it has no other rows and no chunks; otherwise null.
   [[nodiscard]] row* only_row() noexcept { return chunks_.empty() && rows_.size() == 1 ? &rows_.front() : nullptr; }
 
  private:
@@ -67,7 +67,8 @@ class builder {
   std::vector<row> rows_;
 };
 
-/// Identifies the rows of a snapshot that belong to removed origins. Only a few removed origins have rows at any time.
+/// Identifies the rows of a snapshot whose origins were removed from the cluster. Only a few such origins have rows at
+/// any time, so a linear search among them is enough.
 class hidden_rows {
  public:
   hidden_rows(const snapshot_ptr& snapshot, const unreachable_ptr& unreachable) {
@@ -107,7 +108,7 @@ void merge(builder& into, std::span<const row> rows, std::span<const edit> edits
   for (; old_row != rows.end(); ++old_row) keep(*old_row);
 }
 
-/// Compares origins by their ids. Unlike `operator<=>`, it treats two `origin_record`s with the same id as equal.
+/// Compares rows like `operator<=>`, except that it treats two `origin_record`s with the same id as equal.
 std::strong_ordering compare_content(const row& a, const row& b) noexcept {
   if (a.origin != b.origin) {
     if (const auto origins = a.origin->id <=> b.origin->id; origins != 0) return origins;
@@ -132,7 +133,7 @@ std::strong_ordering operator<=>(const row& a, const row& b) noexcept {
   return compare_content(a, b);
 }
 
-chunk::pointer chunk::from_rows(std::span<row> rows) { return make(rows, have_one_type(rows)); }
+chunk::pointer chunk::from_rows(std::span<row> rows) { return make(rows, /*marked=*/have_one_type(rows)); }
 
 bool chunk::have_one_type(std::span<const row> rows) noexcept {
   return std::ranges::all_of(
@@ -196,8 +197,8 @@ snapshot_ptr key_snapshot::merged_with(const gossip::shared_text& key, const sna
 
 snapshot_ptr key_snapshot::from_row(const gossip::shared_text& key, row value, unreachable_ptr unreachable) {
   static_assert(std::is_nothrow_move_constructible_v<row>);
-  key_snapshot* const snapshot =
-      make_with_storage(sizeof(row), !has_matchable_type(value), key, std::size_t{1}, std::move(unreachable));
+  key_snapshot* const snapshot = make_with_storage(sizeof(row), /*marked=*/!has_matchable_type(value), key,
+                                                   std::size_t{1}, std::move(unreachable));
   ::new (static_cast<void*>(snapshot + 1)) row(std::move(value));
   return pointer{snapshot};
 }
@@ -331,7 +332,7 @@ bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_
 
     [[nodiscard]] bool is_end() const noexcept { return snapshot == nullptr || chunk == snapshot->chunk_count(); }
     [[nodiscard]] const row& current() const noexcept { return snapshot->rows_of(chunk)[offset]; }
-    /// Advances by one row. Returns true on leaving the chunk.
+    /// Advances by one row. Returns true if that leaves the current chunk.
     bool step() noexcept {
       if (++offset < snapshot->rows_of(chunk).size()) return false;
       ++chunk, offset = 0;
@@ -342,8 +343,8 @@ bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_
   cursor right{b.get()};
   const bool can_skip_shared_chunks =
       a && b && a->unreachable() == b->unreachable() && !a->is_single() && !b->is_single();
-  // Advances to the next row of `type` or to the end, and returns true. If the cursor enters a new chunk first, it
-  // stops at that chunk's start and `seek` returns false, so that the loop can skip a chunk that both snapshots share.
+  // Advances the cursor to a row of `type` or to the end, and returns true. On entering a new chunk, it stops early and
+  // returns false. That lets the loop below skip a chunk that both snapshots share.
   const auto seek = [&](cursor& side) {
     while (!side.is_end() && !has_type(side.current())) {
       if (side.step()) return side.is_end();

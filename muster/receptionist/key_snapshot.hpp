@@ -25,15 +25,15 @@ struct origin_record : boost::intrusive_ref_counter<origin_record> {
   origin_record(gossip::origin_id origin, bool is_this_node, std::shared_ptr<row_resolver> shared_resolver);
 
   const gossip::origin_id id;
-  const bool is_own;
+  const bool is_own;  ///< true for this node
   /// Needed to turn rows into refs; may be null in tests.
   const std::shared_ptr<row_resolver> resolver;
 };
 using origin_ptr = boost::intrusive_ptr<const origin_record>;
 
-/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. A
-/// removed node that rejoins gets a new `origin_record`. The rows of the new record do not interleave with the rows of
-/// the old record.
+/// One registration under a key. Rows are sorted by node and then path, so the order is the same on all nodes. If a
+/// removed node rejoins, it gets a new `origin_record`, possibly with the same id. Even then, each record's rows are
+/// adjacent.
 struct row {
   origin_ptr origin;
   gossip::shared_text path;
@@ -53,7 +53,7 @@ struct edit {
 /// The origins that cannot be reached now. A null pointer stands for the empty set.
 struct unreachable_origins : boost::intrusive_ref_counter<unreachable_origins> {
   std::vector<origin_ptr> origins;  ///< sorted by pointer
-  /// Origins that were removed from the cluster, also sorted by pointer. Their rows stay hidden until deleted.
+  /// Origins that were removed from the cluster, also sorted by pointer. New snapshots leave out their rows.
   std::vector<origin_ptr> gone;
 
   [[nodiscard]] bool contains(const origin_ptr& origin) const noexcept;
@@ -64,14 +64,14 @@ using unreachable_ptr = boost::intrusive_ptr<const unreachable_origins>;
 /// True if both sets have the same `origins`. It does not compare `gone`.
 [[nodiscard]] bool same_origins(const unreachable_origins* a, const unreachable_origins* b);
 
-/// Up to 256 rows. Successive versions of a snapshot share their unchanged chunks.
+/// Up to 256 consecutive rows of a `key_snapshot`. Successive snapshots of a key share their unchanged chunks.
 class chunk final : public counted_array<chunk, row> {
  public:
   /// Moves the rows into a new chunk.
   [[nodiscard]] static pointer from_rows(std::span<row> rows);
 
   ~chunk() = default;
-  /// True if all rows have the same message type, and no remote row has an unnamed type.
+  /// True if all rows have the same message type, and no row of another node has an empty type name.
   [[nodiscard]] bool has_one_type() const noexcept { return is_marked(); }
 
  private:
@@ -81,8 +81,8 @@ class chunk final : public counted_array<chunk, row> {
 };
 using chunk_ptr = chunk::pointer;
 
-/// Data that is derived from a snapshot and cached in it: the typed refs of its rows. `kind` is an address
-/// that identifies the subclass.
+/// Data that is derived from a snapshot and cached in it, such as the actor refs for its rows. Each subclass passes
+/// a unique address as `kind`, which is its key in the cache.
 class snapshot_view {
  public:
   explicit snapshot_view(const void* kind) noexcept : kind_{kind} {}
@@ -96,17 +96,17 @@ class snapshot_view {
   const snapshot_view* next_{nullptr};
 };
 
-/// An immutable snapshot of all registrations under one key. It is never empty; null stands for no registrations. A new
-/// version of a snapshot with n rows copies only about n/128 pointers and the changed chunks, so even a key with
-/// 100,000 rows can be published after every change. Most keys have a single row, which is stored inline without a
-/// chunk.
+/// An immutable snapshot of all registrations under one key. It is never empty; null stands for no registrations.
+/// Making the next version of a snapshot with n rows copies only the changed chunks and about n/128 chunk pointers. So
+/// even a key with 100,000 rows can get a new snapshot after every change. Most keys have a single row, which is stored
+/// inline without a chunk.
 class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
  public:
-  /// Applies sorted `edits` to `base`, and drops the rows of removed origins. A row that an edit removes must be in
-  /// `base`, and a row that an edit adds must not. Returns null if no row is left.
+  /// Returns `base` with the sorted `edits` applied, and without its rows of the origins in `unreachable->gone`. Edits
+  /// may remove only rows that `base` has, and add only rows that it lacks. Returns null if no row is left.
   [[nodiscard]] static pointer merged(const gossip::shared_text& key, const pointer& base, std::span<const edit> edits,
                                       unreachable_ptr unreachable);
-  /// Like `merged`, for a single edit, the common case.
+  /// Like `merged`, but faster for the common case of a single edit.
   [[nodiscard]] static pointer merged_with(const gossip::shared_text& key, const pointer& base, const row& value,
                                            bool is_removal, unreachable_ptr unreachable);
 
@@ -119,7 +119,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
   }
   [[nodiscard]] bool has_rows_of(const origin_ptr& origin) const noexcept;
-  /// True if the rows have different types, or a remote row has an unnamed type.
+  /// True if the rows have different types, or a row of another node has an empty type name.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }
@@ -189,15 +189,15 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
 };
 using snapshot_ptr = key_snapshot::pointer;
 
-/// True if applying the set `unreachable` to the snapshot would hide a row or change its reachability.
+/// True if replacing `rows.unreachable()` with `unreachable` would drop a row or change a row's reachability.
 [[nodiscard]] bool reachability_differs(const key_snapshot& rows, const unreachable_origins* unreachable) noexcept;
-/// Returns a copy with the set `unreachable` applied, or the same snapshot if that changes nothing.
+/// Returns a copy of `rows` that uses the set `unreachable`, or `rows` itself if no row would be affected.
 [[nodiscard]] snapshot_ptr with_unreachable(const snapshot_ptr& rows, const unreachable_ptr& unreachable);
 
-/// True if both have the same registrations and reachability. Shared chunks are skipped.
+/// True if both have the same registrations and reachability. For speed, it skips chunks that both share.
 [[nodiscard]] bool same_content(const snapshot_ptr& a, const snapshot_ptr& b) noexcept;
-/// Returns whether the two snapshots differ in their rows of the message type `type`. The snapshots must be known to
-/// differ: if all their rows have that type, it returns true without comparing them. Shared chunks are skipped.
+/// Returns whether the two snapshots differ in their rows of the message type `type`. Call it only if `same_content`
+/// is false: when all rows have that type, it returns true without comparing them. It skips chunks that both share.
 [[nodiscard]] bool differs_for_type(const snapshot_ptr& a, const snapshot_ptr& b, std::string_view type) noexcept;
 
 }  // namespace muster::receptionist

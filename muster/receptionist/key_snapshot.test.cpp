@@ -21,8 +21,9 @@ class a_key_snapshot : public ::testing::Test {
     return {origin_, path_, number, gossip::shared_text{type}};
   }
   [[nodiscard]] snapshot_ptr edited(const snapshot_ptr& base, std::vector<edit> edits) const {
-    return key_snapshot::merged(key_, base, edits, nullptr);
+    return key_snapshot::merged(key_, base, edits, /*unreachable=*/nullptr);
   }
+  /// Returns a snapshot of `count` rows with the numbers 0, 2, 4, ...
   [[nodiscard]] snapshot_ptr make_snapshot(std::uint64_t count) const {
     std::vector<edit> edits;
     for (std::uint64_t i = 0; i < count; ++i) edits.push_back({row_of(i * 2), /*is_removal=*/false});
@@ -42,7 +43,7 @@ class a_key_snapshot : public ::testing::Test {
 
 TEST_F(a_key_snapshot, of_100000_rows_shares_all_but_one_chunk_with_a_copy_that_has_one_more_row) {
   const auto before = make_snapshot(100'000);
-  const auto after = edited(before, {{row_of(77'777), false}});
+  const auto after = edited(before, {{row_of(77'777), /*is_removal=*/false}});
   EXPECT_EQ(after->size(), 100'001U);
   EXPECT_TRUE(after->contains(row_of(77'777)));
   EXPECT_FALSE(before->contains(row_of(77'777))) << "an earlier snapshot does not change";
@@ -62,12 +63,12 @@ TEST_F(a_key_snapshot, that_has_lost_most_rows_has_few_chunks) {
 }
 
 TEST_F(a_key_snapshot, that_has_lost_all_rows_is_null) {
-  EXPECT_EQ(edited(make_snapshot(1), {{row_of(0), true}}), nullptr);
+  EXPECT_EQ(edited(make_snapshot(1), {{row_of(0), /*is_removal=*/true}}), nullptr);
   EXPECT_EQ(edited(nullptr, {}), nullptr);
 }
 
 TEST_F(a_key_snapshot, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
-  const auto single = edited(nullptr, {{row_of(5), false}});
+  const auto single = edited(nullptr, {{row_of(5), /*is_removal=*/false}});
   EXPECT_TRUE(single->items().empty());
   EXPECT_EQ(single->size(), 1U);
   EXPECT_EQ(single->front(), row_of(5));
@@ -77,14 +78,15 @@ TEST_F(a_key_snapshot, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
   EXPECT_TRUE(single->has_rows_of(origin_));
   EXPECT_FALSE(single->is_mixed());
 
-  const auto three = edited(single, {{row_of(4), false}, {row_of(6), false}});
+  const auto three = edited(single, {{row_of(4), /*is_removal=*/false}, {row_of(6), /*is_removal=*/false}});
   EXPECT_EQ(three->size(), 3U);
   EXPECT_EQ(three->items().size(), 1U);
-  const auto single_again = edited(three, {{row_of(4), true}, {row_of(6), true}});
+  const auto single_again = edited(three, {{row_of(4), /*is_removal=*/true}, {row_of(6), /*is_removal=*/true}});
   EXPECT_TRUE(single_again->items().empty());
   EXPECT_TRUE(same_content(single_again, single));
   EXPECT_FALSE(same_content(single_again, three));
-  EXPECT_FALSE(same_content(single_again, edited(single_again, {{row_of(5), true}, {row_of(7), false}})));
+  EXPECT_FALSE(same_content(
+      single_again, edited(single_again, {{row_of(5), /*is_removal=*/true}, {row_of(7), /*is_removal=*/false}})));
 
   const boost::intrusive_ptr<unreachable_origins> unreachable{new unreachable_origins};
   unreachable->origins.push_back(origin_);
@@ -97,10 +99,11 @@ TEST_F(a_key_snapshot, of_one_row_needs_no_chunk_and_behaves_like_any_other) {
 
 TEST_F(a_key_snapshot, is_compared_by_content_regardless_of_its_history) {
   const auto a = make_snapshot(1000);
-  const auto b = edited(edited(a, {{row_of(501), false}}), {{row_of(501), true}});
+  const auto b = edited(edited(a, {{row_of(501), /*is_removal=*/false}}), {{row_of(501), /*is_removal=*/true}});
   EXPECT_TRUE(same_content(a, b));
-  EXPECT_FALSE(same_content(a, edited(a, {{row_of(501), false}})));
-  EXPECT_FALSE(same_content(a, edited(edited(a, {{row_of(500), true}}), {{row_of(501), false}})));
+  EXPECT_FALSE(same_content(a, edited(a, {{row_of(501), /*is_removal=*/false}})));
+  EXPECT_FALSE(
+      same_content(a, edited(edited(a, {{row_of(500), /*is_removal=*/true}}), {{row_of(501), /*is_removal=*/false}})));
   EXPECT_FALSE(same_content(a, nullptr));
   EXPECT_TRUE(same_content(nullptr, nullptr));
   const boost::intrusive_ptr<unreachable_origins> unreachable{new unreachable_origins};
@@ -111,10 +114,11 @@ TEST_F(a_key_snapshot, is_compared_by_content_regardless_of_its_history) {
 TEST_F(a_key_snapshot, knows_whether_its_rows_are_of_one_type) {
   const auto one_type = make_snapshot(500);
   EXPECT_FALSE(one_type->is_mixed());
-  const auto two_types = edited(one_type, {{row_of(333, "other"), false}});
+  const auto two_types = edited(one_type, {{row_of(333, "other"), /*is_removal=*/false}});
   EXPECT_TRUE(two_types->is_mixed());
-  EXPECT_FALSE(edited(two_types, {{row_of(333, "other"), true}})->is_mixed());
-  EXPECT_TRUE(edited(nullptr, {{row_of(1, ""), false}})->is_mixed()) << "a remote unnamed type matches no type";
+  EXPECT_FALSE(edited(two_types, {{row_of(333, "other"), /*is_removal=*/true}})->is_mixed());
+  EXPECT_TRUE(edited(nullptr, {{row_of(1, ""), /*is_removal=*/false}})->is_mixed())
+      << "a remote unnamed type matches no type";
 }
 
 TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {
@@ -142,24 +146,25 @@ TEST_F(a_key_snapshot, differs_for_one_type_exactly_if_the_rows_of_that_type_do)
     return out;
   };
   prng random{11};
-  std::array<std::size_t, 2> outcomes{};
+  std::array<std::size_t, 2> outcomes{};  // how often the rows were equal, and how often they differed
   for (int round = 0; round < 300; ++round) {
-    // Use long runs of one type, so that some chunks have a single type and others have both. Every third snapshot is
+    // Use long runs of one type, so that some chunks have a single type and others have two. Every third snapshot is
     // tiny.
     const std::uint64_t size = round % 3 == 0 ? random.below(4) : random.below(1500);
-    const std::uint64_t run = 1 + random.below(400);
+    const std::uint64_t run_length = 1 + random.below(400);
     const auto make_row = [&](std::uint64_t number) {
-      return row{number * 2 < size ? origin_ : other, path_, number, gossip::shared_text{number / run % 2 ? "t" : "u"}};
+      return row{number * 2 < size ? origin_ : other, path_, number,
+                 gossip::shared_text{number / run_length % 2 ? "t" : "u"}};
     };
     std::vector<edit> initial_edits;
     for (std::uint64_t i = 0; i < size; ++i) {
-      if (random.chance(4, 5)) initial_edits.push_back({make_row(i), false});
+      if (random.chance(4, 5)) initial_edits.push_back({make_row(i), /*is_removal=*/false});
     }
     const auto before = edited(nullptr, initial_edits);
     std::vector<edit> edits;
     for (std::uint64_t i = 0; i < size; ++i) {
       if (!random.chance(1, size / 2 + 1)) continue;
-      edits.push_back({make_row(i), before && before->contains(make_row(i))});
+      edits.push_back({make_row(i), /*is_removal=*/before && before->contains(make_row(i))});
     }
     const auto after =
         key_snapshot::merged(key_, before, edits, random.chance(1, 4) ? other_unreachable : unreachable_ptr{});
