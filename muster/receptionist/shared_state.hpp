@@ -11,7 +11,8 @@
 
 namespace muster::receptionist {
 
-/// The state that the receptionist's actor shares with its handles. The actor writes; any thread reads.
+/// The state that the receptionist's actor shares with each `receptionist::handle`. Only the actor writes the snapshots
+/// and counters, and any thread may read them.
 struct shared_state {
   struct atomic_counters {
     std::atomic<std::uint64_t> registered{0};
@@ -19,7 +20,7 @@ struct shared_state {
     std::atomic<std::uint64_t> refused{0};
     std::atomic<std::uint64_t> subscriptions_rejected{0};
     std::atomic<std::uint64_t> listings_told{0};
-    std::atomic<std::uint64_t> messages_without_use{0};
+    std::atomic<std::uint64_t> messages_without_use{0};  ///< `find` or `subscribe` with a null ref
     std::atomic<std::uint64_t> failures{0};
   };
 

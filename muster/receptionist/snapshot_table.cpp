@@ -16,7 +16,7 @@ snapshot_table::~snapshot_table() {
     const std::unique_ptr<table> current{std::exchange(remaining, remaining->next.load())};
     for (auto& bucket : current->buckets) {
       for (node* link = bucket.load(); link != nullptr && link != &moved_marker; link = link->next.load()) {
-        release(link->rows.load());
+        release(link->snapshot.load());
       }
       delete_chain(bucket.load());
     }
@@ -42,22 +42,22 @@ std::atomic<snapshot_table::node*>& snapshot_table::bucket_for(table& first_tabl
 
 const key_snapshot* snapshot_table::find_in(table& first_table, const any_key& key, std::memory_order order) noexcept {
   const node* link = nullptr;
-  // The bucket may move after `bucket_for` has returned it.
+  // Retry if the writer moves the bucket to the new table after `bucket_for` has returned it.
   do {
     link = bucket_for(first_table, key.hash(), order).load(order);
   } while (link == &moved_marker);
   while (link != nullptr && !has_key(*link, key, order)) link = link->next.load(order);
-  return link == nullptr ? nullptr : link->rows.load(order);
+  return link == nullptr ? nullptr : link->snapshot.load(order);
 }
 
 snapshot_ptr snapshot_table::find(const any_key& key) const {
   const rcu_domain::read_guard guard{rcu_};
-  snapshot_ptr rows{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
-  // Load the set of unreachable cluster members after the rows. The writer publishes a set before any rows that are
-  // built with it, so the loaded set is at least as new as the rows.
+  snapshot_ptr snapshot{find_in(*table_.load(std::memory_order_seq_cst), key, std::memory_order_seq_cst)};
+  // Load the set of unreachable cluster members after the snapshot. The writer publishes a set before it publishes
+  // any snapshot built with that set, so the loaded set is at least as new as the snapshot.
   const unreachable_origins* const unreachable = unreachable_.load(std::memory_order_seq_cst);
-  if (!rows || !reachability_differs(*rows, unreachable)) return rows;
-  return with_unreachable(rows, unreachable_ptr{unreachable});
+  if (!snapshot || !reachability_differs(*snapshot, unreachable)) return snapshot;
+  return with_unreachable(snapshot, unreachable_ptr{unreachable});
 }
 
 void snapshot_table::set_unreachable(unreachable_ptr unreachable) {
@@ -73,8 +73,8 @@ snapshot_table::outdated_keys snapshot_table::find_outdated(std::size_t from_buc
   for (std::size_t i = from_bucket; i < end; ++i) {
     for (const node* link = current.buckets[i].load(std::memory_order_relaxed); link != nullptr;
          link = link->next.load(std::memory_order_relaxed)) {
-      const key_snapshot& rows = *link->rows.load(std::memory_order_relaxed);
-      if (reachability_differs(rows, unreachable)) out.keys.emplace_back(rows.key());
+      const key_snapshot& snapshot = *link->snapshot.load(std::memory_order_relaxed);
+      if (reachability_differs(snapshot, unreachable)) out.keys.emplace_back(snapshot.key());
     }
   }
   out.next = end < current.buckets.size() ? end : 0;
@@ -105,14 +105,14 @@ void snapshot_table::put(const any_key& key, snapshot_ptr snapshot) {
     return;
   }
   if (snapshot) {
-    const key_snapshot* const before = found->rows.exchange(snapshot.detach(), std::memory_order_seq_cst);
+    const key_snapshot* const before = found->snapshot.exchange(snapshot.detach(), std::memory_order_seq_cst);
     rcu_.retire([before] { release(before); });
     return;
   }
   // Unlink `found`. Its `next` stays intact, so a reader that has reached `found` can continue.
   link->store(found->next.load(std::memory_order_relaxed), std::memory_order_seq_cst);
   rcu_.retire([found] {
-    release(found->rows.load(std::memory_order_relaxed));
+    release(found->snapshot.load(std::memory_order_relaxed));
     delete found;
   });
   --key_count_;
@@ -145,7 +145,7 @@ void snapshot_table::move_buckets(std::size_t buckets_max) {
     for (const node* link = chain; link != nullptr; link = link->next.load(std::memory_order_relaxed)) {
       std::atomic<node*>& first = to->bucket_of(link->hash);
       first.store(
-          new node{link->hash, link->rows.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},
+          new node{link->hash, link->snapshot.load(std::memory_order_relaxed), first.load(std::memory_order_relaxed)},
           std::memory_order_seq_cst);
     }
     bucket.store(&moved_marker, std::memory_order_seq_cst);

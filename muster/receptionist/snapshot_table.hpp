@@ -16,11 +16,11 @@ namespace muster::receptionist {
 /// A hash table from each key to its current `key_snapshot`. It has one writer, and any thread can read it without
 /// blocking.
 ///
-/// During a resize, each change moves only a few buckets to the new table, so no change takes long. A moved bucket
-/// holds a marker that sends readers to the next table.
+/// During a resize, each `put` moves only a few buckets to the new table, so no `put` takes long. A moved bucket
+/// holds a marker that sends readers to the new table.
 ///
-/// The table has one set of unreachable cluster members, so reachability changes for all keys at once. If a snapshot
-/// was built with an older set, `find` returns a corrected copy.
+/// A snapshot records which cluster members were unreachable when it was built. The table holds the current set of
+/// unreachable members, so one `set_unreachable` affects all keys: `find` returns an updated copy of an older snapshot.
 class snapshot_table {
  public:
   snapshot_table();
@@ -32,16 +32,16 @@ class snapshot_table {
   /// snapshot was built with an older set of unreachable members.
   [[nodiscard]] snapshot_ptr find(const any_key& key) const;
 
-  // --- the writer ---
+  // --- Only the writer may call the rest. ---
 
-  /// Returns the stored snapshot, without correcting its reachability or taking a reference.
+  /// Returns the stored snapshot, without updating its reachability or incrementing its reference count.
   [[nodiscard]] const key_snapshot* peek(const any_key& key) const noexcept;
   /// Replaces the key's snapshot. Null removes the key.
   void put(const any_key& key, snapshot_ptr snapshot);
   /// Replaces the set of unreachable members.
   void set_unreachable(unreachable_ptr unreachable);
   /// The keys in a range of buckets whose snapshots have outdated reachability. The writer rebuilds these snapshots, so
-  /// that readers need not correct them. `next` is the bucket at which to continue, or 0 at the end.
+  /// that `find` need not copy them. `next` is the bucket at which to continue, or 0 at the end.
   struct outdated_keys {
     std::vector<any_key> keys;
     std::size_t next{0};
@@ -53,25 +53,25 @@ class snapshot_table {
     for (const auto& bucket : table_.load(std::memory_order_relaxed)->buckets) {
       for (const node* link = bucket.load(std::memory_order_relaxed); link != nullptr;
            link = link->next.load(std::memory_order_relaxed)) {
-        visit(*link->rows.load(std::memory_order_relaxed));
+        visit(*link->snapshot.load(std::memory_order_relaxed));
       }
     }
   }
-  /// Advances a resize by up to `buckets_max` buckets. Returns true if no resize is in progress afterwards, which
-  /// `find_outdated` and `for_each` require.
+  /// Advances a resize by up to `buckets_max` buckets. Returns true if no resize is in progress afterwards. Only then
+  /// may you call `find_outdated` or `for_each`.
   bool try_finish_resize(std::size_t buckets_max);
   [[nodiscard]] std::size_t bucket_count() const noexcept {
     return table_.load(std::memory_order_relaxed)->buckets.size();
   }
-  /// Frees the objects that readers can no longer see.
+  /// Frees the *retired* (replaced or removed) objects that no reader can still be using.
   void reclaim() { rcu_.reclaim(); }
   [[nodiscard]] std::size_t key_count() const noexcept { return key_count_; }
   [[nodiscard]] std::size_t retired_count() const noexcept { return rcu_.retired_count(); }
 
  private:
   struct node {
-    std::uint64_t hash;                     ///< the key's hash; the key itself is in the snapshot
-    std::atomic<const key_snapshot*> rows;  ///< never null; owns one reference
+    std::uint64_t hash;                         ///< the key's hash; the key itself is in the snapshot
+    std::atomic<const key_snapshot*> snapshot;  ///< never null; owns one reference
     std::atomic<node*> next;
   };
   struct table {
@@ -86,20 +86,20 @@ class snapshot_table {
   };
 
   [[nodiscard]] static bool has_key(const node& link, const any_key& key, std::memory_order order) noexcept {
-    return link.hash == key.hash() && link.rows.load(order)->key() == key.text();
+    return link.hash == key.hash() && link.snapshot.load(order)->key() == key.text();
   }
   /// The marker in a bucket that has moved.
   static inline node moved_marker{0, nullptr, nullptr};
 
   [[nodiscard]] static const key_snapshot* find_in(table& first_table, const any_key& key,
                                                    std::memory_order order) noexcept;
-  /// Returns the bucket that currently holds the keys with this hash, following moved buckets to the next table.
+  /// Returns the bucket that currently holds the keys with this hash, in `first_table` or in its successor.
   [[nodiscard]] static std::atomic<node*>& bucket_for(table& first_table, std::uint64_t hash,
                                                       std::memory_order order) noexcept;
   void resize(std::size_t buckets);
   void move_buckets(std::size_t buckets_max);
   static void delete_chain(node* first) noexcept;
-  static void release(const key_snapshot* rows) noexcept { (void)snapshot_ptr{rows, /*add_ref=*/false}; }
+  static void release(const key_snapshot* snapshot) noexcept { (void)snapshot_ptr{snapshot, /*add_ref=*/false}; }
 
   mutable rcu_domain rcu_;
   std::atomic<table*> table_;

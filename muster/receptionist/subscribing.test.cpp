@@ -15,7 +15,7 @@ class subscribing : public ::testing::Test {
   test_system env_;
   handle receptionist_{start(env_.system, nullptr, options{}.max_subscribers_per_key(3).max_subscribers_total(5))};
   probe<subscriber_message> subscriber_{env_.system, {.name = "subscriber"}};
-  actor_ref<std::variant<int, listing<api_message>>> asker_;
+  actor_ref<std::variant<int, listing<api_message>>> find_reply_to_;
 
   actor_ref<api_message> spawn(const std::string& name) {
     return env_.system.spawn<api_message>(name, [](const api_message&) {});
@@ -170,14 +170,14 @@ TEST_F(subscribing, logs_an_error_and_a_dead_letter_if_the_subscriber_cannot_tak
   const auto others = add_subscribers(api_key, 3);
   probe<dead_letter> dead_letter_probe{env_.system};
   env_.system.dead_letters().subscribe(dead_letter_probe.ref());
-  probe<listing<api_message>> plain{env_.system, {.name = "plain"}};
-  receptionist_.tell(subscribe{api_key, plain.ref()});
+  probe<listing<api_message>> listings_only{env_.system, {.name = "plain"}};
+  receptionist_.tell(subscribe{api_key, listings_only.ref()});
   env_.run();
-  EXPECT_TRUE(plain.messages().empty());
+  EXPECT_TRUE(listings_only.messages().empty());
   EXPECT_EQ(env_.log.values("subscription_rejected", "reason"), std::vector<std::string>{"max_subscribers_per_key"});
   EXPECT_EQ(env_.log.values("subscription_rejected", "key"), std::vector<std::string>{"api-service"});
   ASSERT_EQ(dead_letter_probe.messages().size(), 1U);
-  EXPECT_EQ(dead_letter_probe.messages()[0].to, plain.ref());
+  EXPECT_EQ(dead_letter_probe.messages()[0].to, listings_only.ref());
 }
 
 TEST_F(subscribing, ends_when_the_subscriber_stops_and_frees_its_slots) {
@@ -194,7 +194,7 @@ TEST_F(subscribing, ends_when_the_subscriber_stops_and_frees_its_slots) {
 
 TEST_F(subscribing, makes_no_dead_letter_if_a_listing_races_with_the_stop_of_its_subscriber) {
   const auto api = spawn("a");
-  // Stop the subscribers at each step between the registration and the delivery of its listings.
+  // Each round runs one more executor step between the registration and the stop of the subscribers.
   for (int steps = 0; steps < 4; ++steps) {
     for (const auto stop_mode : {stop_when::drained, stop_when::now}) {
       const probe<subscriber_message> typed{env_.system};
@@ -234,14 +234,14 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
   receptionist_.tell(unsubscribe{service_key<api_message>{"other"}, other_subscribers[0]->ref()});
   receptionist_.tell(subscribe{third, other_subscribers[1]->ref()});
   receptionist_.tell(unsubscribe{third, other_subscribers[1]->ref()});
-  const auto turns_unwatched = turns_to_stop(env_, unwatched.ref());
-  EXPECT_EQ(turns_to_stop(env_, subscriber_.ref()), turns_unwatched) << "it was rejected";
-  EXPECT_EQ(turns_to_stop(env_, other_subscribers[0]->ref()), turns_unwatched) << "it has unsubscribed";
-  EXPECT_GT(turns_to_stop(env_, other_subscribers[1]->ref()), turns_unwatched) << "it has another subscription";
-  EXPECT_GT(turns_to_stop(env_, api_subscribers[0]->ref()), turns_unwatched);
+  const auto turns_if_unwatched = turns_to_stop(env_, unwatched.ref());
+  EXPECT_EQ(turns_to_stop(env_, subscriber_.ref()), turns_if_unwatched) << "it was rejected";
+  EXPECT_EQ(turns_to_stop(env_, other_subscribers[0]->ref()), turns_if_unwatched) << "it has unsubscribed";
+  EXPECT_GT(turns_to_stop(env_, other_subscribers[1]->ref()), turns_if_unwatched) << "it has another subscription";
+  EXPECT_GT(turns_to_stop(env_, api_subscribers[0]->ref()), turns_if_unwatched);
 }
 
-/// The bytes that this process has on the heap. Constant under sanitizers, which have their own allocator.
+/// The heap bytes that this process uses. Under a sanitizer, which has its own allocator, the result never changes.
 std::size_t bytes_in_use() { return ::mallinfo2().uordblks; }
 
 TEST_F(subscribing, uses_no_memory_for_10000_rejected_subscriptions_to_new_keys) {
@@ -278,7 +278,7 @@ TEST_F(subscribing, by_a_null_ref_is_a_dead_letter) {
 }
 
 TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
-  // The subscriber is slow: it gets no turn while the receptionist has several.
+  // An `int` message keeps the subscriber busy while the receptionist sends it several listings.
   std::vector<std::size_t> sizes;
   const auto slow = env_.system.spawn<std::variant<int, listing<api_message>>>(
       "slow", [&, this](std::variant<int, listing<api_message>> message) {
@@ -330,12 +330,12 @@ TEST_F(subscribing, delivers_the_newest_listing_last_even_if_the_subscriber_also
         };
         receptionist_.tell(register_{api_key, spawn("")});
         run_turns();
-        receptionist_.tell(find{api_key, asker_});
+        receptionist_.tell(find{api_key, find_reply_to_});
         run_turns();
         receptionist_.tell(register_{api_key, spawn("")});
         run_turns();
       });
-  asker_ = subscriber;
+  find_reply_to_ = subscriber;
   receptionist_.tell(subscribe{api_key, subscriber});
   env_.run();
   sizes.clear();

@@ -49,12 +49,12 @@ class fake_directory final : public directory {
   }
 
   void tell(directory_update update) const { on_update_(std::move(update)); }
-  /// Reports a registration of another node, or with `vanished` its removal.
+  /// Tells the receptionist that an actor on another node has registered or, if `vanished` is true, deregistered.
   void tell(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
             std::string_view type = api_message::message_name) const {
     tell({{{gossip::shared_text{key},
             gossip::make_origin(node, 1),
-            {gossip::shared_text{path}, 5, gossip::shared_text{type}},
+            {gossip::shared_text{path}, /*incarnation=*/5, gossip::shared_text{type}},
             vanished}},
           {}});
   }
@@ -79,10 +79,10 @@ template <typename T>
   return out;
 }
 
-using paths = std::vector<std::string>;  ///< also used for other texts
+using paths = std::vector<std::string>;  ///< tests also use this alias for lists of other strings
 
-/// Stops an actor and returns the number of turns (runs of an actor) that this takes. Each watcher adds a turn, so a
-/// test can detect a leftover watch.
+/// Stops an actor and returns the number of *turns* that this takes. In one turn, the executor runs one actor. Each
+/// watcher of `target` needs a turn to learn of the stop, so a test can detect a leftover watch.
 [[nodiscard]] inline std::size_t turns_to_stop(test_system& env, const any_ref& target) {
   env.run();
   env.system.stop(target);

@@ -26,20 +26,20 @@ struct text_message {
 };
 inline const service_key<text_message> texts_key{"words"};
 
-/// A cluster whose nodes have receptionists, each with a subscriber to `texts_key` that records all its listings.
+/// A test cluster. Each node has a receptionist, and an actor that subscribes to `texts_key` and records the listings.
 class receptionists {
  public:
   explicit receptionists(std::uint64_t seed = 1) : cluster{seed} {
     cluster.codecs = muster::message::inbound_messages();
   }
 
-  /// Starts a process that joins through these seeds, and starts its receptionist.
+  /// Starts a node and its receptionist. The node joins the cluster through the nodes named in `seeds`.
   void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& requested = {}) {
-    forget(name);
+    drop_handles_and_probes(name);
     cluster.start(name, seeds);
     open(name, requested);
   }
-  /// Starts the receptionist and the subscriber of a process that is already running.
+  /// Starts the receptionist and the subscriber of a node that is already running.
   void open(const std::string& name, const options& requested = {}) {
     handles_.insert_or_assign(name, receptionist::start(cluster.system(name), cluster.at(name).handle, requested));
     subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(cluster.system(name)));
@@ -51,7 +51,7 @@ class receptionists {
     cluster.run(seconds{2});
   }
   void kill(const std::string& name, bool quietly = false) {
-    forget(name);
+    drop_handles_and_probes(name);
     cluster.kill(name, quietly);
   }
 
@@ -59,13 +59,13 @@ class receptionists {
   [[nodiscard]] probe<listing<text_message>>& subscriber(const std::string& name) { return *subscribers_.at(name); }
   /// The listings that the node's subscriber received since the last call.
   [[nodiscard]] std::vector<listing<text_message>> take_listings(const std::string& name) {
-    (void)cluster.executor->run();  // the subscriber may not have had its turn yet
+    (void)cluster.executor->run();  // listings may still wait in the subscriber's mailbox
     return subscriber(name).take();
   }
 
   [[nodiscard]] paths refs(const std::string& node) const { return paths_of(at(node).lookup(texts_key).refs); }
   [[nodiscard]] paths all_refs(const std::string& node) const { return paths_of(at(node).lookup(texts_key).all_refs); }
-  /// True if every node lists `count` actors.
+  /// True if every node finds exactly `count` reachable actors under `texts_key`.
   [[nodiscard]] bool all_nodes_list(std::size_t count) const {
     return std::ranges::all_of(handles_,
                                [&](const auto& entry) { return entry.second.lookup(texts_key).refs.size() == count; });
@@ -81,20 +81,20 @@ class receptionists {
                                                                                       spawn_options{.name = name}))
                 .first->second;
   }
-  /// The same, and registers it under `texts_key`.
+  /// Spawns an actor that records its messages, and registers it under `texts_key`.
   probe<text_message>& add(const std::string& node, const std::string& name) {
     probe<text_message>& spawned = actor(node, name);
     at(node).tell(register_{texts_key, spawned.ref()});
     return spawned;
   }
 
-  /// The longest time for one frame to be sent and handled.
+  /// The longest time that a network message needs to reach another node and be handled there.
   [[nodiscard]] duration hop_time() const { return cluster.network.link_faults.delay_max + milliseconds{1}; }
 
   test_cluster cluster;
 
  private:
-  void forget(const std::string& name) {
+  void drop_handles_and_probes(const std::string& name) {
     handles_.erase(name);
     subscribers_.erase(name);
     std::erase_if(actors_, [&](const auto& entry) { return entry.first.first == name; });

@@ -15,7 +15,8 @@
 
 namespace muster::receptionist {
 
-/// The refs to those actors of a `key_snapshot` (the registrations under one key, one row each) that accept a T.
+/// A `key_snapshot` has one row for each actor that is registered under a key. This class holds the refs to those
+/// actors that accept messages of type T.
 template <typename T>
 class typed_rows final : public snapshot_view {
  public:
@@ -71,7 +72,8 @@ class typed_rows final : public snapshot_view {
     return registration.type.view() == message_name<T> && (registration.origin->is_own || !registration.type.empty());
   }
 
-  /// Returns a ref to the row's actor, or null if it is a local actor that does not accept T despite the type's name.
+  /// Returns a ref to the row's actor. Returns null for a local actor that does not accept T, even if the names of
+  /// the two message types match.
   [[nodiscard]] static actor_ref<T> ref_of(const row& registration) {
     using namespace actor_kernel;
     const auto& system = registration.origin->resolver->system();

@@ -16,7 +16,7 @@ namespace muster::registry {
 /// How an administrator's request failed. `IceGrid::Admin` has an exception for each value.
 enum class admin_failure : std::uint8_t {
   refused,  ///< any failure that no other value describes
-  locked,
+  locked,   ///< another session holds the lock for updating applications
   object_exists,
   object_unknown,
   adapter_unknown,
@@ -53,7 +53,8 @@ using admin_answer = std::function<void(const admin_result<T>&)>;
   return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
 }
 
-/// Joins the first items and counts the others, so that an error about very many servers fits into a reply.
+/// Joins the first 100 items and appends, for example, "and 7 more". This keeps an error about very many servers small
+/// enough for a reply.
 [[nodiscard]] std::string join_truncated(std::span<const std::string> items, std::string_view separator);
 
 }  // namespace muster::registry

@@ -38,8 +38,8 @@ using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(con
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
 ///
-/// Any thread may call it. Each `answer` runs once and within a bounded time, either on the strand or before the call
-/// returns. It must not block.
+/// Any thread may call it. Each `answer` callback runs once, within a bounded time, and must not block. It runs either
+/// before the call returns, or on the *strand*, the thread that owns the replica's mutable state.
 class administration : public std::enable_shared_from_this<administration> {
  public:
   struct ports {
@@ -55,13 +55,13 @@ class administration : public std::enable_shared_from_this<administration> {
   /// The settings must outlive this object.
   administration(const config::registry_settings& settings, ports dependencies);
 
-  /// Succeeds if this replica accepts changes; each change checks this first. The error is `not_master`, and on a slave
-  /// it names the master.
+  /// Fails with `not_master` unless this replica accepts changes. On a slave, the error message names the master. Each
+  /// function that changes objects, adapters or applications calls this first.
   [[nodiscard]] result<void> may_change() const;
 
   // --- Objects and adapters ---
 
-  /// The checks of `add_object`, for a caller that has to ask the object for its type first.
+  /// Runs only the checks of `add_object`. A caller uses it before making a remote call to learn the object's type.
   [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
   /// The next three functions refuse an identity in the same category as the registry's own objects.
   void add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer);
@@ -72,7 +72,8 @@ class administration : public std::enable_shared_from_this<administration> {
   // --- Applications ---
 
   /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
-  /// that were accepted earlier are visible. Then answers with the count of application changes that observers see.
+  /// that were accepted earlier are visible. Then answers with the serial number that observers get with the
+  /// latest application change.
   void start_update(const requester& caller, admin_answer<std::int32_t> answer);
   void finish_update(const requester& caller, done answer);
 
@@ -88,10 +89,10 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
-  /// Never null.
+  /// On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
       const std::string& name) const;
-  /// Reads the file of `IceGrid.Registry.DefaultTemplates`, so it blocks.
+  /// Blocks while it reads the file that the property `IceGrid.Registry.DefaultTemplates` names.
   [[nodiscard]] admin_result<IceGrid::ApplicationDescriptor> default_templates() const;
   /// Muster does not distribute files (IcePatch2), so these two succeed only if there are none to distribute.
   [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
@@ -114,14 +115,14 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// The connected nodes and the nodes that occur in an application, sorted.
   [[nodiscard]] std::vector<std::string> node_names() const;
-  /// Answers with the node's last report if the node is connected; otherwise like `query_node_load`.
+  /// If the node is connected, answers with its last report. Otherwise calls `query_node_load`.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
   /// Asks the node for its current load.
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
 
-  // --- Facets and files. A slave reaches all servers and nodes, but no other replica. ---
+  // --- Facets and files. On a slave, these work for all servers and nodes, but not for other replicas. ---
 
   /// For a server, the name of its node. For a node or a replica, its own name. Fails if the process is unknown.
   [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
@@ -143,7 +144,7 @@ class administration : public std::enable_shared_from_this<administration> {
   /// Proposes a change, records it in the `audit_trail`, and logs it if tracing is on for that kind of change.
   void propose(const requester& caller, catalog::change change, service::change_done answer);
 
-  /// `verb` is "adding", "updating" or "removing".
+  /// `verb` is for the error message: "adding", "updating" or "removing".
   [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view verb) const;
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
 

@@ -5,7 +5,7 @@
 #include "muster/registry/administration.hpp"
 #include "muster/registry/restart_check.hpp"
 
-// Applications, and the update lock that guards their changes.
+// Requests about applications, and the update lock, which lets one session keep others from changing applications.
 namespace muster::registry {
 namespace {
 
@@ -52,8 +52,8 @@ void administration::start_update(const requester& caller, admin_answer<std::int
   auto& replica = ports_.service;
   replica.sessions().acquire_lock(caller.id, [&replica, answer = std::move(answer)](const auto& outcome) {
     if (!outcome) return answer(refuse_access(outcome.error()));
-    // The session will read applications and write them back changed, so it must first see the changes of other
-    // sessions. `barrier` waits until those are visible.
+    // The session will read, modify and write back applications, so it must first see the changes that other
+    // sessions have already proposed. `barrier` waits until those changes are visible.
     replica.barrier([&replica, answer] { answer(replica.observers().feed().application_serial()); });
   });
 }

@@ -8,7 +8,7 @@
 namespace muster::registry {
 namespace {
 
-/// Checks the type of the answer, because a peer could send any type.
+/// Wraps `answer` in a check that the reply is a `Reply`, because a node or replica could send any type of reply.
 template <typename Reply>
 admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Reply> answer) {
   return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
@@ -18,7 +18,7 @@ admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Repl
   };
 }
 
-// Ice does not mark which operations of its facets are read-only, so this lists the operations that modify the process.
+// Ice does not mark which operations of its admin facets are read-only, so those that modify a process are listed here.
 bool changes_process(const node_protocol::facet_call& call) {
   constexpr std::array operations{"setProperties", "shutdown",          "startService",
                                   "stopService",   "enableMetricsView", "disableMetricsView"};
@@ -60,16 +60,16 @@ void administration::inspect(const process_name& process, node_protocol::inspect
     auto on_reply = [name = *host,
                      answer = std::move(answer)](const result<node_protocol::inspection_result>& outcome) {
       if (outcome) return answer(*outcome);
-      const bool is_reached = outcome.error().code != errc::outcome_unknown;
-      answer(refuse(outcome.error(), is_reached ? admin_failure::not_inspected : admin_failure::replica_unreachable,
+      const bool has_answered = outcome.error().code != errc::outcome_unknown;
+      answer(refuse(outcome.error(), has_answered ? admin_failure::not_inspected : admin_failure::replica_unreachable,
                     name));
     };
     return ports_.service.inspections().inspect(*host, std::move(request), std::move(on_reply));
   }
   auto on_reply = [name = *host, answer = std::move(answer)](const deployment::request_outcome& outcome) {
     if (outcome) return answer(*outcome);
-    const bool is_reached = outcome.error().origin == deployment::failure_origin::node;
-    answer(refuse(outcome.error().cause, is_reached ? admin_failure::not_inspected : admin_failure::node_unreachable,
+    const bool has_answered = outcome.error().origin == deployment::failure_origin::node;
+    answer(refuse(outcome.error().cause, has_answered ? admin_failure::not_inspected : admin_failure::node_unreachable,
                   name));
   };
   const auto server = process.kind == process_kind::server ? process.name : std::string{};

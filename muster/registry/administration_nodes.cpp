@@ -5,7 +5,7 @@
 #include "muster/descriptor/plan.hpp"
 #include "muster/registry/administration.hpp"
 
-// Nodes and their servers. None of this needs a master.
+// Requests about nodes and their servers. A slave can answer all of them without the master.
 namespace muster::registry {
 namespace {
 
@@ -15,8 +15,8 @@ admin_result<const catalog::deployed_server*> find_server(const published_state&
                 id);
 }
 
-/// The name of the server's node. Fails for a server of an invalid application, which an earlier version of Muster may
-/// have stored.
+/// The name of the server's node. Fails if the server's application is invalid. An earlier version of Muster may have
+/// accepted and stored such an application.
 admin_result<std::string> node_of(const published_state& state, const std::string& id) {
   const auto server = find_server(state, id);
   if (!server) return tl::unexpected{server.error()};

@@ -22,7 +22,7 @@ void allocations::allocate(session::session_id caller, session::allocation_targe
                            allocate_done done) {
   auto shared_done = std::make_shared<allocate_done>(std::move(done));
   auto posted = ports_.strand.try_post([this, caller, target = std::move(target), timeout, shared_done] {
-    if (const auto checked = check_and_refresh(caller); !checked) return (*shared_done)(fail(checked.error()));
+    if (const auto checked = check_session_and_refresh(caller); !checked) return (*shared_done)(fail(checked.error()));
     const auto deadline = timeout < duration::zero() ? instant_never : ports_.strand.now() + timeout;
     requests_.emplace(table_.handle_request(caller, target, deadline), std::move(*shared_done));
     perform_effects();
@@ -38,7 +38,7 @@ void allocations::release(session::session_id holder, Ice::Identity id, release_
 }
 
 void allocations::stop() {
-  ports_.strand.post([this] { close("the registry is shutting down"); });
+  ports_.strand.post([this] { end_all_sessions("the registry is shutting down"); });
 }
 
 // --- Sessions ---
@@ -54,10 +54,10 @@ void allocations::handle_ended(session::session_id id) {
   if (clients_.empty()) offered_state_.reset();
 }
 
-result<void> allocations::check_and_refresh(session::session_id id) {
+result<void> allocations::check_session_and_refresh(session::session_id id) {
   if (!is_acting_master(*ports_.states.current())) return fail(error{errc::not_master, not_master_message});
   if (!clients_.contains(id)) return fail(errc::unavailable, "session destroyed");
-  refresh();
+  refresh_table();
   return {};
 }
 
@@ -72,7 +72,7 @@ session::filter_entries allocations::allowed_entries_of(session::session_id hold
   return entries;
 }
 
-void allocations::close(const std::string& reason) {
+void allocations::end_all_sessions(const std::string& reason) {
   table_.fail_all_requests({errc::unavailable, reason});
   perform_effects();
   for (const auto& [id, entry] : clients_) ports_.sessions.destroy(id, [](const result<void>&) {});
@@ -82,11 +82,11 @@ void allocations::close(const std::string& reason) {
 
 void allocations::turn() {
   if (clients_.empty()) return;
-  if (!is_acting_master(*ports_.states.current())) return close(not_master_message);
-  if (offered_state_) refresh();
+  if (!is_acting_master(*ports_.states.current())) return end_all_sessions(not_master_message);
+  if (offered_state_) refresh_table();
 }
 
-void allocations::refresh() {
+void allocations::refresh_table() {
   const auto previous = std::exchange(offered_state_, ports_.states.current());
   if (!previous || !have_same_offer(previous->view, offered_state_->view)) {
     table_.handle_offer(offer_of(offered_state_->view));
@@ -130,9 +130,9 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 
 // --- Servers with session activation ---
 
-// A node stops a server when the owner in its `server_plan` changes. The node gets the plan with the new owner first,
-// and then the `start_server` command, on the same link. So after the node's answer, no locate request finds the
-// process of the previous owner.
+// A server's *owner* is the session that has allocated it. A node stops a server when it learns that the owner has
+// changed. The node learns this before it gets the `start_server` command, because both messages use the same link.
+// So after the node's answer, no locate request finds the process of the previous owner.
 void allocations::start_server(session::session_id caller, const Ice::Identity& id, allocate_done done) {
   const auto* server = find_session_server(offered_state_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
@@ -159,13 +159,13 @@ result<bytes> allocations::finish_start(session::session_id caller, const Ice::I
 }
 
 void allocations::release_now(session::session_id holder, const Ice::Identity& id, const release_done& done) {
-  if (const auto checked = check_and_refresh(holder); !checked) return done(checked);
+  if (const auto checked = check_session_and_refresh(holder); !checked) return done(checked);
   const auto frees_server = table_.handle_release(holder, id);
   if (!frees_server) return done(fail(frees_server.error()));
   const auto* server = *frees_server ? find_session_server(offered_state_->view.state, table_.server_of(id)) : nullptr;
   // The node would stop the server anyway when it learns that the owner has changed, but only the reply to
-  // `stop_server` shows when the server has stopped. Send it before `perform_effects`, which may start the server for
-  // the next owner.
+  // `stop_server` shows when the server has stopped. Send that command before `perform_effects`, which may start the
+  // server for the next owner.
   if (server != nullptr) {
     ports_.nodes.send(server->node, node_protocol::stop_server{server->id},
                       [done](const deployment::request_outcome&) { done({}); });

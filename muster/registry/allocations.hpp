@@ -15,11 +15,11 @@
 
 namespace muster::registry {
 
-/// Allocates objects to the master's client sessions, and tells nodes to start and stop the servers that run for a
-/// session. Allocations live only in memory, like the sessions that hold them.
+/// Allocates objects to the master's client sessions, and tells nodes to start and stop the allocated servers that have
+/// `activation="session"`. Allocations live only in memory, like the sessions that hold them.
 ///
-/// Each callback runs exactly once and must not block. It runs on `ports::strand`. If the strand is full or has shut
-/// down, the callback runs in the caller's thread, with an error that says so. Other errors come from
+/// Each callback runs exactly once and must not block. It runs on `ports::strand`. If the strand is overloaded or has
+/// shut down, the callback runs in the caller's thread, with an error that says so. Other errors come from
 /// `session::allocation_table`.
 class allocations {
  public:
@@ -47,13 +47,15 @@ class allocations {
 
   // The rest is for callers on the strand.
 
-  /// Admits a new client session. `on_change` may be empty; it is called when `allowed_entries_of` may have changed.
+  /// Adds a client session. `on_change`, if set, runs whenever the result of `allowed_entries_of` may have changed.
   void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
   void handle_ended(session::session_id id);
-  /// The session's Glacier2 filters: its objects, and the adapters and objects of the servers that it owns.
+  /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
+  /// the servers that it holds exclusively.
   [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
 
-  /// Runs once per turn of the strand: catches up with the published state and expires waiting requests.
+  /// Updates the allocatable objects from the registry's current state, and fails the requests that have timed out.
+  /// Call it each time the strand has handled a batch of inputs.
   void turn();
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
 
@@ -63,9 +65,9 @@ class allocations {
     std::function<void()> on_change;
   };
 
-  void close(const std::string& reason);
-  void refresh();
-  [[nodiscard]] result<void> check_and_refresh(session::session_id id);
+  void end_all_sessions(const std::string& reason);
+  void refresh_table();
+  [[nodiscard]] result<void> check_session_and_refresh(session::session_id id);
   void perform_effects();
   void start_server(session::session_id caller, const Ice::Identity& id, allocate_done done);
   [[nodiscard]] result<bytes> finish_start(session::session_id caller, const Ice::Identity& id,
@@ -75,7 +77,7 @@ class allocations {
 
   const ports ports_;
   session::allocation_table table_;
-  /// The registry state from which `table_` got its allocatable objects; null until a session allocates.
+  /// The registry state from which `table_` got its *offer*, the allocatable objects. Null until a session allocates.
   std::shared_ptr<const published_state> offered_state_;
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocate_done> requests_;
