@@ -6,8 +6,9 @@
 namespace muster::registry {
 
 /// Logs each problem (invalid part) of a stored application once, as `application_invalid`. A master refuses an
-/// application with problems, but an older version of Muster may have accepted one. Such an application comes from the
-/// database, from a snapshot, or from an older master's changes. Only the replica's strand uses this object.
+/// application with problems, but an older version of Muster may have accepted one. This replica can then get it from
+/// the database, from a snapshot, or from a master that runs the older version. Only the replica's strand uses this
+/// object.
 class application_problems {
  public:
   /// O(1) if no application has changed since the last call.

@@ -14,12 +14,13 @@
 
 namespace muster::registry {
 
-/// One entry of the log of who changed what (docs/events.md). The class `event_log` is a different log.
+/// One entry of the log of who changed what (docs/events.md). Not to be confused with a line of the diagnostic log,
+/// `event_log`.
 struct audit_record {
   requester caller{};
-  std::string_view action{};  ///< a literal, such as "add_object"
-  std::string subject{};
-  std::string detail{};
+  std::string_view action{};     ///< a literal, such as "add_object"
+  std::string subject{};         ///< what the action applies to, such as the object's identity
+  std::string detail{};          ///< such as the object's endpoints
   replication::serial serial{};  ///< zero unless the request has changed the catalog
   bool is_confirmed{true};       ///< false if it is unknown whether the request took effect
   instant time{};                ///< set by `audit_trail`
@@ -38,11 +39,11 @@ class audit_trail {
   audit_trail(const executor& strand, audit_sink sink) : strand_{strand}, sink_{std::move(sink)} {}
 
   void add(audit_record record);
-  /// Adds the record if the request succeeded or its outcome is unknown. For a refused request it does nothing, and
-  /// only then may it be called off the strand.
+  /// Adds the record if the request succeeded or its outcome is unknown. For a refused request it does nothing, so in
+  /// that case any thread may call it.
   void add(audit_record record, const result<replication::serial>& outcome);
 
-  /// Flushes if the deadline has come.
+  /// Calls `flush` if `next_deadline` has come.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return records_.empty() ? instant_never : next_write_; }
   void flush();

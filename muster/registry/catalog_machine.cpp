@@ -14,14 +14,14 @@
 namespace muster::registry {
 namespace {
 
-// A snapshot chunk is a version byte, followed by rows up to the end. A row is a table, a key and a value.
+// A snapshot chunk is a version byte, followed by rows up to the end. A row is a table number, a key and a value.
 constexpr std::uint8_t chunk_version = 1;
 // Updates must not grow an application beyond what one message to a slave can carry.
 constexpr std::size_t updated_application_bytes_max = std::size_t{32} << 20U;
 
-class row_chunks final : public replication::snapshot_source {
+class row_chunk_source final : public replication::snapshot_source {
  public:
-  explicit row_chunks(catalog::state state) : rows_{std::move(state)}, next_{rows_.next()} {}
+  explicit row_chunk_source(catalog::state state) : rows_{std::move(state)}, next_{rows_.next()} {}
 
   std::optional<bytes> next_chunk(std::size_t bytes_max) override {
     if (!next_) return std::nullopt;
@@ -107,7 +107,7 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
   if (catalog::changes_nothing(staged_, *decoded)) return {};
   if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
     // Send slaves the whole updated descriptor instead of the update, because a slave that runs an earlier version of
-    // Muster would merge the update by other rules.
+    // Muster might merge the update differently.
     auto sync_change = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
     if (!sync_change) return fail(sync_change.error());
     *decoded = std::move(*sync_change);
@@ -140,7 +140,7 @@ void catalog_machine::discard() {
 }
 
 std::unique_ptr<replication::snapshot_source> catalog_machine::capture() const {
-  return std::make_unique<row_chunks>(published_);
+  return std::make_unique<row_chunk_source>(published_);
 }
 
 std::unique_ptr<replication::snapshot_sink> catalog_machine::begin_install() {

@@ -13,8 +13,8 @@
 namespace muster::registry {
 
 /// The catalog as the replicated state machine: it decodes and applies the changes, which are opaque bytes to the
-/// replication core. Owned by the strand. The *published* state is the catalog after the last committed batch of
-/// changes. It is an immutable value.
+/// replication core. Only the replica's strand uses it. The *published* state is the catalog after the last committed
+/// batch of changes. It is an immutable value.
 class catalog_machine final : public replication::state_machine {
  public:
   /// Called with each new published state, before `publish` or `install` returns.
@@ -22,13 +22,13 @@ class catalog_machine final : public replication::state_machine {
 
   void observe(observer on_published) { on_published_ = std::move(on_published); }
 
-  /// Sets whether the state after each change of a batch is kept for `steps`. Keeping these states has a cost: a change
-  /// cannot modify the previous state in place.
+  /// Sets whether to keep the *steps* of a batch: the state after each of its changes. Keeping them has a cost, because
+  /// a change then cannot modify the previous state in place.
   void set_keeps_steps(bool is_enabled) noexcept { keeps_steps_ = is_enabled; }
-  /// The kept states of the batch that is being published, the oldest first. Read them in the `observer`.
+  /// The steps of the batch that is being published, the oldest first. Read them in the `observer` callback.
   [[nodiscard]] const std::vector<catalog::state>& steps() const noexcept { return steps_; }
 
-  /// Loads one row of the store at start-up. `corrupt` if the row is invalid.
+  /// Loads one row of the store at start-up. Fails with `corrupt` if the row is invalid.
   [[nodiscard]] result<void> load_row(std::uint8_t table, std::uint64_t key, byte_view value);
   /// Builds the state after the last `load_row`.
   [[nodiscard]] result<void> finish_load();
@@ -54,7 +54,7 @@ class catalog_machine final : public replication::state_machine {
   catalog::loader loader_;
   catalog::state published_;
   catalog::state staged_;
-  std::vector<catalog::row> step_rows_;  // a member, so that its capacity is reused
+  std::vector<catalog::row> step_rows_;  // the rows of one change; a member, so that its capacity is reused
   observer on_published_;
   bool keeps_steps_{false};
   std::vector<catalog::state> steps_;

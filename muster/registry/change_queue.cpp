@@ -22,7 +22,7 @@ void change_queue::finish() {
 }
 
 void change_queue::start_next() {
-  // Prevents recursion: a change that is refused immediately calls `finish`, which would start the next change.
+  // Prevents recursion: a change that is refused immediately calls `finish`, which calls this function again.
   if (std::exchange(is_starting_, true)) return;
   while (!waiting_.empty() && (running_count_ == 0 || waiting_.front().change_kind == kind::independent)) {
     auto start = std::move(waiting_.front().start);

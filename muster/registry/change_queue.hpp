@@ -9,19 +9,20 @@
 
 namespace muster::registry {
 
-/// Starts changes of applications in the order of their arrival. A change that is computed from the published state, or
-/// checked against it, waits until all earlier changes are published or refused. Later changes cannot overtake it, so
-/// it is applied to the same applications that it has read. An `independent` change starts without waiting for earlier
-/// ones to finish, and may share a commit with them. Use the queue only on the registry's strand.
+/// Starts changes to applications in the order of their arrival. A `reads_state` change is computed from the committed
+/// catalog, or checked against it. It waits until all earlier changes are committed or refused, and later changes
+/// cannot overtake it. So the applications that it has read stay the same until it is applied. An `independent` change
+/// starts without waiting for earlier ones to finish, and may share a commit with them. Use the queue only on the
+/// registry's strand.
 class change_queue {
  public:
   enum class kind : std::uint8_t { independent, reads_state };
 
   static constexpr std::size_t waiting_max = 1000;
 
-  /// Calls `start` now or later. `limit_exceeded` if too many changes wait.
+  /// Calls `start` now or later. Fails with `limit_exceeded` if too many changes wait.
   [[nodiscard]] result<void> push(kind change_kind, task start);
-  /// Call it once for each started change, when the change is published or refused. `start` itself may call it.
+  /// Call it once for each started change, when the change is committed or refused. `start` itself may call it.
   void finish();
 
  private:

@@ -10,6 +10,7 @@ namespace {
 TEST(change_queue, starts_a_change_that_reads_the_state_only_after_earlier_changes_have_finished) {
   change_queue queue;
   std::string started;
+  // Each letter is a change. 'R' reads the state; the others are independent.
   for (const char name : std::string{"abRcR"}) {
     const auto kind = name == 'R' ? change_queue::kind::reads_state : change_queue::kind::independent;
     ASSERT_TRUE(queue.push(kind, [&started, name] { started += name; }));

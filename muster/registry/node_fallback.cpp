@@ -54,8 +54,8 @@ registration_done with_node_search(node_protocol::command registration, const pu
 
 registration_done with_node_fallback(const adapter_registration& registration, const publisher& states,
                                      node_registry& nodes, registration_done done) {
-  // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from an earlier
-  // process of the server, and must not remove the endpoints of the current process.
+  // A null proxy unregisters the adapter. Such a request is not passed to the nodes: it may come from the server's old
+  // process after a new one has started, and must not remove the new process's endpoints.
   if (registration.proxy.is_null()) return done;
   // The server id is empty, so the node looks for the server that has this adapter.
   return with_node_search(node_protocol::register_adapter{"", registration.adapter_id, registration.proxy}, states,

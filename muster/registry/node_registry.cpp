@@ -84,7 +84,7 @@ void node_registry::await_active(std::string id, locator::activation_candidates 
 }
 
 void node_registry::activate(std::vector<std::string> adapters) {
-  // If the strand is too busy, a later locate request asks again.
+  // If the strand is too busy, drop the activation. A later locate request asks for it again.
   (void)strand_.try_post([this, adapters = std::move(adapters)] {
     for (const auto& adapter : adapters) tracker_->handle_activate(adapter, strand_.now());
   });
@@ -99,7 +99,7 @@ void node_registry::await_applied(replication::serial serial, rollout_done done)
   if (!posted) (*shared_done)({});
 }
 
-// --- The strand ---
+// --- Calls on the strand ---
 
 void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
   if (state != last_state_) {

@@ -27,9 +27,9 @@ namespace muster::registry {
 /// Manages the node daemons for this replica: their sessions, the servers assigned to them, and requests to them. Any
 /// thread may call it.
 ///
-/// Each callback runs exactly once, within a bounded time, and must not block. It runs on the strand, after
-/// `published_state::nodes` shows everything that the node reported before its answer. If the strand is overloaded or
-/// has stopped, the callback runs in the caller's thread.
+/// Each callback runs exactly once, within a bounded time, and must not block. It runs on the replica's strand. By
+/// then, `published_state::nodes` shows everything that the node reported before it answered the request. If the strand
+/// is overloaded or has stopped, the callback runs in the caller's thread.
 class node_registry {
  public:
   using request_done = std::function<void(deployment::request_outcome)>;
@@ -52,15 +52,17 @@ class node_registry {
   void handle_closed(node_protocol::link_id link);
 
   /// Sends a command to a node. The command fails immediately if the node has no session and is not expected to connect
-  /// soon (`grid_state::is_awaited`). It fails within a few seconds if the node is silent. A responsive node may take
-  /// as long as the server's timeouts to start or stop a server.
+  /// soon (`grid_state::is_awaited`); only a server's registration first waits for the node to reconnect. Any command
+  /// fails within a few seconds if the node does not answer pings. A responsive node may take as long as the server's
+  /// timeouts to start or stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
 
-  /// Records that a client's session has allocated or released a server. The server's node gets the resulting
-  /// `server_plan` before any later command.
+  /// Records that a client's session has allocated or released a server. The server's node gets the server's updated
+  /// configuration (`server_plan`) before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
-  /// Waits until the nodes affected by a change have carried it out. `serial` comes from `service::propose`.
+  /// Waits until the nodes affected by a change have carried it out. `serial` is the change's number, from
+  /// `service::propose`.
   void await_applied(replication::serial serial, rollout_done done);
 
   /// Activates these adapters, unless their activation is already in progress. Failures are logged.
@@ -71,12 +73,12 @@ class node_registry {
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls these on the strand.
-  /// Passes the replica's state to the `node_tracker`. Then sends the messages and runs the callbacks that have become
-  /// due since the previous `turn`.
+  /// Passes the replica's state to the `node_tracker`, which implements the protocol with the nodes. Then sends the
+  /// messages and runs the callbacks that have become due since the previous `turn`.
   void turn(const std::shared_ptr<const published_state>& state, const replication::history& history);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// Sets whether the state of the nodes is published after each message from a node, not just once per `turn`. If it
-  /// is, observers miss no intermediate state.
+  /// If enabled, the state of the nodes is published after each message from a node, so that observers miss no
+  /// intermediate state. Otherwise it is published at most once per `turn`.
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();
@@ -97,7 +99,7 @@ class node_registry {
   std::shared_ptr<const published_state> last_state_;                ///< the state that the tracker knows
   boost::unordered_flat_map<std::uint64_t, request_done> requests_;  ///< by ticket
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
-  std::uint64_t last_ticket_{0};
+  std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
 };
 

@@ -15,7 +15,7 @@ class node_transport {
 
   /// Sends a message of any size. If that fails, or if too much data is queued for the node, the link closes.
   virtual void send(node_protocol::link_id link, const node_protocol::to_node& message) = 0;
-  /// Closes the link after the messages that were sent before.
+  /// Closes the link once its queued messages have been sent.
   virtual void close(node_protocol::link_id link) = 0;
 };
 

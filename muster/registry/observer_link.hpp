@@ -18,10 +18,10 @@ class observer_link {
   observer_link& operator=(const observer_link&) = delete;
   virtual ~observer_link() = default;
 
-  /// Makes one call for each notification, each after the previous call has returned. Then it calls `on_done`, on any
-  /// thread. The first call that fails or takes too long ends the delivery.
+  /// Calls the observer once for each notification, one call at a time. If a call fails or takes too long, the
+  /// remaining notifications are not sent. Finally calls `on_done`, on any thread.
   virtual void deliver(observation::notification_list notifications, done on_done) = 0;
-  /// Abandons the delivery in progress, perhaps without a call of its `on_done`.
+  /// Abandons the delivery in progress. Its `on_done` may or may not be called.
   virtual void close() = 0;
 };
 

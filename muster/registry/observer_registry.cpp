@@ -44,9 +44,9 @@ void observer_registry::admit(const request& pending) {
   remove(pending.session.id);
   for (std::size_t index = 0; index < pending.observers.size(); ++index) {
     if (!pending.observers[index]) continue;
-    const auto subject = static_cast<observation::topic>(index);
-    const auto id = feed_.subscribe(subject);
-    observers_.emplace(id, observer{pending.session, subject, pending.observers[index]});
+    const auto topic = static_cast<observation::topic>(index);
+    const auto id = feed_.subscribe(topic);
+    observers_.emplace(id, observer{pending.session, topic, pending.observers[index]});
     by_session_[pending.session.id].push_back(id);
   }
   ports_.metrics.observers.set_count(observers_.size());
@@ -68,7 +68,7 @@ void observer_registry::drop(observation::subscription_id id, std::string_view r
   end_subscription(id);
   ports_.metrics.observers_dropped.add();
   ports_.log.write(event{severity::warning, "observer_dropped"}
-                       .with("topic", observation::to_string(dropped.subject))
+                       .with("topic", observation::to_string(dropped.topic))
                        .with("user", dropped.session.user)
                        .with("address", dropped.session.address)
                        .with("message", reason));

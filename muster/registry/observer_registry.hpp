@@ -16,8 +16,9 @@
 
 namespace muster::registry {
 
-/// The observers of this replica's administrative sessions. It drives `observation::feed`, and drops an observer that
-/// fails or falls behind. Any thread may call `set`; call the other functions only on the replica's strand.
+/// The observers of this replica's administrative sessions. This class delivers the notifications that
+/// `observation::feed` computes, and drops an observer that fails or falls behind. Any thread may call `set`; call the
+/// other functions only on the replica's strand.
 class observer_registry {
  public:
   struct ports {
@@ -33,8 +34,8 @@ class observer_registry {
 
   observer_registry(std::size_t queue_max, ports dependencies);
 
-  /// Replaces all observers of a session. Each observer first gets the complete current state. `not_found` if the
-  /// session has ended.
+  /// Replaces all observers of a session. Each observer first gets the complete current state. Fails with `not_found`
+  /// if the session has ended.
   void set(requester session, links observers, done answer);
   /// Removes all observers of a session.
   void remove(session::session_id session);
@@ -43,8 +44,9 @@ class observer_registry {
   /// batch, but observers are told about each change.
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
   void handle_published(const published_state& state);
-  /// Admits new observers and starts deliveries. Do not call it while a change is applied but not yet committed. The
-  /// catalog keeps the states for `handle_step` only while it is observed, so a new observer might miss that step.
+  /// Admits new observers and starts deliveries. Do not call it while a batch of changes is applied but not yet
+  /// committed. If the batch was applied while nobody observed the catalog, `handle_step` is not called for it, and a
+  /// new observer would not see its changes one by one.
   void turn();
 
   [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }
@@ -58,7 +60,7 @@ class observer_registry {
 
   struct observer {
     requester session;
-    observation::topic subject{};
+    observation::topic topic{};
     std::shared_ptr<observer_link> link;
   };
 

@@ -91,8 +91,8 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
     list->replicas.push_back(std::move(*endpoints));
   }
   // `replica_set_` may lack this replica or show its old endpoints. That happens before this replica meets a master,
-  // while its new endpoints spread, and after it has stepped down as a master. So this replica's entry always comes
-  // from `own_endpoints_`.
+  // before the master has sent a list with the new endpoints, and after this replica has stepped down as a master. So
+  // this replica's entry always comes from `own_endpoints_`.
   const auto own_entry =
       std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
   auto own_copy = own_endpoints_;

@@ -31,8 +31,8 @@ class publisher {
   }
 
   void republish();
-  /// The replication core changes its `trouble` text (what is wrong, for the operator) without an event. So call this
-  /// whenever the core has handled input.
+  /// Call this whenever the replication core has handled input. The core does not report changes of its `trouble` text,
+  /// which tells the operator what is wrong.
   void republish_if_trouble_changed();
   /// Publishes a new list of the active replicas.
   void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
@@ -54,7 +54,7 @@ class publisher {
 
   /// Null until the replication core has reported its first replica set.
   std::shared_ptr<const replication::replica_set> replica_set_;
-  std::shared_ptr<const locator::well_known> builtins_;
+  std::shared_ptr<const locator::well_known> builtins_;  ///< the registry's own objects, such as its locator
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
   application_problems problems_;

@@ -9,8 +9,9 @@
 namespace muster::registry {
 namespace {
 
-// `unknown_id_failure` is for an adapter or server id that does not exist. As in Ice 3.7, a server whose node is
-// unreachable gets the same failure.
+// Returns a callback that translates the outcome of a request to a node, and passes it to `done`. If the node does not
+// know the adapter or server, or is unreachable before the request is sent, `done` gets `unknown_id_failure`, as in Ice
+// 3.7.
 node_registry::request_done to_request_done(registration_done done, registration_failure unknown_id_failure) {
   return [done = std::move(done), unknown_id_failure](const deployment::request_outcome& outcome) {
     if (outcome) {
@@ -74,8 +75,8 @@ void registrar::register_or_forward(Registration registration, registration_done
 }
 
 registration_outcome registrar::may_forward(const adapter_registration& registration) const {
-  // While this slave catches up, it may not know yet which adapters the applications describe. So it also forwards the
-  // registration of an unknown adapter, and the master decides.
+  // While this slave catches up, it may not know yet which adapters the applications describe. So it forwards the
+  // registration of an unknown adapter even if dynamic registration is off, and the master decides.
   const bool is_up_to_date = driver_.replica().current_phase() == replication::phase::active;
   return may_register_id(driver_.machine().published(), registration.adapter_id,
                          options_.dynamic_registration || !is_up_to_date);
@@ -84,7 +85,7 @@ registration_outcome registrar::may_forward(const adapter_registration& registra
 void registrar::register_adapter(adapter_registration registration, registration_done done) {
   auto log_and_answer = [this, id = registration.adapter_id, group = registration.replica_group_id,
                          done = std::move(done)](registration_outcome outcome) {
-    if (!outcome) log_refusal({id, group, {}}, outcome.error());
+    if (!outcome) log_refusal({id, group, /*proxy=*/{}}, outcome.error());
     done(std::move(outcome));
   };
   register_or_forward(std::move(registration), std::move(log_and_answer));

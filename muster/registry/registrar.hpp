@@ -13,9 +13,9 @@
 
 namespace muster::registry {
 
-/// Takes the registrations of servers' adapters and process objects. If an application describes the server, the
-/// replica (master or slave) passes the registration to the server's node. The master handles all other registrations,
-/// so a slave forwards them to it.
+/// Handles servers' requests to register an adapter or an `Ice::Process` object. If the server is part of a deployed
+/// application, the replica (master or slave) passes the registration to the server's node. The master handles all
+/// other registrations, so a slave forwards them to it.
 ///
 /// Any thread may call it. Each callback runs exactly once.
 class registrar {
@@ -45,11 +45,11 @@ class registrar {
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 
  private:
-  /// Whether a slave may forward this registration. DynamicRegistration must allow it on the slave as well as on the
-  /// master.
+  /// Whether a slave may forward this registration. An adapter that is not part of an application needs
+  /// `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
   [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
   [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
-  /// Returns false, and does not use `done`, if no application describes the adapter or server.
+  /// Returns false, and does not use `done`, if the adapter or server is not part of a deployed application.
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
   void register_on_master(adapter_registration registration, registration_done done);

@@ -12,15 +12,16 @@
 
 namespace muster::registry {
 
-/// A server registers one of its adapters through `Ice::LocatorRegistry`. A null proxy removes the registration.
+/// A server's request to register one of its adapters, through `Ice::LocatorRegistry`. A null proxy removes the
+/// registration.
 struct adapter_registration {
   std::string adapter_id;
-  std::string replica_group_id;  ///< empty: in no group
+  std::string replica_group_id;  ///< empty if the adapter is in no group
   catalog::encoded_proxy proxy;
-  std::string address{};  ///< of the server, or of the slave that forwards its request
+  std::string address{};  ///< the network address of the server, or of the slave that forwards the request
 };
 
-/// A server registers its process object: `Ice::LocatorRegistry::setServerProcessProxy`.
+/// A server's request to register its `Ice::Process` object: `Ice::LocatorRegistry::setServerProcessProxy`.
 struct process_registration {
   std::string server_id;
   catalog::encoded_proxy process;
@@ -33,7 +34,7 @@ enum class registration_failure {
   adapter_active,         ///< Ice::AdapterAlreadyActiveException
   replica_group_invalid,  ///< Ice::InvalidReplicaGroupIdException
   server_unknown,         ///< Ice::ServerNotFoundException
-  unavailable,            ///< no master accepts changes, or storage is full: nothing has changed
+  unavailable,            ///< nothing was stored, for example because there is no master or the disk is full
   outcome_unknown,        ///< the change may have been stored
 };
 
@@ -48,18 +49,19 @@ using registration_done = std::function<void(registration_outcome)>;
 
 /// Whether the catalog allows this registration. The rules are those of dynamic registration in Ice 3.7:
 /// - The adapter's id is not empty, and is not the id of a replica group.
-/// - No application describes the adapter.
-/// - The replica group's id names neither an adapter nor a group that an application deploys. A removal skips this.
-/// - Dynamic registration is on. While it is off, the adapter is unknown even if it was registered before.
+/// - The adapter is not part of a deployed application.
+/// - The replica group's id is not the id of an adapter, or of a group that an application deploys. This rule does not
+///   apply when a registration is removed.
+/// - Dynamic registration is on. Otherwise even an adapter that has registered before gets `adapter_unknown`.
 [[nodiscard]] registration_outcome may_register(const catalog::state& state, const adapter_registration& registration,
                                                 bool dynamic_registration);
 
-/// Succeeds if dynamic registration is on, or if an application describes the adapter.
+/// Succeeds if dynamic registration is on, or if the adapter is part of a deployed application.
 [[nodiscard]] registration_outcome may_register_id(const catalog::state& state, const std::string& adapter_id,
                                                    bool dynamic_registration);
 
-/// Checks the registration of an adapter that an application describes. It must name either no replica group, or the
-/// one in the adapter's descriptor.
+/// Checks the registration of an adapter that is part of a deployed application. The registration must name either no
+/// replica group, or the one in the adapter's descriptor.
 [[nodiscard]] registration_outcome may_register_deployed(const descriptor::adapter_entry& adapter,
                                                          const adapter_registration& registration);
 

@@ -14,16 +14,17 @@ using muster::registry::adapter_registration;
 using muster::registry::may_register;
 using muster::registry::registration_failure;
 
-encoded_proxy some_proxy() { return encoded_proxy::indirect({.name = "dummy", .category = ""}, ""); }
+encoded_proxy some_proxy() { return encoded_proxy::indirect({.name = "dummy", .category = ""}, /*adapter_id=*/""); }
 
 adapter_registration registration_of(std::string id, std::string group = {}) {
   return {std::move(id), std::move(group), some_proxy()};
 }
 
-state with_adapter(std::string id, std::string group = {}) {
+state catalog_with_adapter(std::string id, std::string group = {}) {
   state contents;
   std::vector<muster::catalog::row> rows;
-  EXPECT_TRUE(muster::catalog::apply(contents, set_adapter{std::move(id), std::move(group), some_proxy()}, 1, rows));
+  EXPECT_TRUE(
+      muster::catalog::apply(contents, set_adapter{std::move(id), std::move(group), some_proxy()}, /*serial=*/1, rows));
   return contents;
 }
 
@@ -39,15 +40,16 @@ TEST(registration, a_new_adapter_is_refused_while_dynamic_registration_is_off_an
 }
 
 TEST(registration, a_registered_adapter_cannot_register_again_once_dynamic_registration_is_switched_off) {
-  const auto outcome = may_register(with_adapter("hello"), registration_of("hello"), /*dynamic_registration=*/false);
+  const auto outcome =
+      may_register(catalog_with_adapter("hello"), registration_of("hello"), /*dynamic_registration=*/false);
   ASSERT_FALSE(outcome);
   EXPECT_EQ(outcome.error().failure, registration_failure::adapter_unknown);
 }
 
 TEST(registration, an_adapter_can_deregister_after_its_group_id_has_become_an_adapter_id) {
-  const state contents = with_adapter("group");
+  const state contents = catalog_with_adapter("group");
   EXPECT_FALSE(may_register(contents, registration_of("member", "group"), /*dynamic_registration=*/true));
-  EXPECT_TRUE(may_register(contents, {"member", "group", {}}, /*dynamic_registration=*/true));
+  EXPECT_TRUE(may_register(contents, {"member", "group", /*proxy=*/{}}, /*dynamic_registration=*/true));
 }
 
 TEST(registration, an_empty_id_is_refused) {
@@ -58,12 +60,12 @@ TEST(registration, an_empty_id_is_refused) {
 
 TEST(registration, an_adapter_and_a_replica_group_cannot_share_an_id) {
   const auto named_like_group =
-      may_register(with_adapter("member", "group"), registration_of("group"), /*dynamic_registration=*/true);
+      may_register(catalog_with_adapter("member", "group"), registration_of("group"), /*dynamic_registration=*/true);
   ASSERT_FALSE(named_like_group);
   EXPECT_EQ(named_like_group.error().failure, registration_failure::adapter_unknown);
 
   const auto group_is_adapter =
-      may_register(with_adapter("hello"), registration_of("other", "hello"), /*dynamic_registration=*/true);
+      may_register(catalog_with_adapter("hello"), registration_of("other", "hello"), /*dynamic_registration=*/true);
   ASSERT_FALSE(group_is_adapter);
   EXPECT_EQ(group_is_adapter.error().failure, registration_failure::replica_group_invalid);
 

@@ -12,9 +12,11 @@ namespace muster::registry {
 class replication_driver;
 
 /// Routes an *inspection* (an administrator's request to call an admin facet or to read a file) to its target replica.
-/// Only a master reaches other replicas, and a slave answers only its master. Any thread may use this class.
+/// Only a master can forward an inspection to another replica, and a slave answers only its master. Any thread may use
+/// this class.
 ///
-/// `outcome_unknown` means that the replica was not reached. Other errors are the replica's answer.
+/// The error `outcome_unknown` means that the target was not reached. Other errors are the target's answer, unless this
+/// replica is overloaded or has stopped.
 class replica_inspections {
  public:
   /// Carries out an inspection of this process. It must not block.

@@ -38,7 +38,7 @@ void replica_metrics::count_event(const replication::event& core_event) {
     default: break;
   }
   if (core_event.kind == slave_dropped) metrics_.remove_slave(core_event.replica);
-  measured_at_ = {};
+  measured_at_ = {};  // makes the next `measure_replica` update all metrics
 }
 
 void replica_metrics::measure_catalog(const catalog::state& state) {

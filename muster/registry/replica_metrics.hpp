@@ -19,14 +19,16 @@ class replica_metrics {
 
   explicit replica_metrics(metrics::registry_metrics& metrics) : metrics_{metrics} {}
 
+  /// Counts the answer to a caller who has proposed a change.
   void count_answer(const result<replication::serial>& outcome, duration latency);
   void count_commit(std::size_t changes, duration latency);
+  /// Counts a file in which this replica has saved changes that no other replica had.
   void count_saved_diverged_tail();
   void count_event(const replication::event& core_event);
 
   void measure_catalog(const catalog::state& state);
-  /// Updates the metrics of the replication log and of the slaves only at intervals, and in the first call after
-  /// `count_event`. Updates the other metrics in every call.
+  /// Updates most metrics in every call. Those of the replication log and of the slaves are updated only if an interval
+  /// has passed, or `count_event` was called, since their last update.
   void measure_replica(const replication::replica& replica, activity current, instant now);
 
  private:

@@ -11,9 +11,10 @@ namespace muster::registry {
 /// The direction of a message between replicas, seen from this one.
 enum class message_direction { sent, received };
 
-/// The log line for a message at this level of `IceGrid.Registry.Trace.Replica`; nothing if the level hides it. Level 2
-/// shows messages that open, refuse and end the session between a slave and its master. Level 3 adds keep-alives (an
-/// `append` without changes) and all acknowledgements. Other code logs each opened or lost session at all levels.
+/// Returns the log line for a message, or nothing if `level` (`IceGrid.Registry.Trace.Replica`) is too low to show it.
+/// Level 2 shows messages that open, refuse and end the session between a slave and its master. Level 3 adds
+/// keep-alives (an `append` without changes) and all acknowledgements. Regardless of `level`, the replica also logs
+/// when a session opens or is lost.
 [[nodiscard]] std::optional<event> trace_of(const replication::message& message, message_direction direction,
                                             replication::peer_id peer, int level);
 
