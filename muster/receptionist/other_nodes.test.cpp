@@ -26,7 +26,7 @@ class other_nodes : public ::testing::Test {
   probe<api_message> api_{env_.system, {.name = "api"}};
 
   void SetUp() override { env_.run(); }
-  listing<api_message> current() { return receptionist_.lookup(api_key); }
+  listing<api_message> current_listing() { return receptionist_.lookup(api_key); }
 };
 
 TEST_F(other_nodes, receive_a_local_registration_before_it_is_acknowledged) {
@@ -48,8 +48,8 @@ TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   cluster_->tell("api-service", "n2", "/user/x");
   env_.run();
-  EXPECT_EQ(paths_of(current().refs), (paths{"n2/user/x", "/user/api"}));
-  const auto remote = current().refs[0];
+  EXPECT_EQ(paths_of(current_listing().refs), (paths{"n2/user/x", "/user/api"}));
+  const auto remote = current_listing().refs[0];
   EXPECT_EQ(remote.address(), (actor_address{{"n2", node_incarnation{1}}, "/user/x", actor_incarnation{5}}));
   EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.take().back()).refs),
             (paths{"n2/user/x", "/user/api"}));
@@ -72,7 +72,7 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
   EXPECT_TRUE(subscriber_.messages().empty());
   cluster_->tell("n2", reachability::state::reachable);
   env_.run();
-  EXPECT_EQ(current().refs.size(), 2U);
+  EXPECT_EQ(current_listing().refs.size(), 2U);
   EXPECT_EQ(subscriber_.messages().size(), 1U);
 }
 
@@ -109,7 +109,7 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
     for (int i = 0; i < key_count; ++i) {
       out.changes.push_back({gossip::shared_text{fmt::format("k{}", i)},
                              gossip::make_origin("n2", 1),
-                             {gossip::shared_text{"/user/x"}, 5, gossip::shared_text{"test.api"}},
+                             {gossip::shared_text{"/user/x"}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
                              vanished});
     }
     return out;
@@ -120,8 +120,8 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   receptionist_.tell(find{last_key, asker.ref()});
   env_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
-  // The receptionist has a shortcut for a removed node: it hides all of that node's registrations at once. Here n2
-  // stays and keeps one registration, so the others must be removed one by one.
+  // When a node leaves the cluster, the receptionist hides all of that node's registrations at once. This test avoids
+  // that shortcut: n2 stays and keeps one registration, so its other registrations must be removed one by one.
   cluster_->tell("k-stays", "n2", "/user/x");
   cluster_->tell(make_update(/*vanished=*/true));
   receptionist_.tell(find{last_key, asker.ref()});
@@ -143,7 +143,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
   EXPECT_EQ(paths_of(asker.messages()[0].all_refs), paths{"n3/user/z"});
   cluster_->tell("api-service", "n3", "/user/w");
   env_.run();
-  EXPECT_EQ(current().refs.size(), 2U);
+  EXPECT_EQ(current_listing().refs.size(), 2U);
   EXPECT_EQ(env_.log.values("service_type_differs", "registered"), paths{"test.other"});
   EXPECT_EQ(env_.log.values("service_type_differs", "asked_for"), paths{"test.api"});
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
@@ -164,6 +164,7 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   probe<any_listing> all_types{env_.system};
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   receptionist_.tell(subscribe{any_key{"api-service"}, all_types.ref()});
+  // Returns the number of new listings for the typed subscriber, and for the subscriber to all types.
   const auto take_counts = [&] {
     env_.run();
     return std::pair{subscriber_.take().size(), all_types.take().size()};
@@ -171,8 +172,8 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   using counts = std::pair<std::size_t, std::size_t>;
   EXPECT_EQ(take_counts(), counts(1, 1));
   const service_key<other_message> other_key{"api-service"};
-  const auto odd = env_.system.spawn<other_message>("odd", [](const other_message&) {});
-  receptionist_.tell(register_{other_key, odd});
+  const auto other_type_actor = env_.system.spawn<other_message>("odd", [](const other_message&) {});
+  receptionist_.tell(register_{other_key, other_type_actor});
   EXPECT_EQ(take_counts(), counts(0, 1)) << "the key's first registration has another type";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U) << "counted although no listing is sent";
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out").size(), 1U);
@@ -187,7 +188,7 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->tell("n3", reachability::state::unreachable);
   EXPECT_EQ(take_counts(), counts(1, 1)) << "an actor of the subscribed type becomes unreachable";
-  receptionist_.tell(deregister{api_key, odd});
+  receptionist_.tell(deregister{api_key, other_type_actor});
   receptionist_.tell(deregister{api_key, api_.ref()});
   EXPECT_EQ(take_counts(), counts(1, 1));
   cluster_->tell("api-service", "n3", "/user/y", /*vanished=*/true);
@@ -201,10 +202,11 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   directory_update update;
   for (int i = 0; i < 20'000; ++i) {
-    update.changes.push_back({gossip::shared_text{"api-service"},
-                              gossip::make_origin("n2", 1),
-                              {gossip::shared_text{fmt::format("/user/{}", i)}, 5, gossip::shared_text{"test.api"}},
-                              false});
+    update.changes.push_back(
+        {gossip::shared_text{"api-service"},
+         gossip::make_origin("n2", 1),
+         {gossip::shared_text{fmt::format("/user/{}", i)}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
+         /*vanished=*/false});
   }
   cluster_->tell(std::move(update));
   env_.run();
@@ -225,11 +227,11 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
   const auto two_types_cost = measure_changes();
   EXPECT_LT(two_types_cost, 20 * one_type_cost + CLOCKS_PER_SEC / 100) << "unread listings must not build refs";
-  EXPECT_EQ(current().refs.size(), 20'000U);
+  EXPECT_EQ(current_listing().refs.size(), 20'000U);
 }
 
 TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) {
-  cluster_->tell("unnamed", "n2", "/user/x", /*vanished=*/false, "");
+  cluster_->tell("unnamed", "n2", "/user/x", /*vanished=*/false, /*type=*/"");
   const auto local = env_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
   receptionist_.tell(register_{key, local});
@@ -247,7 +249,7 @@ TEST_F(other_nodes, never_receive_a_registration_over_the_limit) {
   const auto& refused = std::get<register_refused>(answers.messages()[0]);
   EXPECT_EQ(refused.reason, refusal::over_bound);
   EXPECT_EQ(refused.sentence, "too many registrations");
-  EXPECT_TRUE(current().refs.empty());
+  EXPECT_TRUE(current_listing().refs.empty());
   EXPECT_TRUE(cluster_->log.empty());
 }
 
@@ -258,10 +260,10 @@ TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds
   (void)subscriber_.take();
   const gossip::entry entry{gossip::shared_text{"/user/api"}, api_.ref().address().incarnation.value(),
                             gossip::shared_text{api_message::message_name}};
-  cluster_->tell({{}, {}, {{{api_key.text(), entry}, "the cluster has too many registrations"}}});
+  cluster_->tell({{}, {}, /*refused=*/{{{api_key.text(), entry}, "the cluster has too many registrations"}}});
   env_.run();
   EXPECT_EQ(subscriber_.messages().size(), 1U);
-  EXPECT_TRUE(current().refs.empty());
+  EXPECT_TRUE(current_listing().refs.empty());
   EXPECT_EQ(env_.log.values("registration_withdrawn", "cause"), paths{"the cluster has too many registrations"});
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
@@ -272,7 +274,7 @@ TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
   env_.run();
   EXPECT_EQ(answers.messages().size(), 1U);
-  EXPECT_EQ(current().refs.size(), 1U);
+  EXPECT_EQ(current_listing().refs.size(), 1U);
   EXPECT_EQ(receptionist_.counters().failures, 1U);
   EXPECT_EQ(env_.log.values("receptionist_failed", "cause"), paths{"simulated failure"});
   EXPECT_FALSE(receptionist_.ref().is_stopped());
@@ -281,7 +283,7 @@ TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_
 TEST_F(other_nodes, cannot_be_sent_a_message_without_a_route) {
   cluster_->tell("api-service", "n2", "/user/x");
   env_.run();
-  current().refs[0].tell(api_message{1});
+  current_listing().refs[0].tell(api_message{1});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
 }
 
@@ -292,8 +294,8 @@ TEST_F(other_nodes, are_ignored_after_the_receptionist_has_stopped) {
   EXPECT_FALSE(cluster_->is_attached());
 }
 
-/// For any messages and any order in which the actors run, the receptionist survives, subscribers end up agreeing with
-/// `lookup`, and no registration is lost.
+/// Sends random requests and runs the actors in a random order. The receptionist must not fail or lose a registration,
+/// and each subscriber's last listing must equal the result of `lookup`.
 RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t seed)) {
   test_system env{"test", seed};
   prng random{seed};
@@ -325,7 +327,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
       case 4: receptionist.tell(find{api_key, subscribers[i]->ref()}); break;
       case 5:
         has_remote = random.chance(1, 2);
-        cluster->tell("api-service", "n2", "/user/x", !has_remote);
+        cluster->tell("api-service", "n2", "/user/x", /*vanished=*/!has_remote);
         break;
       case 6: receptionist.tell(register_{api_key, actor_ref<api_message>{}}); break;
       default:
@@ -340,7 +342,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
   }
   RC_ASSERT(paths_of(receptionist.lookup(api_key).refs) == expected);
   RC_ASSERT(receptionist.counters().failures == 0U);
-  // After one more change, each accepted subscriber must be up to date.
+  // After one more change, each actor that is still subscribed must receive the current listing.
   for (const auto& subscriber : subscribers) (void)subscriber->take();
   cluster->tell("api-service", "n3", "/user/y");
   env.run();

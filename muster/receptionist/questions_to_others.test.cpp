@@ -34,7 +34,7 @@ class questions : public ::testing::Test {
         },
         minutes{1});
   }
-  /// Returns nullopt while the ask is pending.
+  /// Returns nullopt if the `ask` is still pending after `timeout`.
   std::optional<result<std::int64_t>> outcome_within(std::future<result<std::int64_t>>& answer, duration timeout) {
     const auto is_ready = [&] { return answer.wait_for(seconds{0}) == std::future_status::ready; };
     return nodes_.cluster.run_until(is_ready, timeout) ? std::optional{answer.get()} : std::nullopt;
@@ -45,11 +45,11 @@ class questions : public ::testing::Test {
 
 TEST_F(questions, are_answered_when_the_asked_actor_forwards_them_and_stops) {
   muster::testing::probe<question> worker{nodes_.cluster.system("B")};
-  const auto front = register_on_b([to = worker.ref()](actor_context<question>& self, const question& received) {
+  const auto forwarder = register_on_b([to = worker.ref()](actor_context<question>& self, const question& received) {
     to.tell(received);
     self.stop();
   });
-  auto answer = ask(front);
+  auto answer = ask(forwarder);
   EXPECT_FALSE(outcome_within(answer, seconds{5}));
   worker.take().at(0).reply_to.tell(42);
   const auto reply = outcome_within(answer, seconds{1});

@@ -17,19 +17,19 @@ void rcu_domain::reclaim() {
     seen_empty_ = {};
   }
   for (int pass = 0; pass < 2; ++pass) {
-    const std::size_t current = column_.load(std::memory_order_relaxed) & 1U;
-    // Readers count themselves in one of two columns of counters, and new readers use `current`. Check the other column
-    // first. Once it is empty, send new readers there, so that `current` can become empty too.
+    const std::size_t current = current_column_.load(std::memory_order_relaxed) & 1U;
+    // New readers increment the counters of column `current`, so check the other column first. Once all its counters
+    // are zero, switch new readers to that column. The counters of `current` can then fall to zero too.
     const std::size_t other = current ^ 1U;
     if (!seen_empty_[other]) {
       if (!is_empty(other)) return;
       seen_empty_[other] = true;
     }
     if (seen_empty_[current]) break;
-    column_.store(other, std::memory_order_seq_cst);
+    current_column_.store(other, std::memory_order_seq_cst);
   }
   if (!seen_empty_[0] || !seen_empty_[1]) return;
-  // Move the tasks out of `draining_` before running them: they may release refs, which runs other code.
+  // Move the tasks out of `draining_` before running them: a task may drop an `actor_ref`, which can run destructors.
   for (task& release : std::exchange(draining_, {})) release();
 }
 

@@ -13,13 +13,13 @@ namespace muster::receptionist {
 /// Deferred reclamation for one writer and many readers, in which no thread ever waits. A replaced object is kept until
 /// no reader can still be using it.
 ///
-/// There are two columns of counters. A reader increments one counter, and decrements it when it has finished. A
-/// retired object can be freed once every counter has been seen at zero after its retirement. At any moment all new
-/// readers use the same column, so the counters of the other column eventually fall to zero. The writer then swaps
-/// the roles of the columns. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls instead
-/// of waiting.
+/// A reader increments one counter, and decrements it when it has finished. After the writer has retired an object, it
+/// must see each counter at zero once before it frees the object. The counters form a table with two columns. All new
+/// readers use the same column, so the counters of the other column eventually fall to zero. The writer then switches
+/// new readers to that other column. This follows McKenney's "Sleepable RCU" (LWN, 2006), except that the writer polls
+/// instead of waiting.
 class rcu_domain {
-  /// One counter of each column. Threads are spread over the stripes to reduce contention.
+  /// A row of the table. Threads are spread over the stripes to reduce contention.
   struct alignas(64) stripe {
     std::array<std::atomic<std::uint64_t>, 2> readers{};
   };
@@ -35,7 +35,8 @@ class rcu_domain {
   class read_guard {
    public:
     explicit read_guard(rcu_domain& domain) noexcept
-        : counter_{domain.stripes_[own_stripe()].readers[domain.column_.load(std::memory_order_relaxed) & 1U]} {
+        : counter_{domain.stripes_[stripe_of_this_thread()]
+                       .readers[domain.current_column_.load(std::memory_order_relaxed) & 1U]} {
       counter_.fetch_add(1, std::memory_order_seq_cst);
     }
     read_guard(const read_guard&) = delete;
@@ -49,14 +50,14 @@ class rcu_domain {
   /// Writer only. Runs `release` after all current readers have finished. The object that `release` frees must already
   /// be unreachable for new readers.
   void retire(task release) { retired_.push_back(std::move(release)); }
-  /// Writer only. Frees the objects that are safe to free. It costs a few loads; call it with each change.
+  /// Writer only. Frees the objects that are safe to free. The check is cheap enough to run after each change.
   void reclaim();
   [[nodiscard]] std::size_t retired_count() const noexcept { return retired_.size() + draining_.size(); }
 
  private:
   static constexpr std::size_t stripe_count = 16;
 
-  [[nodiscard]] static std::size_t own_stripe() noexcept {
+  [[nodiscard]] static std::size_t stripe_of_this_thread() noexcept {
     // The address of a thread-local variable serves as a cheap thread id.
     static thread_local const char marker{0};
     return (reinterpret_cast<std::uintptr_t>(&marker) * 0x9e3779b97f4a7c15U) >> 60U;  // hashed to 4 bits
@@ -64,10 +65,10 @@ class rcu_domain {
   [[nodiscard]] bool is_empty(std::size_t column) const noexcept;
 
   std::array<stripe, stripe_count> stripes_{};
-  std::atomic<std::size_t> column_{0};
+  std::atomic<std::size_t> current_column_{0};
   // Writer only.
   std::vector<task> retired_;
-  std::vector<task> draining_;  ///< retired before the current check of the columns began
+  std::vector<task> draining_;  ///< the `release` tasks to run once both columns have been seen at zero
   std::array<bool, 2> seen_empty_{};
 };
 

@@ -16,8 +16,8 @@ namespace {
 constexpr std::string_view receptionist_path = "/system/cluster/receptionist";
 constexpr std::string_view receptionist_name = "cluster/receptionist";
 
-/// The receptionists of this process, so that a second `start` returns the running receptionist. An expired entry
-/// belongs to a destroyed actor system, whose memory address may have been reused.
+/// Maps each actor system of this process to its receptionist, so that a second `start` finds the running one. A new
+/// system may reuse the address of a destroyed system, so `try_start` first erases the expired entries.
 using running_map = std::map<const actor_kernel::kernel_state*, std::weak_ptr<shared_state>>;
 
 actor_kernel::guarded<running_map>& running_receptionists() {
@@ -45,12 +45,12 @@ result<handle> start_new(actor_system& system, std::shared_ptr<directory> regist
   state->settings = requested;
   state->is_local = registrations == nullptr;
   if (state->is_local) {
-    // Even without a cluster, validate the gossip interval as a cluster would. `forgotten_horizon` is raised only
-    // because the validation requires it to be at least ten intervals.
-    gossip::options bounds;
-    bounds.gossip_interval = requested.gossip_interval;
-    bounds.forgotten_horizon = std::max(bounds.forgotten_horizon, 10 * requested.gossip_interval);
-    auto local = local_directory::make(bounds, system.node().name);
+    // Even without a cluster, validate the gossip interval as a cluster would. That validation also requires
+    // `forgotten_horizon` to be at least ten intervals, so raise the horizon if necessary.
+    gossip::options gossip_options;
+    gossip_options.gossip_interval = requested.gossip_interval;
+    gossip_options.forgotten_horizon = std::max(gossip_options.forgotten_horizon, 10 * requested.gossip_interval);
+    auto local = local_directory::make(gossip_options, system.node().name);
     if (!local) return fail(std::move(local).error());
     registrations = *std::move(local);
   } else if (requested.gossip_interval != registrations->gossip_interval()) {
@@ -106,12 +106,12 @@ result<handle> try_start(actor_system& system, std::shared_ptr<directory> regist
   const auto settings =
       requested.resolve(registrations ? registrations->gossip_interval() : receptionist::settings{}.gossip_interval);
   if (!settings) return fail(settings.error());
-  // Lock order: this lock, then the kernel's locks. Callers hold no kernel lock.
+  // The lock of `running_receptionists` is taken before the actor system's locks, so callers must hold none of those.
   return running_receptionists().with([&](running_map& instances) -> result<handle> {
     std::erase_if(instances, [](const auto& entry) { return entry.second.expired(); });
     std::weak_ptr<shared_state>& instance = instances[system.kernel().get()];
     if (const auto state = instance.lock()) {
-      // Null if the receptionist has stopped; a new one then replaces it.
+      // `existing` is null if the receptionist has stopped. `start_new` then starts another one.
       const any_ref existing = system.find(receptionist_path);
       if (auto target = ref_for<message>(existing)) return existing_handle(state, target, system, registrations.get());
     }

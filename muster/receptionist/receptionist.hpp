@@ -29,19 +29,19 @@ class handle {
   /// The receptionist's ref, for `ask` and `watch`.
   [[nodiscard]] actor_ref<request> ref() const { return ref_; }
 
-  /// Returns the listing as it was after the receptionist's last batch of messages. The call sends no message. Any
-  /// thread may call it, and it never blocks. Once a `register_` has been answered with `registered`, the listing
-  /// includes the registered actor.
+  /// Returns the actors that were registered under `key` when the receptionist finished its last batch of messages. The
+  /// call sends no message. Any thread may call it, and it never blocks. Once a `register_` has been answered with
+  /// `registered`, the listing includes the registered actor.
   template <typename T>
   [[nodiscard]] listing<T> lookup(const service_key<T>& key) const {
     return listing<T>{key, rows_of(key)};
   }
-  /// The same, with registrations of every type.
+  /// Like the typed `lookup`, but lists the key's actors of every message type.
   [[nodiscard]] any_listing lookup(const any_key& key) const;
 
   /// For routers: records a dead letter for a message that had no recipient.
   void publish_unrouted(const actor_kernel::message_type& type) const;
-  /// For topics: the receptionist's actor system.
+  /// The internal state of the receptionist's actor system. The publish/subscribe topics of `muster/routing` use it.
   [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept;
 
   [[nodiscard]] receptionist::counters counters() const;
@@ -56,17 +56,18 @@ class handle {
   actor_ref<request> ref_;
 };
 
-/// Starts the system's receptionist at /system/cluster/receptionist. With a null node it serves only this process. If
-/// the receptionist is already running, the call returns it and does not change its options. Any thread may call it.
+/// Starts the system's receptionist at /system/cluster/receptionist. If `cluster_node` is null, the receptionist serves
+/// only this actor system. If the receptionist is already running, the call returns its handle and does not change its
+/// options. Any thread may call this function.
 ///
-/// A gossip interval in the options is applied to the node. The errors are:
+/// If `requested` sets a gossip interval, `cluster_node` adopts that interval. The errors are:
 /// - `invalid_argument`: an option is invalid.
-/// - `conflict`: the receptionist was started with no node or with another node, or the node joined with a different
-///   gossip interval.
+/// - `conflict`: `cluster_node` is not null, but the running receptionist has another node or none.
+/// - `conflict`: `cluster_node` was configured with a different gossip interval.
 /// - `unavailable`: the system is stopping.
 [[nodiscard]] result<handle> try_start(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node,
                                        const options& requested = {});
-/// The same with a custom `directory`, which holds the registrations. It is for tests and other kinds of cluster.
+/// This overload keeps the registrations in a custom `directory`, for example a fake cluster in a test.
 [[nodiscard]] result<handle> try_start(actor_system& system, std::shared_ptr<directory> registrations,
                                        const options& requested = {});
 [[nodiscard]] result<handle> try_start(actor_system& system, std::nullptr_t, const options& requested = {});

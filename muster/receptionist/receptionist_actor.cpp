@@ -14,8 +14,8 @@ namespace {
 /// Acknowledgements wait for the end of a turn, so a turn ends after this many changes even if more messages are
 /// queued. A `directory_update` with more changes is applied in pieces of this size.
 constexpr std::size_t turn_changes_max = 1024;
-/// Publishing the listings at the end of a turn costs more when there are many registrations. To publish less often
-/// then, the limit above grows with the number of registrations, up to this value.
+/// The more registrations there are, the more it costs to publish the listings at the end of a turn. So with many
+/// registrations a turn may exceed `turn_changes_max`, up to this number of changes.
 constexpr std::size_t scaled_turn_changes_max = 8192;
 
 void increment(std::atomic<std::uint64_t>& counter) noexcept { counter.fetch_add(1, std::memory_order_relaxed); }
@@ -30,7 +30,7 @@ receptionist_actor::receptionist_actor(std::shared_ptr<shared_state> state)
              shared_->resolver} {}
 
 template <typename Function>
-void receptionist_actor::guard(context& self, std::string_view activity, Function&& function) noexcept {
+void receptionist_actor::catch_and_log(context& self, std::string_view activity, Function&& function) noexcept {
   const auto report_failure = [&](std::string_view cause) {
     increment(shared_->counters.failures);
     self.write(event{severity::error, "receptionist_failed"}.with("doing", activity).with("cause", cause));
@@ -50,32 +50,32 @@ void receptionist_actor::on_start(context& self) {
 }
 
 void receptionist_actor::on_stop(context& self) {
-  guard(self, "stop", [&] { end_turn(self); });
-  guard(self, "stop", [&] { shared_->directory->detach(); });
+  catch_and_log(self, "stop", [&] { end_turn(self); });
+  catch_and_log(self, "stop", [&] { shared_->directory->detach(); });
 }
 
 void receptionist_actor::receive(context& self, message incoming) {
   std::visit(
       [&]<typename Message>(Message& content) {
-        guard(self, actor_kernel::type_of<Message>.log_name, [&] { handle(self, content); });
+        catch_and_log(self, actor_kernel::type_of<Message>.log_name, [&] { handle(self, content); });
       },
       incoming);
-  guard(self, "the end of a turn", [&] { schedule_turn_end(self); });
+  catch_and_log(self, "the end of a turn", [&] { schedule_turn_end(self); });
 }
 
 void receptionist_actor::schedule_turn_end(context& self) {
   const std::size_t change_count = std::max(table_.pending(), answers_.size());
-  const bool has_more = !pending_updates_.empty() || !to_withdraw_.empty();
-  if (!table_.has_changes() && change_count == 0 && !has_more) return;
+  const bool has_backlog = !pending_updates_.empty() || !to_withdraw_.empty();
+  if (!table_.has_changes() && change_count == 0 && !has_backlog) return;
   if (change_count >= std::clamp(table_.row_count() / 16, turn_changes_max, scaled_turn_changes_max)) {
     end_turn(self);
-    if (!has_more && !table_.has_changes()) return;
+    if (!has_backlog && !table_.has_changes()) return;
   }
   if (!is_continue_queued_) self.call_when_drained();
 }
 
 void receptionist_actor::on_drained(context& self) {
-  guard(self, "the end of a turn", [&] { take_next_turn(self); });
+  catch_and_log(self, "the end of a turn", [&] { take_next_turn(self); });
 }
 
 void receptionist_actor::take_next_turn(context& self) {
@@ -88,18 +88,18 @@ void receptionist_actor::take_next_turn(context& self) {
 }
 
 void receptionist_actor::end_turn(context& self) {
-  guard(self, "telling other nodes", [&] { shared_->directory->commit(); });
+  catch_and_log(self, "telling other nodes", [&] { shared_->directory->commit(); });
   const auto notices = table_.poll_notices();
   const std::vector<answer> answers = std::exchange(answers_, {});
   // The next turn probably has a similar number of answers.
   answers_.reserve(std::min<std::size_t>(answers.size(), 64));
   for (const answer& queued : answers) {
-    guard(self, "an acknowledgement",
-          [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, queued); });
+    catch_and_log(self, "an acknowledgement",
+                  [&] { std::visit([](const auto& reply) { reply.first.tell(reply.second); }, queued); });
   }
   for (const listing_table::notice& notice : notices) {
     for (const auto& recipient : notice.to) {
-      guard(self, "telling a subscriber", [&] {
+      catch_and_log(self, "telling a subscriber", [&] {
         const watched_actor& subscriber = *watched_by_id_.at(recipient.id);
         if (!subscriber.subscriptions.at(notice.key)
                  .channel->tell_change(notice.key, recipient.previous, notice.rows)) {
@@ -117,10 +117,10 @@ void receptionist_actor::handle(context& self, continue_job&) {
 }
 
 void receptionist_actor::handle(context& self, directory_update& update) {
-  const bool is_first = pending_updates_.empty();
+  const bool is_next_in_line = pending_updates_.empty();
   pending_updates_.push_back({std::move(update)});
-  // Apply the update without ending the turn, so that consecutive small batches produce one listing.
-  if (is_first) process_backlog(self, turn_changes_max);
+  // Apply the update without ending the turn, so that a subscriber gets one listing for several small updates.
+  if (is_next_in_line) process_backlog(self, turn_changes_max);
 }
 
 void receptionist_actor::process_backlog(context& self, std::size_t changes_max) {
@@ -154,7 +154,8 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason));
   }
-  // Skip `reopen` if a `register_` has caused it already: its `forget_own` would drop the uncommitted removals.
+  // The handler of `register_` may have called `reopen` already. A second `reopen` would call `directory::forget_own`,
+  // which would drop the removals that are not committed yet.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
 }
@@ -172,7 +173,7 @@ void receptionist_actor::reopen(context& self) {
   closed_reason_.clear();
   shared_->directory->forget_own();
   for (const gossip::registration& registration : std::exchange(withheld_, {})) {
-    // Skip actors that have stopped meanwhile.
+    // Skip actors that have stopped since `close`.
     if (shared_->resolver->system()->find(registration.entry.path.view(),
                                           actor_incarnation{registration.entry.incarnation})) {
       table_.add_own_unchecked(any_key{registration.key}, registration.entry);
@@ -183,7 +184,7 @@ void receptionist_actor::reopen(context& self) {
       finish_update(self, {.refused = {{registration, added.error().message}}});
     }
   }
-  // Commit now. The listings may not have changed, and then `schedule_turn_end` would not call `end_turn`.
+  // Commit here rather than rely on `end_turn`, which may not run if no listing has changed.
   shared_->directory->commit();
 }
 
@@ -196,7 +197,7 @@ const gossip::shared_text& receptionist_actor::path_of(const any_ref& ref) {
 }
 
 gossip::entry receptionist_actor::entry_of(const any_ref& ref, std::string_view type) {
-  gossip::shared_text& cached = types_[type];
+  gossip::shared_text& cached = type_names_[type];
   if (cached.view() != type) cached = gossip::shared_text{type};
   return {path_of(ref), actor_kernel::refs::target(ref)->incarnation().value(), cached};
 }
@@ -303,8 +304,9 @@ void receptionist_actor::handle(context& self, find& command) {
   }
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
   increment(shared_->counters.listings_told);
-  // If the asker is a subscriber of this key, open a new `listing_channel` to it. A channel overwrites its listing that
-  // still waits in the mailbox, so on the old channel a newer listing could overtake this answer.
+  // If the asker also subscribes to this key, replace its `listing_channel`. An earlier listing from the old channel
+  // may still wait in the asker's mailbox, ahead of this answer. The old channel would overwrite that listing in place
+  // with the next one, and the asker would read the newer listing before this older answer.
   const auto asker = watched_.find(command.reply_to);
   if (asker == watched_.end()) return;
   if (const auto subscription = asker->second.subscriptions.find(command.key);
@@ -330,7 +332,8 @@ void receptionist_actor::handle(context& self, subscribe& command) {
   if (outcome == listing_table::outcome::over_key_limit || outcome == listing_table::outcome::over_total_limit) {
     return reject(self, command, outcome);
   }
-  // Open a new channel even for a repeated subscription, so that this listing arrives after all earlier messages.
+  // Open a new channel even for a repeated subscription. The old channel could write the new listing over an older one
+  // that still waits in the mailbox. The new listing would then overtake messages that were sent before it.
   auto& subscription = watch(self, command.subscriber).subscriptions[command.key];
   subscription = {command.kind, command.kind->open_channel(command.subscriber)};
   subscription.channel->tell(command.key, rows);
@@ -381,7 +384,7 @@ void receptionist_actor::unwatch_if_unused(context& self, const any_ref& ref) {
 }
 
 void receptionist_actor::on_terminated(context& self, const terminated& notice) {
-  guard(self, "the end of an actor", [&] {
+  catch_and_log(self, "the end of an actor", [&] {
     const auto found = watched_.find(notice.ref);
     if (found == watched_.end()) return;
     to_withdraw_.emplace_back(notice.ref, std::exchange(found->second.while_alive_keys, {}));
@@ -390,7 +393,7 @@ void receptionist_actor::on_terminated(context& self, const terminated& notice) 
     watched_.erase(found);
     if (to_withdraw_.size() == 1) process_backlog(self, turn_changes_max);
   });
-  guard(self, "the end of a turn", [&] { schedule_turn_end(self); });
+  catch_and_log(self, "the end of a turn", [&] { schedule_turn_end(self); });
 }
 
 }  // namespace muster::receptionist

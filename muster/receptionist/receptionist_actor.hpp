@@ -21,7 +21,7 @@
 
 namespace muster::receptionist {
 
-/// The receptionist sends this to itself to continue a large job after the messages that are already queued.
+/// The receptionist sends this to itself when it has work left over. It continues that work after the queued messages.
 struct continue_job {
   static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
@@ -29,15 +29,15 @@ struct continue_job {
 
 using message = std::variant<register_, deregister, find, subscribe, unsubscribe, directory_update, continue_job>;
 
-/// The actor at /system/cluster/receptionist. It updates `listing_table` from the requests of actors and from each
-/// `directory_update`. The `directory` is its interface to the registrations of all nodes.
+/// The actor at /system/cluster/receptionist. It keeps registrations and subscriptions in a `listing_table`. It sends
+/// local registrations to other nodes through a `directory`, which reports remote ones in `directory_update` messages.
 ///
-/// It handles several messages in one *turn*. At the end of a turn it commits local changes to the directory, makes the
-/// changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So after `registered`
-/// arrives, every local query finds the actor.
+/// The receptionist handles several messages in one *turn*. At the end of a turn it commits local changes to the
+/// directory, makes the changes visible to `lookup`, acknowledges requests and notifies subscribers, in that order. So
+/// once a caller has received `registered`, every local query finds the registered actor.
 ///
-/// Turns stay short. Large updates, and the registrations of a stopped actor, are processed in pieces between
-/// other messages.
+/// Two jobs can be too large for one turn: applying a `directory_update`, and removing the registrations of a stopped
+/// actor. These jobs wait in a *backlog*, which the receptionist processes in pieces between other messages.
 ///
 /// An exception while handling a message is logged and counted, and the actor continues.
 class receptionist_actor final : public actor<message> {
@@ -51,7 +51,7 @@ class receptionist_actor final : public actor<message> {
   void on_stop(context& self) override;
 
  private:
-  /// A subscriber, an actor that is registered with `while_alive`, or both.
+  /// An actor that has subscriptions, or registrations that end when it stops (`register_::while_alive`), or both.
   struct watched_actor {
     struct subscription {
       const listing_sender* sender;
@@ -86,21 +86,21 @@ class receptionist_actor final : public actor<message> {
   void close(const directory_update::closing& closing);
   /// Called when the node has rejoined. Adds the local registrations to the directory again.
   void reopen(context& self);
-  /// Ends the turn now if it has many changes, otherwise when the mailbox is empty.
+  /// Ends the turn now if many changes have accumulated. Otherwise the turn ends when the mailbox is empty.
   void schedule_turn_end(context& self);
 
   watched_actor& watch(context& self, const any_ref& ref);
   /// Stops watching the actor if it has no subscription and no `while_alive` registration.
   void unwatch_if_unused(context& self, const any_ref& ref);
 
-  /// Caches recent paths, so that the registrations of one actor share a string.
+  /// Returns the actor's path. Recent paths are cached, so that the registrations of one actor share a string.
   [[nodiscard]] const gossip::shared_text& path_of(const any_ref& ref);
   [[nodiscard]] gossip::entry entry_of(const any_ref& ref, std::string_view type);
   void warn_of_unnamed_type(context& self, const register_& command);
 
   /// Calls `function`; an exception is logged and counted.
   template <typename Function>
-  void guard(context& self, std::string_view activity, Function&& function) noexcept;
+  void catch_and_log(context& self, std::string_view activity, Function&& function) noexcept;
 
   const std::shared_ptr<shared_state> shared_;
   listing_table table_;
@@ -108,15 +108,15 @@ class receptionist_actor final : public actor<message> {
   std::unordered_map<subscriber_id, watched_actor*> watched_by_id_;
   std::uint64_t last_id_{0};
   std::vector<answer> answers_;
-  /// These two queues are the backlog, oldest first. `to_withdraw_` has stopped actors with their `while_alive` keys.
+  /// The next two queues are the backlog, oldest first. `to_withdraw_` lists stopped actors and their keys.
   std::deque<listing_table::pending_update> pending_updates_;
   std::deque<std::pair<any_ref, std::set<any_key>>> to_withdraw_;
   bool is_continue_queued_{false};
-  std::map<std::string_view, gossip::shared_text> types_;  // the keys point to static strings
+  std::map<std::string_view, gossip::shared_text> type_names_;  // a cache; each `string_view` points to a static string
   std::array<gossip::shared_text, 16> recent_paths_;
-  std::set<any_key> warned_keys_;
-  std::string closed_reason_;                   ///< why registrations are refused; empty while open
-  std::vector<gossip::registration> withheld_;  ///< local registrations, hidden until the node has rejoined
+  std::set<any_key> warned_keys_;  ///< the keys that `warn_of_unnamed_type` has logged
+  std::string closed_reason_;      ///< the error text for refusing registrations; empty if they are accepted
+  std::vector<gossip::registration> withheld_;  ///< the local registrations that `close` removed and `reopen` restores
 };
 
 }  // namespace muster::receptionist

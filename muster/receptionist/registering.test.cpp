@@ -70,9 +70,9 @@ TEST_F(registering, is_not_acknowledged_before_lookup_shows_the_actor) {
 
 using acknowledgement = std::variant<registered, deregistered>;
 
-/// A `reply_to` that calls `on_tell` inside each `tell`. An actor as `reply_to` could not detect an early
-/// acknowledgement, because it would run only after the receptionist has finished its turn. The base class only
-/// supplies the other virtual functions of an `endpoint`.
+/// A recipient that calls `on_tell` inside each `tell`, so that a test sees the state at the moment an acknowledgement
+/// is sent. A real actor would run too late for that, only after the receptionist has returned. The class derives from
+/// `stopped_target` only to inherit the remaining virtual functions of `endpoint`.
 class callback_endpoint final : public actor_kernel::stopped_target {
  public:
   callback_endpoint(const actor_system& owner, std::function<void()> on_tell)
@@ -102,8 +102,8 @@ TEST(an_acknowledgement, is_sent_only_after_the_change_is_committed_and_publishe
   executor->run();
   std::vector<std::string> observations;
   const auto observe = [&] {
-    const auto rows = receptionist.lookup(api_key).refs.size();
-    observations.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), rows));
+    const auto listed_count = receptionist.lookup(api_key).refs.size();
+    observations.push_back(fmt::format("{}, and {} in the lookup", fmt::join(cluster->log, ", "), listed_count));
   };
   const auto reply_to = actor_kernel::refs::typed<acknowledgement>(
       actor_kernel::endpoint_ptr{new callback_endpoint{system, observe}}, &callback_endpoint::accept<acknowledgement>);
@@ -172,8 +172,8 @@ TEST_F(registering, allows_many_actors_per_key_and_many_keys_per_actor) {
 }
 
 TEST_F(registering, accepts_an_actor_whose_message_type_is_a_variant_that_includes_the_type_of_the_key) {
-  using wide = std::variant<int, api_message>;
-  probe<wide> actor{env_.system, {.name = "wide"}};
+  using variant_message = std::variant<int, api_message>;
+  probe<variant_message> actor{env_.system, {.name = "wide"}};
   receptionist_.tell(register_{api_key, actor.ref()});
   env_.run();
   const auto listing = receptionist_.lookup(api_key);
@@ -302,7 +302,7 @@ TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_
   env_.system.stop(api_.ref());
   env_.run();
   EXPECT_EQ(find_paths(), paths{"/user/api"});
-  // If the receptionist still watched the deregistered actor, stopping that actor would take an extra turn.
+  // A leftover watch on the deregistered actor would wake the receptionist, which `turns_to_stop` would count.
   EXPECT_EQ(turns_to_stop(env_, deregistered_actor.ref()), turns_to_stop(env_, unwatched.ref()));
 }
 

@@ -1,4 +1,4 @@
-// Nodes of two builds of one program in one cluster: the later build has added a field to a service's message type.
+// Two builds of one program run in the same cluster. The later build has added a field to a service's message type.
 
 #include "muster/receptionist/test_receptionists.hpp"
 

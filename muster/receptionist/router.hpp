@@ -44,9 +44,9 @@ class router {
       return static_cast<std::size_t>(generator.below(refs.size()));
     };
   }
-  /// Sends messages with equal keys to the same actor, from every node. When an actor is added or removed, only the
-  /// keys that it gains or loses change their actor (rendezvous hashing: Thaler and Ravishankar, 1998).
-  /// `key_of(message)` returns a string.
+  /// Chooses by the string `key_of(message)`, for example a customer id. For equal strings, every node chooses the same
+  /// actor. When an actor is added or removed, strings move only to or from that actor (rendezvous hashing: Thaler and
+  /// Ravishankar, 1998).
   template <std::invocable<const T&> KeyOf>
   [[nodiscard]] static choice by_hash(KeyOf key_of) {
     return [key_of = std::move(key_of)](auto refs, const T& message) {
@@ -77,7 +77,7 @@ class router {
     if (!to) return derived().no_actor_error();
     return to.try_tell(std::move(message));
   }
-  /// Sends a copy to every reachable actor, and returns their number.
+  /// Sends a copy to every reachable actor, and returns the number of copies.
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     const auto refs = derived().routees();
     const auto routees = refs.view();
@@ -92,8 +92,9 @@ class router {
     return routees.empty() ? actor_ref<T>{} : routees[strategy_(routees, message)];
   }
 
-  /// Ignores the strategy and chooses the actor with the fewest messages in flight from this router and its copies. The
-  /// returned token counts as one more message in flight. Returns a null ref if there is no actor.
+  /// Ignores the strategy and chooses the actor with the fewest messages in flight. Each call counts as one message in
+  /// flight until the returned token is destroyed. Copies of a router share these counts. Returns a null ref if there
+  /// is no actor.
   [[nodiscard]] std::pair<actor_ref<T>, in_flight> pick_least_in_flight() const {
     const auto refs = derived().routees();
     const auto routees = refs.view();

@@ -8,7 +8,7 @@
 namespace muster::receptionist {
 
 std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& address) noexcept {
-  // The hash leaves out the incarnations of node and actor, so the same keys are routed to an actor after it restarts.
+  // Hash only the node's name and the actor's path, not the incarnations, so that a restarted actor keeps its keys.
   const std::uint64_t node_hash = gossip::hash_text(address.node.name);
   return gossip::mixed(key_hash ^ gossip::hash_text(address.path, node_hash));
 }
@@ -16,7 +16,7 @@ std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& addre
 struct load_table::shared {
   struct state {
     std::unordered_map<any_ref, std::size_t> counts;  ///< zero counts are removed
-    std::size_t next{0};
+    std::size_t next{0};  ///< the index at which the next search among the candidates starts
   };
   actor_kernel::guarded<state> loads;
 };

@@ -9,8 +9,8 @@
 
 namespace muster::receptionist {
 
-/// Returns the rank of an actor for a key in rendezvous hashing. Every node computes the same rank. The ranks for
-/// different keys are independent.
+/// Returns the rank of an actor for a key. A router sends each key to the actor with the highest rank (rendezvous
+/// hashing). Every node computes the same rank. The ranks for different keys are independent.
 [[nodiscard]] std::uint64_t rendezvous_rank(std::uint64_t key_hash, const actor_address& address) noexcept;
 
 /// Counts the messages in flight to each actor. Copies share the counts. Any thread may use it.

@@ -13,8 +13,8 @@ actor_kernel::endpoint_ptr row_resolver::find_own(const row& registration) const
 }
 
 actor_address row_resolver::address_of(const row& registration) const {
-  // For a local actor, ask the actor system for the node's identity. The row's copy may be stale: this node may have
-  // received its name, or a new incarnation, after the actor was registered.
+  // For a local actor, ask the actor system for the node's identity. `registration.origin` may be stale: after the
+  // actor was registered, this node may have received its name or a new incarnation.
   actor_node node = registration.origin->is_own
                         ? system_->node()
                         : actor_node{std::string{registration.origin->id.node.view()},

@@ -22,14 +22,14 @@ struct counters {
   std::uint64_t refused{0};       ///< registrations that were refused
   std::uint64_t subscriptions_rejected{0};
   std::uint64_t listings_told{0};  ///< listings sent, in answer to `find` or to a subscriber
-  /// Combinations of key, requested message type and registered message type in which the two types differ.
+  /// Cases in which a key was requested with one message type but registered with another. Repeats are not counted.
   std::uint64_t mismatched_types{0};
-  std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` with a null ref
+  std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` requests with a null ref to answer to
   std::uint64_t failures{0};              ///< exceptions while handling a message; each is logged as an error
 };
 
-/// Finds the actor of a `row`, which is one registration of a listing. It logs the registrations whose message type
-/// differs from the requested one. Any thread may use it.
+/// Finds the actor that a `row` (one stored registration) refers to. It also logs an error if a caller looks up a key
+/// with one message type, but an actor is registered under that key with another. Any thread may use it.
 class row_resolver {
  public:
   explicit row_resolver(std::shared_ptr<actor_kernel::kernel_state> system) noexcept;
@@ -49,7 +49,7 @@ class row_resolver {
  private:
   const std::shared_ptr<actor_kernel::kernel_state> system_;
   std::atomic<std::uint64_t> mismatches_{0};
-  /// Key, requested type and registered type. When this set is full, new mismatches are neither counted nor logged.
+  /// Holds (key, requested type, registered type). Once the set reaches its size limit, new mismatches are ignored.
   actor_kernel::guarded<std::set<std::tuple<std::string, std::string, std::string>>> logged_;
 };
 

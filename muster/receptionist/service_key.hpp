@@ -16,7 +16,8 @@
 namespace muster {
 
 /// The id of a service, without its message type. The receptionist groups registrations and subscriptions by this id
-/// alone, so its limits and `unsubscribe` ignore the type. A copy costs one atomic increment.
+/// alone. For example, `unsubscribe` and the limit on subscribers per key ignore the type. Copying a key costs one
+/// atomic increment.
 class any_key {
  public:
   any_key() noexcept = default;
@@ -41,8 +42,9 @@ class any_key {
 ///
 ///     inline const muster::service_key<api_message> api_key{"api-service"};
 ///
-/// Keys with equal ids are the same key. If their message types differ, each key finds only the registrations with its
-/// own `message_name<T>`. Defining a key also enables the program to decode T from other nodes (message/inbound.hpp).
+/// Keys with equal ids compare equal, even if their message types differ. But a lookup finds only the actors that were
+/// registered with the same `message_name<T>`. Defining a key also lets the program decode messages of type T that
+/// arrive from other nodes (message/inbound.hpp).
 template <typename T>
 class service_key : public any_key {
  public:
@@ -54,7 +56,7 @@ class service_key : public any_key {
   explicit service_key(any_key id) noexcept : any_key{std::move(id)} { muster::message::make_decodable<T>(); }
 };
 
-/// Keys are values: a message may hold them.
+/// These codecs let a message to another node contain a key.
 template <>
 struct codec<any_key> {
   static void write(const any_key& key, message::writer& into) { into.string(key.id()); }
