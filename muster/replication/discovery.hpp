@@ -23,15 +23,15 @@ class discovery {
   void begin(shared_state& shared, instant now, duration timeout);
   void cancel() noexcept { is_running_ = false; }
 
-  /// Records an answer to this round and ignores answers to other rounds. If a replica answers on several connections,
-  /// its first answer counts.
+  /// Records an answer to the current round and ignores answers to other rounds. If a replica answers on several
+  /// connections, its first answer counts.
   void handle_description(peer_id from, const description& received, instant now);
-  /// The transport expects no more answers to this round.
+  /// Called when the transport expects no more answers to `round`.
   void handle_complete(std::uint64_t round) noexcept;
   void handle_peer_gone(peer_id peer) noexcept;
 
-  /// Shortens the round to end at `limit`. Used once a suitable replica has answered, to wait only briefly for a better
-  /// one.
+  /// Ends the round at `limit` at the latest. For example, a slave that has found a master uses this to wait only
+  /// briefly for a better master.
   void end_by(instant limit) noexcept;
 
   [[nodiscard]] bool is_running() const noexcept { return is_running_; }
@@ -39,7 +39,7 @@ class discovery {
   [[nodiscard]] instant deadline() const noexcept {
     return is_running_ ? (is_complete_ ? instant{} : deadline_) : instant_never;
   }
-  /// The replicas that answered, without this one.
+  /// The answers of the other replicas. This replica's own answer is left out.
   [[nodiscard]] const std::vector<answer>& answers() const noexcept { return answers_; }
   [[nodiscard]] std::vector<self_description> descriptions() const;
 

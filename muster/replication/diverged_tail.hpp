@@ -10,13 +10,13 @@
 
 namespace muster::replication {
 
-/// The last changes of a replica, which it drops in order to follow a master that does not have them. The effect
-/// `save_tail` writes them to a file. `muster db diverged FILE` shows the changes and can propose them again.
+/// The newest changes of a replica, which its new master does not have. The replica saves them to a file and drops
+/// them, so that it can follow that master. `muster db diverged FILE` shows the changes and can apply them again.
 struct diverged_tail {
   std::string replica;               ///< the replica that drops the changes
   replication::history old_history;  ///< its history before the drop; the tail ends at `old_history.last`
   term master_term;                  ///< the term of the master that the replica follows instead
-  std::vector<log_entry> entries;    ///< without gaps
+  std::vector<log_entry> entries;    ///< the dropped changes, with consecutive numbers
 
   friend bool operator==(const diverged_tail&, const diverged_tail&) = default;
 };
@@ -26,8 +26,8 @@ struct diverged_tail {
 /// incomplete. Fails with `incompatible` if it has a newer format.
 [[nodiscard]] result<diverged_tail> decode_tail(byte_view file);
 
-/// "diverged-<replica>-<first>-<last>-term<number>-<id>.tail", with the last term of `old_history`. Characters of the
-/// replica's name that are unsafe in a file name become '-'.
+/// Returns "diverged-<replica>-<first change>-<last change>-term<number>-<id>.tail". The term is the newest one in
+/// `old_history`. Characters of the replica's name that are unsafe in a file name become '-'.
 [[nodiscard]] std::string tail_file_name(const diverged_tail& tail);
 
 }  // namespace muster::replication

@@ -11,8 +11,8 @@
 
 namespace muster::replication {
 
-/// The changes of other replicas that a master gave up when it started with --force: those in terms up to `term` with
-/// serials up to `last`.
+/// A master that starts with --force gives up the changes that only other replicas have. `term` is the highest term
+/// number that the master knew at that start. `last` is the highest serial (change number) of the other replicas.
 struct abandoned_history {
   std::uint64_t term{0};
   serial last;
@@ -20,31 +20,33 @@ struct abandoned_history {
   friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
 };
 
-/// The decoded form of `commit::meta`, which every commit stores beside its rows and log entries.
+/// The metadata that a replica stores together with its data and its log. `commit::meta` is the encoded form.
 struct durable_meta {
   replication::history history;
-  /// The role of the replica that last wrote this database; nothing before the first start. A master begins a new term
-  /// unless this is `master`.
+  /// The role of the replica that last wrote this database; nothing before the first start. If this is not `master`, a
+  /// start as master begins a new term.
   std::optional<role> last_role;
-  /// The other replicas of this database that this one has met, the most recent at the end. A starting master asks them
-  /// whether it may serve.
+  /// The other replicas that this replica has met; the newest entry is last. A starting master asks them whether it may
+  /// serve.
   std::vector<replica_info> known_replicas;
-  /// `history.terms` as it was before this master began its term. It is kept until the term has a change or a slave.
-  /// Until then no other replica depends on the term, so this value is restored if the replica restarts as a slave.
+  /// `history.terms` as it was before this master began its term. It is kept until the master commits a change or a
+  /// slave follows it. Before that, no other replica depends on the new term, so a restart as a slave undoes the term
+  /// by restoring this value.
   std::optional<lineage> previous_terms{};
-  /// The changes that the present term's master gave up with --force. After a restart it does not need --force again to
-  /// ignore them.
+  /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
+  /// on other replicas. This record lets it start without --force.
   std::optional<abandoned_history> abandoned{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
 };
 
 [[nodiscard]] bytes encode(const durable_meta& meta);
-/// `corrupt`, or `incompatible` if a later version of the program wrote the input.
+/// Fails with `corrupt` if the input is malformed, and with `incompatible` if a later version of the program wrote it.
 [[nodiscard]] result<durable_meta> decode_meta(byte_view input);
 
-/// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. Its next master
-/// then begins a new term. It must, because other replicas may already have used the serials that follow the backup.
+/// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. A master that
+/// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
+/// changes of that term that are newer than the backup, and the master would reuse their serials.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
 
 }  // namespace muster::replication

@@ -41,8 +41,8 @@ void follower::search(instant now) {
 void follower::handle_description(peer_id from, const description& received, instant now) {
   if (stage_ != stage::searching) return;
   discovery_.handle_description(from, received, now);
-  // `copy_from_` names the replica whose database is to be copied, but all masters have the same name. So if a master
-  // that has stepped down answers first, keep waiting for its successor.
+  // `copy_from_` names the replica whose database is to be copied. But every master is named "Master", so an old master
+  // that has stepped down may answer under that name too. In that case, keep waiting for its successor.
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
   if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
     discovery_.end_by(now + shared_.options.discovery_grace);
@@ -60,7 +60,7 @@ void follower::handle_discovery_complete(std::uint64_t round, instant now) { dis
 
 void follower::finish_search(instant now) {
   discovery_.cancel();
-  if (auto found = copy_from_.empty() ? choose_master(now) : choose_source(now)) {
+  if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
     open_session(*found, now);
   } else if (!copy_outcome_) {
     back_off(now);
@@ -73,12 +73,12 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                        [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
   if (masters.empty()) {
-    // Ask a read-only master, if there is one. It will refuse this slave, but then both replicas log the reason.
+    // Ask a read-only master, if there is one. It will refuse this slave, but asking makes both replicas log why.
     std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                          [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
   }
   if (masters.empty()) {
-    set_replicas_from_answers();
+    set_replica_set_from_discovery();
     const std::string text =
         self.history.has_database()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
@@ -93,7 +93,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   }
 
   // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
-  // been replaced. A master of another database has rank 0.
+  // been replaced. Masters of other databases come last.
   const auto rank = [&](const discovery::answer& answer) {
     const bool is_same_database =
         !self.history.has_database() || answer.replica.history.database == self.history.database;
@@ -105,7 +105,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
     const term other_term = other.replica.history.terms.current();
     if (rank(other) == 0 || rank(other) != rank(*best) || other_term == best->replica.history.terms.current()) continue;
     if (other_term == self.history.terms.current()) {
-      best = &other;  // two terms with the same number: prefers the one that this replica already follows
+      best = &other;  // both masters have the same term number: prefer the one whose term this replica already has
     } else if (best->replica.history.terms.current() != self.history.terms.current()) {
       become_refused(
           event_kind::refused_master, other.replica.name,
@@ -122,7 +122,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   return *best;
 }
 
-std::optional<discovery::answer> follower::choose_source(instant now) {
+std::optional<discovery::answer> follower::choose_copy_source(instant now) {
   std::vector<std::string> names;
   const discovery::answer* best = nullptr;
   const auto rank = [](const discovery::answer& answer) {
@@ -141,7 +141,7 @@ std::optional<discovery::answer> follower::choose_source(instant now) {
   return std::nullopt;
 }
 
-void follower::set_replicas_from_answers() {
+void follower::set_replica_set_from_discovery() {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
   for (const auto& answer : discovery_.answers()) {
     if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
@@ -274,7 +274,7 @@ bool follower::accept(const opened& received, follow_verdict& verdict, instant n
 void follower::save_tail_after(serial fork, const self_description& master) {
   stage_ = stage::saving_tail;
   if (is_saving_tail_) {
-    return;  // an earlier session has begun to save the tail; its outcome counts for this session too
+    return;  // an earlier session has begun to save the tail, and this session waits for the same write
   }
   const change_log& log = shared_.journal.log();
   diverged_tail tail;
@@ -284,10 +284,10 @@ void follower::save_tail_after(serial fork, const self_description& master) {
   // Copy the whole tail without a size limit, because any change that is not copied would be lost.
   log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
                  tail.entries);
-  tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
-                              shared_.history().last, master.name);
+  dropped_tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
+                                      shared_.history().last, master.name);
   if (!log.reaches_back_to(fork)) {
-    tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
+    dropped_tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
   }
   shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail), .content = encode(tail)};
   is_saving_tail_ = true;
@@ -298,7 +298,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
   if (outcome) {
     shared_.report(event_kind::tail_saved, shared_.options.name,
                    fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
-                               tail_message_, *outcome));
+                               dropped_tail_message_, *outcome));
   }
   if (stage_ != stage::saving_tail) return;
   if (outcome) {
@@ -333,7 +333,7 @@ void follower::copy_failed(std::string text, bool is_final, instant now) {
 void follower::observe(const self_description& other, instant now) {
   if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
-    // The master may have restarted with new endpoints. Its `describe` message may be the only way to learn them.
+    // The master may have restarted with new endpoints. This replica may have no other chance to learn them.
     if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
@@ -351,7 +351,7 @@ void follower::observe(const self_description& other, instant now) {
 void follower::announce_endpoints(instant now) {
   if (!copy_from_.empty()) return;
   if (stage_ == stage::opening) {
-    search(now);  // the pending `open` has the old endpoints, so start again
+    search(now);  // the unanswered `open` message has the old endpoints, so start again
   } else if (session_) {
     session_->endpoints_changed = true;
     if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);

@@ -17,14 +17,15 @@
 
 namespace muster::replication {
 
-/// The receiving end of a replication session. It has two uses. A slave looks for the master with the highest *term* (a
-/// master's period in office; each promotion begins a new one) and follows it. With `copy_from`, any replica copies the
-/// database of another one, once.
+/// The receiving end of a replication session. A slave uses it to find and follow the master with the highest *term* (a
+/// master's period in office; each promotion begins a new one). If it is constructed with `copy_from`, the name of
+/// another replica, it instead copies that replica's database once.
 ///
-/// The follower applies changes in order, and acknowledges only durable and published ones. If the master lacks some of
-/// this replica's changes, the follower normally saves them to a file and drops them. But it refuses the master if one
-/// of these changes may have been reported to a caller as successful and was also held by another replica. After a
-/// session the follower pauses and searches again.
+/// The follower applies changes in order, and acknowledges them once they are durable and visible to readers. When a
+/// session ends, it pauses and searches again.
+///
+/// The master may lack this replica's newest changes, its *tail*. The follower normally saves the tail to a file and
+/// drops it. But it refuses a master that lacks an acknowledged change which another replica has also held.
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
@@ -41,12 +42,13 @@ class follower {
   void handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tail_saved(const result<std::string>& outcome, instant now);
-  /// An `io_error` needs no special handling here, because the whole replica fails right after this call.
+  /// Called when a write to the store ends. After an `io_error`, the caller stops the whole replica.
   void handle_committed(const result<void>& outcome, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
 
-  /// Called for each replica that describes itself. Leaves the present master for one with a higher term.
+  /// Called for each replica that describes itself. If `other` is a master with a higher term than the present master,
+  /// the follower ends its session and searches again.
   void observe(const self_description& other, instant now);
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
@@ -85,27 +87,28 @@ class follower {
     std::uint64_t replica_set_version{0};
     instant last_received{};
     instant last_sent{};
-    serial acknowledged{};             ///< the last change that the master may have reported as done
+    serial acknowledged{};             ///< the last change that the master has declared successful
     bool endpoints_changed{false};     ///< this replica's endpoints have changed since `open`
-    std::optional<append> deferred{};  ///< arrived while an earlier message was being stored
+    std::optional<append> deferred{};  ///< a message that arrived while the store was busy
   };
 
   // follower.cpp: from searching to an open session
   void search(instant now);
   void back_off(instant now);
   void finish_search(instant now);
-  /// Whether `master` is a serving master with the same database id as this replica, and its term is not lower than
-  /// this replica's term. If this replica has no database, any serving master is suitable.
+  /// Whether `master` is serving, has this replica's database id, and has at least this replica's term number. If this
+  /// replica has no database, any serving master is suitable.
   [[nodiscard]] bool is_suitable(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
-  [[nodiscard]] std::optional<discovery::answer> choose_source(instant now);
-  void set_replicas_from_answers();
+  [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
+  void set_replica_set_from_discovery();
   void open_session(const discovery::answer& upstream, instant now);
-  /// Checks `received` and fills in `verdict`. Returns false if it has refused and ended the session.
+  /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
   [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
   void save_tail_after(serial fork, const self_description& master);
   void begin_session(instant now);
   void become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now);
+  /// Gives up the copy if `is_final` is set or too many attempts have failed.
   void copy_failed(std::string text, bool is_final, instant now);
   /// Sets the phase to `next`, with two exceptions: a refused slave stays `refused` while it retries, and with
   /// `copy_from` the phase is always `copying`.
@@ -117,10 +120,10 @@ class follower {
   void update_from_master(const append& received, instant now);
   void acknowledge(instant now);
   [[nodiscard]] bool replica_set_shows_own_endpoints() const;
-  /// Called after a success: the next failure is reported again, and the next pause is short.
+  /// Called after a success. Resets the backoff, and forgets the last failure so that a repetition is reported.
   void reset_failures();
   void take_next_chunk(instant now);
-  void finish_snapshot(const snapshot_chunk& last, instant now);
+  void finish_snapshot(const snapshot_chunk& last_chunk, instant now);
   void begin_write(write_kind kind, commit next);
   void handle_apply_failure(const std::string& text, instant now);
   /// Ends the session. If `reason` is set, sends `closed` to the other side.
@@ -129,7 +132,7 @@ class follower {
   [[nodiscard]] duration silence_timeout() const;
 
   shared_state& shared_;
-  std::string copy_from_;  // empty: follow a master
+  std::string copy_from_;  // the name of the replica to copy; empty for a slave that follows a master
   std::optional<result<void>> copy_outcome_;
   unsigned copy_failures_{0};
 
@@ -139,16 +142,16 @@ class follower {
   std::string last_master_;
   discovery discovery_;
   std::uint64_t last_attempt_{0};
-  discovery::answer upstream_;
+  discovery::answer upstream_;  // the replica that was last asked for a session
   std::optional<session> session_;
   bool wants_snapshot_{false};
   bool is_saving_tail_{false};
-  std::string tail_message_;
-  std::string last_failure_;  // the message of the last failure, so that each is reported once
+  std::string dropped_tail_message_;
+  std::string last_failure_;  // the message of the last failure, so that a repeated failure is reported only once
 
   std::optional<snapshot_receiver> receiver_;
   write_kind pending_write_{write_kind::nothing};
-  std::optional<session_id> writing_session_;
+  std::optional<session_id> writing_session_;  // the session that began `pending_write_`
 };
 
 }  // namespace muster::replication

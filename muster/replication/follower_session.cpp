@@ -75,8 +75,8 @@ void follower::handle_append(peer_id from, append received, instant now) {
   }
   update_from_master(received, now);
   if (shared_.current_step_owner != step_owner::none) {
-    // Keep this message until the current write to the store ends. A master has only one message with changes in
-    // flight, so one slot is enough, as long as a heartbeat does not overwrite it.
+    // Keep this message until the current write to the store ends. It is enough to keep one message, because the
+    // master sends only one batch of changes at a time. But a heartbeat must not overwrite that batch.
     if (!session_->deferred || !received.entries.empty()) session_->deferred = std::move(received);
     return;
   }
@@ -118,7 +118,7 @@ void follower::apply(append received, instant now) {
     // There are no new changes, or a lost message has left a gap. The acknowledgement tells the master where to
     // continue.
     shared_.journal.advance_acknowledged(std::min(session_->acknowledged, last), now);
-    shared_.journal.advance_replicated(shared_.history().acknowledged, now);  // the master holds these too
+    shared_.journal.advance_replicated(shared_.history().acknowledged, now);  // the master has these changes too
     acknowledge(now);
     return;
   }
@@ -148,7 +148,7 @@ void follower::handle_snapshot_chunk(peer_id from, snapshot_chunk received, inst
   session_->last_received = now;
   if (stage_ != stage::receiving || !receiver_) {
     if (stage_ == stage::following && session_->plan == catch_up_plan::snapshot) {
-      // The snapshot is installed, but its acknowledgement may have been lost.
+      // The snapshot is already installed. Acknowledge again, because the first acknowledgement may have been lost.
       shared_.send(from, snapshot_received{.session = received.session, .next_index = received.index + 1},
                    session_->version);
     }
@@ -178,11 +178,11 @@ void follower::take_next_chunk(instant now) {
   begin_write(write_kind::chunk, shared_.journal.begin_replacement_rows(chunk->index == 0, *std::move(rows)));
 }
 
-void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
+void follower::finish_snapshot(const snapshot_chunk& last_chunk, instant now) {
   const history& master_history = session_->master.history;
-  result<void> validation = receiver_->finish(last);
-  if (validation && (last.history.database != master_history.database ||
-                     (copy_from_.empty() && last.history.terms != master_history.terms))) {
+  result<void> validation = receiver_->finish(last_chunk);
+  if (validation && (last_chunk.history.database != master_history.database ||
+                     (copy_from_.empty() && last_chunk.history.terms != master_history.terms))) {
     validation = fail(errc::corrupt, "its database or term differs from the session's");
   }
   if (!validation) {
@@ -193,11 +193,11 @@ void follower::finish_snapshot(const snapshot_chunk& last, instant now) {
   }
   durable_meta after = shared_.journal.meta();
   after.last_role = role::slave;
-  after.history = last.history;
+  after.history = last_chunk.history;
   after.previous_terms.reset();  // `previous_terms` and `abandoned` describe the database that is being replaced
   after.abandoned.reset();
   begin_write(write_kind::snapshot,
-              shared_.journal.begin_replacement_swap(last.index == 0, std::move(after), last.recent));
+              shared_.journal.begin_replacement_swap(last_chunk.index == 0, std::move(after), last_chunk.recent));
 }
 
 void follower::handle_committed(const result<void>& outcome, instant now) {
@@ -233,8 +233,8 @@ void follower::handle_committed(const result<void>& outcome, instant now) {
     receiver_.reset();
     return;
   }
-  // The store may have blocked this thread for longer than `master_silence_timeout`. That does not mean that the master
-  // was silent, so restart the timeout.
+  // The write may have blocked this thread for longer than `master_silence_timeout`. The master's messages could not be
+  // received meanwhile, so restart the timeout.
   session_->last_received = now;
   switch (kind) {
     case write_kind::nothing: break;

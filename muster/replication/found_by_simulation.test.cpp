@@ -1,4 +1,4 @@
-// Regression tests for defects that muster-sim found. The name of each test is the symptom.
+// Regression tests for defects that the simulator muster-sim found. Each test is named after the defect's symptom.
 #include <gtest/gtest.h>
 
 #include "muster/replication/diverged_tail.hpp"
@@ -29,20 +29,20 @@ TEST(found_by_simulation, a_change_was_answered_without_the_slave_that_became_ac
     grid.faults.commit_time_max = milliseconds{60};
     grid.start(cluster::defaults("M", role::master));
     ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
-    bool is_replicated = true;
+    bool active_slaves_have_change = true;
     grid.on_answer = [&](cluster::node& node, const completion& reply) {
       if (!reply.outcome) return;
       for (const auto& slave : node.replica->status().slaves) {
-        is_replicated =
-            is_replicated && (!slave.active || grid.at(slave.name).replica->history().last >= *reply.outcome);
+        active_slaves_have_change = active_slaves_have_change &&
+                                    (!slave.active || grid.at(slave.name).replica->history().last >= *reply.outcome);
       }
     };
     grid.start(cluster::defaults("A", role::slave));
-    for (int i = 0; i < 60 && is_replicated; ++i) {
+    for (int i = 0; i < 60 && active_slaves_have_change; ++i) {
       grid.propose("M", fmt::format("k=v{}", i));
       grid.run(milliseconds{10});
     }
-    ASSERT_TRUE(is_replicated) << "seed " << seed;
+    ASSERT_TRUE(active_slaves_have_change) << "seed " << seed;
   }
 }
 
@@ -79,7 +79,7 @@ TEST(found_by_simulation, a_change_stored_after_another_master_took_over_was_dro
   grid.propose("M", "lost=1");
   ASSERT_TRUE(
       grid.run_until([&] { return grid.at("A").storing && !grid.at("A").storing->log_append.empty(); }, seconds{5}));
-  grid.at("A").commit_ends_at = grid.now() + seconds{20};  // after B has become master
+  grid.at("A").commit_ends_at = grid.now() + seconds{20};  // A's commit ends after B has become master
   grid.crash("M");
   grid.crash("B");
   grid.start(cluster::defaults("B", role::master));
@@ -120,7 +120,7 @@ TEST(found_by_simulation, a_snapshot_whose_log_lacked_some_unacknowledged_change
   ASSERT_TRUE(grid.run_until([&] { return grid.is("A", phase::active); }, seconds{5}));
   grid.cut("M", "A");
   grid.propose_together("M", long_changes(20));
-  // The master still waits for A, so the snapshot for B contains unacknowledged changes.
+  // A cannot acknowledge the 20 changes, so they are still unacknowledged when the master sends B a snapshot.
   grid.start(cluster::defaults("B", role::slave));
   ASSERT_TRUE(grid.run_until([&] { return grid.at("B").replica->history().last == serial{20}; }, seconds{10}));
   EXPECT_FALSE(grid.reported("B", event_kind::apply_failed));

@@ -14,7 +14,7 @@ namespace {
 constexpr std::uint8_t whole_frame = 0;
 constexpr std::uint8_t part_frame = 1;
 constexpr std::size_t partial_messages_max = 8;
-constexpr std::uint64_t parts_max = 65'536;  // 20 GiB in parts of the usual size
+constexpr std::uint64_t parts_max = 65'536;  // allows a message of 20 GiB, if each part has `frame_payload_bytes_max`
 
 bytes make_part(byte_view content, std::uint64_t number, std::size_t count, std::size_t index) {
   byte_writer out;
@@ -69,10 +69,10 @@ result<std::optional<bytes>> frame_assembly::add(byte_view frame) {
       partials_.erase(partials_.begin());
     }
     found = partials_.try_emplace(number).first;
-    found->second.count = count;
+    found->second.part_count = count;
   }
-  partial& message = found->second;
-  if (message.count != count) {
+  partial_message& message = found->second;
+  if (message.part_count != count) {
     return fail(errc::corrupt, "the frames of message {} state different frame counts", number);
   }
   if (!message.parts.try_emplace(index, content.begin(), content.end()).second) return std::optional<bytes>{};

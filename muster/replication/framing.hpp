@@ -23,24 +23,24 @@ inline constexpr std::size_t frame_payload_bytes_max = std::size_t{320} * 1024;
 /// Reassembles messages from the frames of one connection, which may arrive in any order. Use one object per peer.
 class frame_assembly {
  public:
-  /// `bytes_max` limits the total size of incomplete messages. Beyond it the oldest one is dropped, as if it had been
-  /// lost.
+  /// `bytes_max` limits the total size of incomplete messages. When they exceed the limit, the oldest message is
+  /// dropped, as if the network had lost it.
   explicit frame_assembly(std::size_t bytes_max = std::size_t{64} * 1024 * 1024) noexcept : bytes_max_{bytes_max} {}
 
   /// Returns the whole encoded message if `frame` completes it. Returns nothing while other frames of that message are
-  /// missing. `corrupt` if the bytes are not a frame, `limit_exceeded` if the message is too large.
+  /// missing. Fails with `corrupt` if the bytes are not a frame, and with `limit_exceeded` if the message is too large.
   [[nodiscard]] result<std::optional<bytes>> add(byte_view frame);
 
  private:
-  struct partial {
+  struct partial_message {
     std::map<std::uint64_t, bytes> parts;  // by index
-    std::uint64_t count{0};
+    std::uint64_t part_count{0};
     std::size_t held_bytes{0};
   };
 
   std::size_t bytes_max_;
   std::size_t held_bytes_{0};
-  std::map<std::uint64_t, partial> partials_;
+  std::map<std::uint64_t, partial_message> partials_;  // by message number
 };
 
 }  // namespace muster::replication

@@ -10,7 +10,7 @@ namespace muster::replication {
 
 namespace {
 
-/// Whether the replica is a master that accepts changes, is about to, or did so until it met another master.
+/// Whether the replica is a master that is starting, accepts changes, or has stepped down after meeting another master.
 bool is_live_master(const self_description& replica) {
   return replica.role == role::master && replica.phase != phase::start_refused && replica.phase != phase::failed &&
          replica.phase != phase::copying && replica.phase != phase::read_only;
@@ -64,22 +64,22 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     if (other_term.number == own_term.number && other_term.id != own_term.id) return split_brain_message(self, other);
     if (other_term == own_term) return running_master_message(other);
   }
-  const bool other_is_older = other_term.number < own_term.number;
-  // This replica can undo its takeover from the master of the older term while `previous_terms` is set: until
-  // the new term has a change or a slave.
-  const bool is_takeover_final = other_is_older && !meta.previous_terms;
-  if (other_is_older && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
-  if (other_is_older && meta.last_role == role::master && meta.abandoned && other_term.number <= meta.abandoned->term &&
-      other.history.last <= meta.abandoned->last) {
+  const bool other_has_lower_term = other_term.number < own_term.number;
+  // If `other` has a lower term, this replica has taken over from the master of that term. The takeover becomes final
+  // when this replica commits a change or gets a slave, which clears `previous_terms`.
+  const bool is_takeover_final = other_has_lower_term && !meta.previous_terms;
+  if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
+  if (other_has_lower_term && meta.last_role == role::master && meta.abandoned &&
+      other_term.number <= meta.abandoned->term && other.history.last <= meta.abandoned->last) {
     return {};  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = fork_point(self.history, other.history);
-  const serial must_keep = is_takeover_final ? other.history.replicated : other.history.acknowledged;
-  if (must_keep > fork) {
+  const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
+  if (must_keep_up_to > fork) {
     return fmt::format(
         "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
         "or this one with --force, which discards the missing changes",
-        to_string(other.role), other.name, must_keep, fork, other.name);
+        to_string(other.role), other.name, must_keep_up_to, fork, other.name);
   }
   if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
     return fmt::format(
@@ -147,8 +147,8 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   }
   out.fork = fork_point(slave.history, master.history);
   out.has_tail = slave.history.last > out.fork;
-  // By promoting another replica, the operator gives up changes that only this slave has. The operator does not give up
-  // changes that other replicas have also held.
+  // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
+  // replica. But it must not drop changes that were replicated.
   if (slave.history.replicated > out.fork) {
     out.refused = refusal::lost_acknowledged;
     out.message = fmt::format(
@@ -167,8 +167,9 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     out.kind = meta.last_role == role::master ? start_kind::restart : start_kind::promotion;
   }
   std::uint64_t highest_term = self.history.terms.current().number;
-  serial last_of_others{0};
-  // Running masters come first, because their objections are more helpful than those of their slaves.
+  serial highest_serial_of_others{0};
+  // Only the first conflict is reported. Check serving masters first, because a message that names a master helps the
+  // operator more than one that names its slave.
   std::vector<const self_description*> masters_first;
   for (const auto& other : others) {
     masters_first.insert(is_serving_master(other) ? masters_first.begin() : masters_first.end(), &other);
@@ -179,9 +180,9 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     std::string reason = reason_not_to_start(self, meta, other);
     const bool other_will_step_down = reason.empty() && is_predecessor(other, self);
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
-      // All masters have the same name, so this branch also handles a replaced master that meets its successor. There
-      // `reason` explains the conflict better than the message below. But `reason` may recommend --force, so it is not
-      // used if --force is already set.
+      // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
+      // In that case `reason` explains the conflict better than the message below. But `reason` may recommend --force,
+      // so it is not used if --force is already set.
       if (options.force) reason.clear();
       out.refused = reason.empty() ? fmt::format(
                                          "'{}' is already running, and --force does not stop it. Stop it first, or "
@@ -193,7 +194,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     }
     if (!self.history.has_database() || other.history.database == self.history.database) {
       highest_term = std::max(highest_term, other.history.terms.current().number);
-      last_of_others = std::max(last_of_others, other.history.last);
+      highest_serial_of_others = std::max(highest_serial_of_others, other.history.last);
     }
     if (reason.empty()) continue;
     if (!options.force) {
@@ -210,7 +211,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     out.new_term_number = 1;
   } else if (out.kind == start_kind::promotion || options.force) {
     out.new_term_number = highest_term + 1;
-    if (options.force) out.abandoned = abandoned_history{.term = highest_term, .last = last_of_others};
+    if (options.force) out.abandoned = abandoned_history{.term = highest_term, .last = highest_serial_of_others};
   }
   return out;
 }

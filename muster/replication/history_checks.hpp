@@ -10,8 +10,8 @@
 #include "muster/replication/options.hpp"
 #include "muster/replication/position.hpp"
 
-/// The decisions of replication, as pure functions of the replicas' descriptions. Master and slave call the same
-/// functions, so they refuse each other with the same error message.
+/// Pure functions that compare replicas and decide whether a slave may follow a master, and whether a master may start
+/// or must step down. Master and slave call the same functions, so both report a refusal with the same message.
 namespace muster::replication {
 
 [[nodiscard]] inline bool is_serving_master(const self_description& replica) noexcept {
@@ -24,22 +24,22 @@ struct follow_verdict {
   std::optional<refusal> refused;
   /// Tells the operator why the slave is refused, and what to do.
   std::string message;
-  /// The last change that both have in common; 0 for a slave that has no database yet.
+  /// The last change that slave and master have in common; 0 for a slave that has no database yet.
   serial fork;
   /// The slave holds changes after `fork`. It must save them to a file (a *diverged tail*) and drop them.
   bool has_tail{false};
 };
 
-/// A slave that has no database yet may follow any master. Otherwise the reasons for a refusal are `other_database`,
-/// `lower_term` (of the master), `split_brain`, and `lost_acknowledged` (the master lacks acknowledged changes that
-/// both the slave and another replica have held).
+/// A slave that has no database yet may follow any master. Other slaves may be refused for these reasons:
+/// `other_database`, `lower_term` (the master's term is lower), `split_brain`, and `lost_acknowledged` (the master
+/// lacks acknowledged changes that both the slave and another replica have held).
 [[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
 [[nodiscard]] std::string no_common_version_message(const self_description& left, const self_description& right);
 [[nodiscard]] std::string duplicate_name_message(std::string_view name);
 
-/// The effect of a start as master. A *term* is the period in which one master orders the changes.
+/// What happens when a replica starts as master. A *term* is the period in which one master orders the changes.
 enum class start_kind : std::uint8_t {
   fresh,      ///< there is no database: begins a new one, with term 1
   restart,    ///< the database was a master's: continues its term
@@ -52,33 +52,36 @@ struct start_verdict {
   std::optional<std::string> refused;
   /// Set if --force overrode a refusal; the text gives its reason.
   std::optional<std::string> overridden;
-  /// The element of `others` that caused `refused` or `overridden`.
+  /// The replica that caused `refused` or `overridden`. Points into the `others` argument of `check_start`.
   const self_description* conflicting_replica{nullptr};
   /// The number of the term to begin; nothing for a restart without --force. A forced start always begins a term above
-  /// all known ones, so that its changes cannot be confused with those that it gives up.
+  /// all known ones, so that the master's new changes cannot be confused with the changes that it gives up.
   std::optional<std::uint64_t> new_term_number;
-  /// With a new term and --force: the value for `durable_meta::abandoned`.
+  /// Set if --force begins a new term. The master stores it in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
 };
 
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is
 /// refused if another replica
-/// - runs under the same name and is not a replaced master (--force overrides this only together with `read_only`);
+/// - runs under the same name, unless it is an old master that `self` has replaced;
 /// - is a master, even of another database, that `self` has not replaced;
 /// - has a higher term;
 /// - has the whole history of `self` and further changes, or has acknowledged changes that `self` lacks;
 /// - has a database while `self` has none.
 ///
+/// --force overrides these refusals, but it overrides the first one only in a read-only start.
+///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
 /// term:
 /// - changes that `self` gave up with --force;
-/// - changes that only the master of a lower term has committed, once the term of `self` has a change or a slave.
+/// - changes that only the master of a lower term has committed. This applies once `self` has committed a change or had
+///   a slave in its own term.
 [[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& meta,
                                         const std::vector<self_description>& others, const options& options);
 
-/// Why the running master `self` must step down. It must do so if `other` has a higher term, or is a master with the
-/// same term number as `self`. Nothing if `self` may continue. A master that is still starting or is read-only is no
-/// reason to step down: if it begins to serve, it announces itself immediately.
+/// Returns why the running master `self` must step down, or nothing if it may continue. It must step down if `other`
+/// has a higher term, or is a master with the same term number. A master that is still starting or is read-only is
+/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again.
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
 

@@ -1,5 +1,5 @@
-// Whether a master may start while another master runs, if both have the name "Master". Each promotion to master begins
-// a *term* with a higher number, so a successor has a higher term than its predecessor.
+// Tests whether a master may start while another master runs. Both have the name "Master". Each promotion to master
+// begins a *term* with a higher number, so a successor has a higher term than its predecessor.
 #include "muster/replication/history_checks.hpp"
 
 #include <gtest/gtest.h>
@@ -14,7 +14,7 @@ self_description a_master() {
   out.name = "Master";
   out.role = role::master;
   out.history.database = uuid{{1}};
-  out.history.terms.begin({1, uuid{{2}}}, serial{1});
+  out.history.terms.begin({1, uuid{{2}}}, /*first=*/serial{1});
   return out;
 }
 
@@ -22,7 +22,7 @@ TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_h
   self_description self = a_master();
   self_description successor = self;
   successor.phase = phase::serving;
-  successor.history.terms.begin({2, uuid{{3}}}, serial{1});
+  successor.history.terms.begin({2, uuid{{3}}}, /*first=*/serial{1});
   durable_meta meta{self.history, role::master, {}};
   const auto verdict = check_start(self, meta, {successor}, cluster::defaults("Master", role::master));
   ASSERT_TRUE(verdict.refused);
@@ -33,7 +33,7 @@ TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_h
 TEST(history_checks, for_a_start_beside_a_predecessor_of_the_same_name_lets_the_successor_start) {
   self_description self = a_master();
   self_description predecessor = self;
-  self.history.terms.begin({2, uuid{{3}}}, serial{1});
+  self.history.terms.begin({2, uuid{{3}}}, /*first=*/serial{1});
   const durable_meta meta{self.history, role::master, {}};
   auto options = cluster::defaults("Master", role::master);
   for (const auto old_phase : {phase::stepped_down, phase::serving}) {

@@ -38,7 +38,7 @@ void journal::remember_replica(const replica_info& replica, instant now) {
 }
 
 void journal::mark_term_followed(instant now) {
-  // `previous_terms` allows undoing a promotion. A term that has had a slave cannot be undone.
+  // `previous_terms` allows undoing this master's term. A slave now depends on the term, so clear `previous_terms`.
   if (!std::exchange(meta_.previous_terms, std::nullopt)) return;
   if (pending_) pending_->after.previous_terms.reset();
   mark_dirty(now);
@@ -70,8 +70,8 @@ commit journal::begin(commit out, durable_meta after, std::vector<log_entry> ent
 commit journal::begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                               serial slaves_need_after) {
   // If another replica is promoted to master, this replica must drop the changes that it alone holds (a
-  // `diverged_tail`). The log keeps those changes, so that they can be saved to a file first. It does not keep them
-  // if no other replica has ever held any change of this database.
+  // `diverged_tail`). The log keeps those changes, so that they can be saved to a file first. The exception is a
+  // database that has never been replicated: its log is trimmed as usual.
   const serial replicated = after.history.replicated;
   const bool was_ever_replicated = replicated > serial{0};
   commit out;

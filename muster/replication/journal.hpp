@@ -28,36 +28,38 @@ class journal {
   [[nodiscard]] const durable_meta& meta() const noexcept { return meta_; }
   [[nodiscard]] const replication::history& history() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
-  /// The value that the acknowledged serial will have when the step in progress is durable.
+  /// The value that `history().acknowledged` will have when the step in progress is durable.
   [[nodiscard]] serial pending_acknowledged() const noexcept {
     const serial current = meta_.history.acknowledged;
     return pending_ ? std::max(current, pending_->after.history.acknowledged) : current;
   }
-  /// A step is in progress, so no other one may begin.
+  /// Whether a step is in progress. No other step may begin meanwhile.
   [[nodiscard]] bool busy() const noexcept { return pending_.has_value(); }
 
   /// Records that the changes up to `upto` may be reported as successful to those who proposed them. A lower value than
   /// before has no effect.
   void advance_acknowledged(serial upto, instant now);
-  /// Another replica also holds all changes up to `upto`. A lower value than before has no effect.
+  /// Records that another replica also holds all changes up to `upto`. A lower value than before has no effect.
   void advance_replicated(serial upto, instant now);
   /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
-  /// because the next start needs it and it rarely changes.
+  /// because the replica needs it after a restart and it rarely changes.
   void remember_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
   /// stay in this replica's history, even if this replica restarts as a slave (see
   /// `durable_meta::previous_terms`).
   void mark_term_followed(instant now);
-  /// When to begin a step that stores the values recorded above; `instant_never` if all are stored.
+  /// When to begin a step that stores what the four functions above have recorded. Returns `instant_never` if all of it
+  /// is stored, or if a step is in progress.
   [[nodiscard]] instant flush_due() const noexcept;
 
   /// These functions begin a step. `after` is the metadata that the step stores: pass a modified copy of `meta()`.
-  /// `slaves_need_after` is the serial after which a slave still needs the log.
+  /// Slaves still need the log entries whose numbers are above `slaves_need_after`.
   [[nodiscard]] commit begin_changes(std::vector<log_entry> entries, std::vector<row_write> rows, durable_meta after,
                                      serial slaves_need_after);
   [[nodiscard]] commit begin_meta(durable_meta after);
-  /// These two store a snapshot; see `commit::kind`. `is_first` marks the snapshot's first step. `recent` becomes the
-  /// new log.
+  /// A snapshot is stored in several steps: `begin_replacement_rows` adds rows to a replacement database, and
+  /// `begin_replacement_swap` switches to it. `is_first` marks the snapshot's first step. `recent`
+  /// becomes the new log.
   [[nodiscard]] commit begin_replacement_rows(bool is_first, std::vector<row_write> rows);
   [[nodiscard]] commit begin_replacement_swap(bool is_first, durable_meta after, std::vector<log_entry> recent);
 
@@ -71,10 +73,10 @@ class journal {
     durable_meta after;
     std::vector<log_entry> entries;
     serial trim_below;
-    bool was_dirty{false};
+    bool was_dirty{false};  ///< a flush was scheduled when this step began
   };
 
-  /// Sets `flush_due` to `flush_at`, unless it is earlier already.
+  /// Makes a flush due at `flush_at` at the latest.
   void mark_dirty(instant flush_at);
   commit begin(commit out, durable_meta after, std::vector<log_entry> entries);
 
@@ -82,7 +84,7 @@ class journal {
   durable_meta meta_;
   change_log log_;
   std::optional<step> pending_;
-  std::optional<instant> flush_at_;  ///< set while a value here is newer than in the store
+  std::optional<instant> flush_at_;  ///< set while `meta_` has a value that no step has stored
 };
 
 }  // namespace muster::replication

@@ -13,7 +13,7 @@ void leader::start(instant now) {
   shared_.phase = shared_.options.read_only ? phase::read_only : phase::serving;
   shared_.trouble.clear();
   batch_changes_max_ = shared_.options.batch_changes_max;
-  search_due_ = now;  // announce this master immediately, because slaves may search only at long intervals
+  search_due_ = now;  // a search announces this master, so slaves need not wait for their own next search
   shared_.report(event_kind::master_serving, shared_.options.name,
                  fmt::format("'{}' is the master in term {} with {} changes{}", shared_.options.name,
                              shared_.history().terms.current(), shared_.history().last,
@@ -66,18 +66,18 @@ void leader::search_for_masters(instant now) {
 }
 
 instant leader::batch_due() const {
-  // A large commit costs each replica about as much as a small one, and slaves handle one batch at a time.
-  // Without a delay, callers would split into two groups: one proposes while the other waits for its answers. That
-  // doubles the commits on every replica. So new proposals wait until the slaves have acknowledged the previous batch.
-  // Then they wait a little longer, so that the callers who were just answered can add their next proposals to the same
-  // batch.
+  // A large commit costs each replica about as much as a small one, and slaves handle one batch at a time. If the
+  // master committed as early as possible, callers would split into two groups: one proposes while the other waits for
+  // its answers. That would double the commits on every replica. So new proposals wait until the slaves have
+  // acknowledged the previous batch. Then they wait a little longer, so that the callers who were just answered can add
+  // their next proposals to the same batch.
   if (!slaves_.answers_wait_for_slaves() || proposals_.queued_count() >= batch_changes_max_) return instant::min();
   if (proposals_.committed_count() > 0) {
     // New proposals wait for at most `batch_wait_max`, even if a slave does not answer. `log_shipper` has its own time
     // limits for dropping such a slave.
     return batch_ship_time_ + shared_.options.batch_wait_max;
   }
-  return proposals_.queued_count() < expected_after_answer_ ? gather_until_ : instant::min();
+  return proposals_.queued_count() < expected_proposals_ ? gather_until_ : instant::min();
 }
 
 void leader::begin_batch(instant now) {
@@ -91,7 +91,7 @@ void leader::begin_batch(instant now) {
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
-    after.previous_terms.reset();  // a term with a change cannot be undone
+    after.previous_terms.reset();  // once this master commits a change, its term can no longer be undone
     if (!slaves_.answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
       // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
       after.history.acknowledged = after.history.last;
@@ -133,13 +133,13 @@ void leader::handle_committed(const result<void>& outcome, instant now) {
 void leader::advance(instant now) {
   if (!shared_.is_master_now()) return;
   const std::size_t active_slaves = slaves_.active_count();
-  if (active_slaves < std::exchange(last_active_count_, active_slaves)) {
+  if (active_slaves < std::exchange(last_active_slave_count_, active_slaves)) {
     // A slave has left and may follow another master now, so search for other masters soon.
     constexpr duration search_interval_min = std::chrono::seconds{1};
     search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
   }
   if (is_verifying_) return;
-  const serial matched = slaves_.matched_by_all();
+  const serial held_by_all_slaves = slaves_.matched_by_all();
   if (shared_.phase == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
     // former slave, whose last changes may never have been acknowledged.
@@ -147,17 +147,18 @@ void leader::advance(instant now) {
     return;
   }
   if (active_slaves >= shared_.options.active_slaves_min) {
-    shared_.journal.advance_acknowledged(matched, now);
-    if (active_slaves > 0) shared_.journal.advance_replicated(matched, now);
+    shared_.journal.advance_acknowledged(held_by_all_slaves, now);
+    if (active_slaves > 0) shared_.journal.advance_replicated(held_by_all_slaves, now);
     answer_callers(now);
     return;
   }
   // Too few slaves are active, so no further change may be acknowledged.
   answer_callers(now);
   proposals_.release_failed(
-      matched, {errc::outcome_unknown,
-                fmt::format("the change is stored here, but only {} of {} required slaves are active and have it",
-                            active_slaves, shared_.options.active_slaves_min)});
+      held_by_all_slaves,
+      {errc::outcome_unknown,
+       fmt::format("the change is stored here, but only {} of {} required slaves are active and have it", active_slaves,
+                   shared_.options.active_slaves_min)});
 }
 
 void leader::answer_callers(instant now) {
@@ -165,7 +166,7 @@ void leader::answer_callers(instant now) {
     // The next batch waits for further changes from the callers who were just answered, but at most half as long as the
     // last batch took. A caller that sends no further change then costs the others little time.
     gather_until_ = now + std::min((now - batch_start_time_) / 2, shared_.options.gather_time_max);
-    expected_after_answer_ = answered_count + proposals_.queued_count();
+    expected_proposals_ = answered_count + proposals_.queued_count();
   }
 }
 

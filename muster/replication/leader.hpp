@@ -15,8 +15,9 @@
 
 namespace muster::replication {
 
-/// The work of a started master. It commits proposals in batches, answers callers once the slaves hold their changes,
-/// and steps down permanently when it learns that another master has taken over.
+/// The part of a replica that acts as master. It commits proposals (the changes that callers request) in batches, and
+/// answers callers once the slaves hold their changes. It steps down permanently when it learns that another master has
+/// taken over.
 class leader {
  public:
   leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
@@ -24,12 +25,13 @@ class leader {
   /// Begins to accept changes. This master's term (its numbered period as master) must already be stored on disk.
   void start(instant now);
   void handle_proposal(ticket id, bytes change);
+  /// A barrier changes nothing. It is answered once all earlier changes are acknowledged.
   void handle_barrier(ticket id, instant now);
-  /// The outcome of the batch's commit.
+  /// Called when the store has committed the current batch, or has failed to.
   void handle_committed(const result<void>& outcome, instant now);
   /// Called after this process was paused for so long that its slaves may follow another master by now. The leader asks
-  /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, it commits and
-  /// answers nothing.
+  /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, the leader
+  /// neither commits changes nor answers callers.
   void verify_still_master(instant now);
   void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
@@ -55,26 +57,28 @@ class leader {
   void answer_callers(instant now);
   void step_down(const self_description& other, const std::string& reason, instant now);
   void search_for_masters(instant now);
-  /// Reports another master once, not at each of its messages.
+  /// Reports that another master exists. Does nothing if the previous report was about the same master.
   void report_other_master(const std::string& name, std::string text);
 
   shared_state& shared_;
   log_shipper& slaves_;
   proposals proposals_;
-  /// When to search for other masters again. A search also announces this master. The answers go to `observe`.
+  /// When to search for other masters again. A search also announces this master to the other replicas. Their answers
+  /// arrive in `observe`.
   instant search_due_{instant_never};
   discovery search_;
   instant last_search_time_{};
-  std::size_t last_active_count_{0};
+  std::size_t last_active_slave_count_{0};
   bool is_verifying_{false};  ///< `verify_still_master` was called, and `search_` is not over yet
   bool storage_failure_reported_{false};
   instant batch_ship_time_{};   ///< when the newest batch was sent to the slaves
   instant batch_start_time_{};  ///< when the newest batch began
   /// Callers that were just answered often propose another change. The next batch waits for them until this time, or
-  /// until `expected_after_answer_` proposals are queued.
+  /// until `expected_proposals_` proposals are queued.
   instant gather_until_{};
-  std::size_t expected_after_answer_{0};
-  /// Falls to 1 after a failed commit, so that a change which frees space can succeed alone. Doubles with each success.
+  std::size_t expected_proposals_{0};
+  /// The size limit of the next batch. It falls to 1 after a failed commit: if the disk is full, a change that frees
+  /// space may still succeed alone. It doubles with each successful commit.
   std::size_t batch_changes_max_{1};
   std::string reported_master_;
 };

@@ -8,12 +8,12 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// A master M with active slaves A, B …
+/// A cluster with a serving master "M" and the given slaves, which have all caught up (are *active*).
 class running_cluster : public cluster {
  public:
-  explicit running_cluster(const std::vector<std::string>& slaves, std::size_t active_min = 0) {
+  explicit running_cluster(const std::vector<std::string>& slaves, std::size_t active_slaves_min = 0) {
     options master = defaults("M", role::master);
-    master.active_slaves_min = active_min;
+    master.active_slaves_min = active_slaves_min;
     start(master);
     EXPECT_TRUE(run_until([&] { return is("M", phase::serving); }, seconds{5}));
     for (const auto& name : slaves) {
@@ -42,16 +42,16 @@ TEST(leader, without_slaves_marks_a_change_acknowledged_in_the_same_commit) {
 
 TEST(leader, commits_waiting_proposals_together_and_a_lone_one_immediately) {
   running_cluster grid{{}};
-  const int steps_before = grid.at("M").disk.steps;
+  const int commits_before = grid.at("M").disk.steps;
   grid.propose("M", "lone=1");
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before + 1);
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 1);
   std::vector<std::string> changes;
   changes.reserve(128);
   for (int i = 0; i < 128; ++i) {
     changes.push_back(fmt::format("k{}=v", i));
   }
   const auto tickets = grid.propose_together("M", changes);
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before + 2);
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 2);
   for (std::size_t i = 0; i < tickets.size(); ++i) {
     EXPECT_EQ(*grid.answer("M", tickets[i]), serial{2 + i});
   }
@@ -124,22 +124,22 @@ TEST(leader, batches_proposals_that_arrive_while_the_slaves_work_on_a_batch) {
   grid.propose("M", "b=1");
   const auto third = grid.propose("M", "c=1");
   EXPECT_EQ(grid.at("M").replica->history().last, serial{1});
-  const int steps_before = grid.at("M").disk.steps;
+  const int commits_before = grid.at("M").disk.steps;
   grid.resume("A");
   ASSERT_TRUE(grid.run_until([&] { return grid.is_answered(third); }, milliseconds{100}));
   EXPECT_TRUE(grid.is_answered(first));
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before + 1);
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 1);
 }
 
 TEST(leader, waits_briefly_for_the_next_changes_of_the_callers_that_it_has_just_answered) {
   running_cluster grid{{"A"}};
   const auto tickets = grid.propose_together("M", {"a=1", "b=1"});
   ASSERT_TRUE(grid.run_until([&] { return grid.is_answered(tickets.back()); }, milliseconds{100}));
-  const int steps_before = grid.at("M").disk.steps;
+  const int commits_before = grid.at("M").disk.steps;
   grid.propose("M", "c=1");
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before);
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before);
   grid.propose("M", "d=1");
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before + 1) << "both callers have proposed again";
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 1) << "both callers have proposed again";
 }
 
 TEST(leader, waits_for_more_proposals_no_longer_than_the_time_limit) {
@@ -178,7 +178,7 @@ TEST(leader, is_delayed_by_a_paused_slave_only_once_and_within_the_time_limit) {
 TEST(leader, is_not_held_up_by_a_slave_that_answers_in_time_but_falls_behind) {
   cluster grid;
   auto options = cluster::defaults("M", role::master);
-  options.message_bytes_max = 10;  // one change in a message
+  options.message_bytes_max = 10;  // so small that a message holds only one change
   grid.start(options);
   ASSERT_TRUE(grid.run_until([&] { return grid.is("M", phase::serving); }, seconds{5}));
   grid.start(cluster::defaults("A", role::slave));
@@ -266,9 +266,9 @@ TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
   grid.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
   grid.propose_together("M", {"b=1", "c=1"});
   grid.at("M").disk.commit_error.reset();
-  const int steps_before = grid.at("M").disk.steps;
+  const int commits_before = grid.at("M").disk.steps;
   grid.propose_together("M", {"a=", "b=1", "c=1"});  // "a=" erases the key
-  EXPECT_EQ(grid.at("M").disk.steps, steps_before + 2) << "first one alone, then two";
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 2) << "first one alone, then two";
 }
 
 TEST(leader, ends_when_the_storage_fails) {
@@ -319,7 +319,7 @@ TEST(leader, completes_a_barrier_after_all_earlier_proposals) {
 }
 
 TEST(leader, refuses_changes_below_the_minimum_of_active_slaves) {
-  running_cluster grid{{"A"}, /*active_min=*/1};
+  running_cluster grid{{"A"}, /*active_slaves_min=*/1};
   ASSERT_TRUE(grid.run_until([&, ticket = grid.propose("M", "a=1")] { return grid.is_answered(ticket); }, seconds{1}));
   grid.crash("A");
   const auto refused = grid.propose("M", "b=1");
@@ -328,7 +328,7 @@ TEST(leader, refuses_changes_below_the_minimum_of_active_slaves) {
 }
 
 TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
-  running_cluster grid{{"A"}, /*active_min=*/1};
+  running_cluster grid{{"A"}, /*active_slaves_min=*/1};
   grid.pause("A");
   const auto ticket = grid.propose("M", "a=1");
   grid.crash("A");
@@ -338,7 +338,7 @@ TEST(leader, reports_an_unknown_outcome_if_too_few_slaves_hold_a_change) {
 }
 
 TEST(leader, accepts_a_new_slave_after_a_restart_even_if_lack_of_space_has_shortened_its_log) {
-  running_cluster grid{{"A"}, /*active_min=*/1};
+  running_cluster grid{{"A"}, /*active_slaves_min=*/1};
   grid.at("M").disk.is_short_of_space = true;
   grid.pause("A");
   for (const auto* change : {"a=1", "b=1", "c=1"}) {
@@ -392,11 +392,11 @@ TEST(leader, sends_the_acknowledged_serial_to_slaves_and_all_persist_it_when_idl
 TEST(leader, does_not_write_when_nothing_happens) {
   running_cluster grid{{"A"}};
   grid.run(seconds{5});
-  const int master_steps = grid.at("M").disk.steps;
-  const int slave_steps = grid.at("A").disk.steps;
+  const int master_commits = grid.at("M").disk.steps;
+  const int slave_commits = grid.at("A").disk.steps;
   grid.run(seconds{60});
-  EXPECT_EQ(grid.at("M").disk.steps, master_steps);
-  EXPECT_EQ(grid.at("A").disk.steps, slave_steps);
+  EXPECT_EQ(grid.at("M").disk.steps, master_commits);
+  EXPECT_EQ(grid.at("A").disk.steps, slave_commits);
 }
 
 TEST(leader, in_read_only_mode_takes_no_changes_and_keeps_slaves_from_synchronizing) {
