@@ -105,17 +105,17 @@ replication::ticket replication_driver::add_waiter(waiter caller) {
 }
 
 bool replication_driver::is_no_op(const catalog::change& change) const {
-  // A queued proposal could alter the state first, so the answer is certain only if none is queued.
-  const bool is_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
-  return is_next && catalog::changes_nothing(machine_.published(), change);
+  // A queued proposal would be applied first, and `change` might then have an effect after all.
+  const bool is_applied_next = replica_->accepts_changes() && !replica_->has_queued_proposals();
+  return is_applied_next && catalog::changes_nothing(machine_.published(), change);
 }
 
 void replication_driver::propose(const catalog::change& change, change_done done) {
   const auto now = strand_.now();
   const auto ticket = add_waiter({.done = std::move(done), .start_time = now});
   if (is_no_op(change)) {
-    // The change has no effect on this replica's state, but a slave may not have that state yet. The barrier delays the
-    // answer until all active slaves have it.
+    // This replica already has the state that the caller asks for, but a slave may still lag. The barrier delays the
+    // answer until all active slaves have that state.
     replica_->handle_barrier(ticket, now);
   } else {
     replica_->handle_proposal(ticket, catalog::encode(change), now);
@@ -123,9 +123,9 @@ void replication_driver::propose(const catalog::change& change, change_done done
 }
 
 void replication_driver::barrier(std::function<void()> done) {
-  // A barrier waits for all earlier proposals. A slave refuses it, which is fine: a slave has no proposals to wait for.
+  // A barrier waits for all earlier proposals. On a slave it fails, but there are no proposals to wait for there.
   auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
-  replica_->handle_barrier(add_waiter({.done = std::move(ignore_outcome), .is_change = false}), strand_.now());
+  replica_->handle_barrier(add_waiter({.done = std::move(ignore_outcome), .is_proposal = false}), strand_.now());
 }
 
 void replication_driver::handle_message(replication::peer_id from, replication::message message) {
@@ -159,7 +159,7 @@ void replication_driver::answer(std::vector<replication::completion> completions
     if (found == waiters_.end()) continue;
     auto entry = std::move(found->second);
     waiters_.erase(found);
-    if (entry.is_change) metrics_.count_answer(completion.outcome, strand_.now() - entry.start_time);
+    if (entry.is_proposal) metrics_.count_answer(completion.outcome, strand_.now() - entry.start_time);
     entry.done(std::move(completion.outcome));
   }
 }

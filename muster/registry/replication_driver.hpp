@@ -19,8 +19,8 @@
 
 namespace muster::registry {
 
-/// Owns the replication core (`replication::replica`, which does no I/O) and the catalog. It performs the I/O that the
-/// core asks for through `ports`, and answers the callers that wait for their changes. Use it only on the strand.
+/// Owns the replication core (`replication::replica`, which does no I/O) and the catalog. It performs the core's
+/// *effects* (sending messages, writing commits), and answers waiting callers. Use it only on the strand.
 class replication_driver {
  public:
   struct ports {
@@ -32,7 +32,7 @@ class replication_driver {
     replica_metrics& metrics;
   };
 
-  /// The hooks learn of a change before the caller that proposed it gets its answer.
+  /// `on_state` is called for a change before the proposer of that change gets its answer.
   struct hooks {
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
@@ -41,7 +41,7 @@ class replication_driver {
 
   using change_done = std::function<void(result<replication::serial>)>;
 
-  /// `trace_level` selects which messages between replicas the log shows (replica_trace.hpp).
+  /// `trace_level` selects which messages between replicas are logged (see `trace_of`).
   replication_driver(ports dependencies, int trace_level, std::uint64_t seed);
 
   /// Loads the store and builds the core. Call it once, before any other function. It calls no hook.
@@ -51,12 +51,12 @@ class replication_driver {
   [[nodiscard]] const replication::replica& replica() const noexcept { return *replica_; }
   [[nodiscard]] catalog_machine& machine() noexcept { return machine_; }
   [[nodiscard]] const catalog_machine& machine() const noexcept { return machine_; }
-  /// See `published_state::is_serving`.
+  /// Whether this replica has a database and has completed its start, so that it may answer clients.
   [[nodiscard]] bool is_serving() const;
 
   /// Whether a change is certain to have no effect if it is proposed now.
   [[nodiscard]] bool is_no_op(const catalog::change& change) const;
-  /// Gives the same answers as `service::propose`.
+  /// `done` gets the change's serial once all active replicas have the change, or an error (see `service::propose`).
   void propose(const catalog::change& change, change_done done);
   /// Calls `done` once every earlier change is either visible on every active replica or refused.
   void barrier(std::function<void()> done);
@@ -65,7 +65,7 @@ class replication_driver {
   void tick(instant now);
   /// Performs effects until the core has no more.
   void perform_effects();
-  /// Answers the waiting callers and drops all other effects. Use it after the core has stopped.
+  /// Takes the core's effects, but performs only the answers to callers. Use it after the core has stopped.
   void answer_callers();
 
  private:
@@ -73,7 +73,7 @@ class replication_driver {
   struct waiter {
     change_done done;
     instant start_time{};
-    bool is_change{true};
+    bool is_proposal{true};
   };
 
   replication::ticket add_waiter(waiter caller);

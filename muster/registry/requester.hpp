@@ -6,7 +6,7 @@
 
 namespace muster::registry {
 
-/// Who has sent a request. A server that registers an adapter has no session, so it has only an address.
+/// The sender of a request. If it has no session, like a server that registers an adapter, only `address` is set.
 struct requester {
   session::session_id id{};
   std::string user{};

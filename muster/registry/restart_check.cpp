@@ -11,7 +11,7 @@
 namespace muster::registry {
 namespace {
 
-bool is_stopped(const deployment::grid_state& grid, const descriptor::server_entry& server) {
+bool is_known_to_be_stopped(const deployment::grid_state& grid, const descriptor::server_entry& server) {
   if (grid.nodes.find(server.node) == nullptr) return false;
   const auto* report = grid.servers.find(server.id);
   return report == nullptr || report->status.state == node_protocol::server_state::inactive;
@@ -26,13 +26,15 @@ result<void> check_no_restart(const published_state& state, std::string_view app
   std::vector<catalog::row> rows;
   if (auto applied = catalog::apply(after, change, state.serial.value() + 1, rows); !applied) return applied;
 
+  // `owned` holds the application's servers and other entries that are in effect.
   const auto& old_contents = *before.find_application(application)->owned;
   const auto difference = descriptor::difference_of(old_contents, *after.find_application(application)->owned);
   std::vector<std::string> servers_to_stop;
   for (const auto& server : old_contents.servers) {
     if (std::ranges::binary_search(difference.restarted, server.id)) {
       servers_to_stop.push_back(fmt::format("`{}'", server.id));
-    } else if (std::ranges::binary_search(difference.removed, server.id) && !is_stopped(state.nodes, server)) {
+    } else if (std::ranges::binary_search(difference.removed, server.id) &&
+               !is_known_to_be_stopped(state.nodes, server)) {
       servers_to_stop.push_back(
           fmt::format("`{}' (removed, and not known to be inactive on node `{}')", server.id, server.node));
     }

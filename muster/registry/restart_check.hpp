@@ -8,11 +8,11 @@
 
 namespace muster::registry {
 
-/// Checks that `change`, a sync or update of `application`, stops none of its servers. Otherwise it fails with
-/// `conflict`, and the message names those servers. Other errors are those of `catalog::apply`.
+/// Fails with `conflict` if `change` would stop servers of `application`; the error message names them. `change` must
+/// be a sync or an update of that application. Also returns the errors of `catalog::apply`.
 ///
-/// As in Ice 3.7, a change that needs a restart is refused even for an inactive server, and a server may be removed
-/// only if its node reports it as stopped.
+/// As in Ice 3.7, a change that needs a restart of a server is refused even if that server is inactive. A server may
+/// be removed only if its node is connected and does not run it.
 [[nodiscard]] result<void> check_no_restart(const published_state& state, std::string_view application,
                                             const catalog::change& change);
 

@@ -93,8 +93,8 @@ void service::stop(std::function<void()> done) {
 
 void service::turn() {
   if (is_stopped_) {
-    // A call that was accepted before the stop can reach the strand after the stop. It needs an answer, because the Ice
-    // run time waits for it.
+    // A request that Ice dispatched before the stop can reach the strand after the stop. Answer it, because Ice waits
+    // for the answer.
     driver_.answer_callers();
     nodes_.turn(current(), driver_.replica().history());
     observers_.turn();
@@ -108,8 +108,8 @@ void service::turn() {
   publisher_.republish_if_trouble_changed();
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) publisher_.republish();
-  // `nodes_.turn` marks the nodes that are expected to report soon. It runs before `on_serving` admits clients, so that
-  // even the first client's request waits for such a node instead of failing.
+  // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
+  // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   if (starts_serving) {
@@ -125,6 +125,7 @@ void service::turn() {
 void service::serve_observers() {
   using observation::topic;
   observers_.turn();
+  // A *step* is the state after a single change within a batch. Only observers need the steps.
   const auto& feed = observers_.feed();
   driver_.machine().set_keeps_steps(feed.is_observed(topic::applications) || feed.is_observed(topic::adapters) ||
                                     feed.is_observed(topic::objects));
@@ -193,7 +194,7 @@ void service::shut_down_replica(const requester& caller, const std::string& name
     audit_.add({caller, "shut_down_replica", name});
     if (slave) peers_.shut_down(*slave);
     done({});
-    if (name == name_) listener_.on_exit_required({});
+    if (name == name_) listener_.on_exit_required(/*reason=*/{});
   });
 }
 
@@ -212,7 +213,7 @@ void service::handle_discovery_complete(std::uint64_t round) {
 
 void service::handle_shut_down(replication::peer_id from) {
   strand_.post([this, from] {
-    if (driver_.replica().master_peer() == from) listener_.on_exit_required({});
+    if (driver_.replica().master_peer() == from) listener_.on_exit_required(/*reason=*/{});
   });
 }
 

@@ -28,15 +28,15 @@ struct service_options {
   std::string instance_name;
   replica_endpoints own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
   bool dynamic_registration{false};
-  replication::options replication;  ///< its `endpoints` are filled in from `own_endpoints`
+  replication::options replication;  ///< `service::make` sets its `endpoints` from `own_endpoints`
   session::session_options sessions;
-  deployment::options nodes{};  ///< its `replica_name` is filled in from `replication`
-  int replica_trace{0};  ///< the level that selects which messages between replicas the log shows (replica_trace.hpp)
-  std::size_t observer_queue_max{50'000};
+  deployment::options nodes{};             ///< `service::make` sets its `replica_name` to `replication.name`
+  int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
+  std::size_t observer_queue_max{50'000};  ///< an observer with more queued changes is dropped
 };
 
-/// The process that contains the service implements this interface, and is told through it when to serve and when to
-/// end. Called on the strand; must not block.
+/// Tells the process that runs the service when to admit clients and when to exit. The functions are called on the
+/// strand and must not block.
 class listener {
  public:
   listener() = default;
@@ -44,18 +44,17 @@ class listener {
   listener& operator=(const listener&) = delete;
   virtual ~listener() = default;
 
-  /// `published_state::is_serving` has become true, so the process may open the client endpoints. Called once.
+  /// The replica has a database and has completed its start, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
   /// The process must end. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot serve
   /// correctly any more, and `reason` says why and what to do.
   virtual void on_exit_required(std::string reason) = 0;
 };
 
-/// One replica of the registry. It connects its parts to each other and to the outside world (`ports`), and runs them
-/// all on one strand.
+/// One replica of the registry. It runs all its components on one strand.
 ///
-/// Any thread may read: `current()` returns an immutable state and never waits. Any thread may propose a change or make
-/// a registration. The callback of such a call runs exactly once, usually on the strand, and must not block.
+/// Any thread may read: `current()` returns an immutable state and never waits. Any thread may call `propose` and the
+/// `register_*` functions. The callback of such a call runs exactly once, usually on the strand, and must not block.
 class service {
  public:
   struct ports {
@@ -90,8 +89,8 @@ class service {
   [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept { return publisher_.current(); }
 
   /// Proposes a change. Once it is durable here and visible on every active replica, `done` gets its serial number.
-  /// Errors: the catalog's refusals, `not_master` (names the master), `unavailable`, `limit_exceeded`, `storage_full`,
-  /// `outcome_unknown`.
+  /// Errors: those of `catalog::apply`, `not_master` (names the master), `unavailable`, `limit_exceeded`,
+  /// `storage_full`, `outcome_unknown`.
   void propose(catalog::change change, change_done done);
   /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
   void barrier(std::function<void()> done);
@@ -110,21 +109,21 @@ class service {
   /// Passes a copy of the replication core's status to `done`, for administrators.
   void describe(std::function<void(replication::status)> done);
 
-  /// Replaces this replica's own endpoints and announces them to the other replicas. The client endpoints, for example,
-  /// are known only after the process has opened them.
+  /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
+  /// example, after it has opened the client endpoints.
   void set_endpoints(replica_endpoints endpoints);
 
-  /// Shuts down this replica's process, or that of an active slave, by name. `not_found` for any other name.
+  /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
   void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
 
   // The transport calls these, from any thread.
   void handle_message(replication::peer_id from, replication::message message);
   void handle_peer_gone(replication::peer_id peer);
   void handle_discovery_complete(std::uint64_t round);
-  /// A slave forwards a registration. It is refused unless this peer is an active slave of this master.
+  /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
-  /// This slave's master asks this process to shut down. A request from any other peer is ignored.
+  /// Shuts this process down if `from` is this replica's master.
   void handle_shut_down(replication::peer_id from);
 
  private:

@@ -40,8 +40,8 @@ void session_registry::keep_alive(session::session_id id, done answer) {
   auto shared_answer = std::make_shared<done>(std::move(answer));
   auto posted = strand_.try_post([this, id, shared_answer] {
     const auto now = strand_.now();
-    // The table refuses a keep-alive for an overdue session. A session with an `on_timeout` callback must survive its
-    // timeout, so let `tick` restart that timeout first.
+    // The table refuses a keep-alive once the session's time has run out. But a session with an `on_timeout` callback
+    // must survive that. `tick` restarts the timeout of such sessions, so call it first.
     tick(now);
     (*shared_answer)(table_.keep_alive(id, now));
   });
@@ -55,14 +55,14 @@ void session_registry::renew(std::vector<session::session_id> ids) {
 }
 
 void session_registry::destroy(session::session_id id, done answer) {
-  // Ending a session frees memory, so use `post`, which works even while the strand's queue is full.
+  // Unlike `try_post`, `post` ignores the queue limit. An overloaded replica should still end sessions, to free memory.
   auto shared_answer = std::make_shared<done>(std::move(answer));
   const bool posted = strand_.post([this, id, shared_answer] {
     auto info = table_.destroy(id);
-    if (info) end(*info);
+    if (info) handle_ended(*info);
     (*shared_answer)(info ? result<void>{} : fail(std::move(info).error()));
   });
-  if (!posted) (*shared_answer)({});  // success: the shutdown ends all sessions
+  if (!posted) (*shared_answer)({});  // the strand has shut down, so report that the session has ended
 }
 
 void session_registry::acquire_lock(session::session_id id, lock_done answer) {
@@ -89,12 +89,12 @@ void session_registry::when_not_locked(session::session_id id, task on_allowed,
 }
 
 void session_registry::tick(instant now) {
-  const auto notify_and_spare = [this](session::session_id id) {
+  const auto survives_timeout = [this](session::session_id id) {
     const auto& on_timeout = requests_.at(id.value()).on_timeout;
     if (on_timeout) on_timeout();
     return static_cast<bool>(on_timeout);
   };
-  for (const auto& session : table_.expire(now, notify_and_spare)) end(session);
+  for (const auto& session : table_.expire(now, survives_timeout)) handle_ended(session);
 }
 
 void session_registry::close() {
@@ -102,11 +102,11 @@ void session_registry::close() {
   std::vector<session::session_id> ids;
   table_.for_each([&](const session::session_info& session) { ids.push_back(session.id); });
   for (const auto id : ids) {
-    if (const auto info = table_.destroy(id)) end(*info);
+    if (const auto info = table_.destroy(id)) handle_ended(*info);
   }
 }
 
-void session_registry::end(const session::session_info& session) {
+void session_registry::handle_ended(const session::session_info& session) {
   lock_.session_ended(session.id);
   metrics_.sessions[metric_label_of(session.kind)].set_count(table_.size(session.kind));
   const auto found = requests_.find(session.id.value());

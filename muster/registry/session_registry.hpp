@@ -36,13 +36,13 @@ class session_registry {
     std::function<void()> on_timeout{};
   };
 
-  /// `limit_exceeded` if this replica has too many sessions. `answer` runs before anything can end the session.
+  /// Fails with `limit_exceeded` if this replica has too many sessions. `answer` always runs before `on_ended`.
   void create(request new_request, create_done answer);
-  /// `not_found` if the session has ended.
+  /// Restarts the session's timeout. Fails with `not_found` if the session has ended.
   void keep_alive(session::session_id id, done answer);
   /// Like `keep_alive`, for several sessions and without an answer.
   void renew(std::vector<session::session_id> ids);
-  /// `not_found` if the session had already ended.
+  /// Fails with `not_found` if the session has already ended.
   void destroy(session::session_id id, done answer);
 
   void acquire_lock(session::session_id id, lock_done answer);
@@ -50,13 +50,12 @@ class session_registry {
   /// Runs `on_allowed` on the strand, or `on_denied` if another session holds the lock. A change that `on_allowed`
   /// proposes may still be in progress when another session acquires the lock; `service::barrier` waits for it.
   void when_not_locked(session::session_id id, task on_allowed, std::function<void(session::access_denied)> on_denied);
-  /// The check of `when_not_locked`, for a caller on the strand.
+  /// Fails if another session holds the lock. Call it only on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 
-  /// The strand, for callers that keep their own state for each session.
   [[nodiscard]] executor& strand() const noexcept { return strand_; }
 
-  // The service calls these on the strand.
+  // `registry::service` calls these on the strand.
   void tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
   [[nodiscard]] bool is_open(session::session_id id) const noexcept { return table_.find(id) != nullptr; }
@@ -64,13 +63,13 @@ class session_registry {
   void close();
 
  private:
-  void end(const session::session_info& session);
+  void handle_ended(const session::session_info& session);
 
   executor& strand_;
   metrics::registry_metrics& metrics_;
   session::session_table table_;
   session::update_lock lock_;
-  boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< by session
+  boost::unordered_flat_map<std::uint64_t, request> requests_;  ///< the arguments of `create`, by session id
   bool is_closed_{false};
 };
 

@@ -7,8 +7,8 @@
 
 namespace muster::registry {
 
-/// The interface to the connections to the other replicas. Called on the replica's strand; no function blocks or waits
-/// for a peer. The transport passes incoming messages to the `handle_*` functions of `service`, from any thread.
+/// Connects this replica to the other replicas. Its functions are called on the strand, and never block or wait for a
+/// peer. The transport passes incoming messages to the `handle_*` functions of `service`, from any thread.
 class transport {
  public:
   transport() = default;
@@ -19,18 +19,18 @@ class transport {
   /// Sends the message, or drops it if it cannot be sent. Calls `service::handle_peer_gone` when a peer is gone.
   virtual void send(replication::outgoing message) = 0;
 
-  /// Sends the request to every reachable replica, in parallel and within a time limit. Then it calls
+  /// Asks every reachable replica to describe itself, in parallel and within a time limit. Then calls
   /// `service::handle_discovery_complete`.
   virtual void discover(replication::discover request) = 0;
 
-  /// Forwards a registration from this slave to its master. `done` is called once, on any thread, within the time limit
-  /// that the transport was created with.
+  /// On a slave: forwards a server's registration to the master. `done` is called once, on any thread, within the
+  /// transport's time limit.
   virtual void forward(replication::peer_id master, adapter_registration registration, registration_done done) = 0;
   virtual void forward(replication::peer_id master, process_registration registration, registration_done done) = 0;
 
-  /// Asks a slave of this master to shut down its process.
+  /// On a master: asks a slave to shut down its process.
   virtual void shut_down(replication::peer_id slave) = 0;
-  /// Asks a slave of this master to call one of its admin facets or to read one of its files. Fails with
+  /// On a master: asks a slave to call one of its admin facets or to read one of its files. Fails with
   /// `outcome_unknown` if no answer comes within a time limit.
   virtual void inspect(replication::peer_id slave, const node_protocol::inspection& request,
                        const node_protocol::inspection_done& done) = 0;

@@ -39,7 +39,7 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     if (!shared_.is_master_now()) {
       return objection{refusal::not_ready, fmt::format("master '{}' is starting", self.name)};
     }
-    // As in the stock registry, no slave may copy the data of a read-only master while the operator still inspects it.
+    // As in IceGrid, a read-only master accepts no slaves: the operator wants to inspect its data before it spreads.
     if (shared_.phase == phase::read_only) {
       return objection{refusal::session_unwanted,
                        fmt::format("master '{}' was started with --readonly: slaves can synchronize with it only after "
@@ -80,9 +80,9 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause) {
 }
 
 void log_shipper::handle_open(peer_id from, const open& received, instant now) {
-  if (received.from.incarnation == shared_.incarnation) return;  // this process has reached itself
-  // Each process has at most one session per purpose. A newer attempt replaces the session, and an older one is a late
-  // duplicate. If the same attempt arrives again, our answer was lost.
+  if (received.from.incarnation == shared_.incarnation) return;  // this process sent the message
+  // A process has at most one session per purpose (follow or copy), and numbers its attempts to open it. A higher
+  // number replaces the session. A lower number is a late duplicate. The same number means that our answer was lost.
   for (auto& [id, session] : sessions_) {
     if (session.incarnation != received.from.incarnation || session.purpose != received.purpose) continue;
     if (received.attempt < session.attempt) return;
@@ -117,9 +117,9 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   if (const auto found = join_not_before_.find(slave.info.name); found != join_not_before_.end()) {
     slave.join_not_before = found->second;
   }
-  slave.matched = verdict.fork;
-  // The log may hold more than `log_entries_max` changes. If the slave missed more than that number, a snapshot is
-  // faster, even if the log has all of them.
+  slave.matched = verdict.fork;  // the last change that both have
+  // A slave that has missed more than `log_entries_max` changes gets a snapshot, even if the log happens to hold them
+  // all. The snapshot is faster.
   const std::uint64_t missed = shared_.history().last.value() - verdict.fork.value();
   const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_database() &&
                         !received.wants_snapshot && !verdict.has_tail && missed <= shared_.options.log_entries_max &&

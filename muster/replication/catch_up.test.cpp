@@ -24,8 +24,8 @@ class catch_up : public ::testing::Test {
   bool becomes_active(const std::string& name) {
     return cluster_.run_until([&] { return cluster_.is(name, phase::active); }, seconds{60});
   }
-  void write(const std::string& name, int from, int to) {
-    for (int i = from; i < to; ++i) {
+  void write(const std::string& name, int first_key, int end_key) {
+    for (int i = first_key; i < end_key; ++i) {
       cluster_.propose(name, fmt::format("key{}=value{}", i, i));
     }
     cluster_.run(milliseconds{100});
@@ -36,6 +36,7 @@ class catch_up : public ::testing::Test {
     EXPECT_EQ(cluster_.at(a).replica->history().last, cluster_.at(b).replica->history().last);
     EXPECT_EQ(cluster_.at(a).replica->history().terms, cluster_.at(b).replica->history().terms);
   }
+  int snapshots_installed(const std::string& name) { return cluster_.at(name).machine->installs; }
 
   cluster cluster_;
 };
@@ -57,7 +58,7 @@ TEST_F(catch_up, begins_when_the_master_returns_even_if_the_slave_searches_rarel
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
   cluster_.crash("M");
-  cluster_.run(seconds{60});  // until the pauses between the slave's searches have their maximum length
+  cluster_.run(seconds{60});  // the slave searches for the master, and its back-off reaches the maximum
   start_master();
   EXPECT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::active); }, milliseconds{500}));
 }
@@ -114,7 +115,7 @@ TEST_F(catch_up, a_slave_that_missed_a_few_changes_gets_only_those_changes) {
   write("M", 50, 60);
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_EQ(cluster_.at("A").machine->installs, 0);
+  EXPECT_EQ(snapshots_installed("A"), 0);
   expect_equal("A", "M");
 }
 
@@ -127,7 +128,7 @@ TEST_F(catch_up, a_slave_that_missed_more_than_the_log_holds_gets_a_snapshot) {
   write("M", 50, 100);
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_EQ(cluster_.at("A").machine->installs, 1);
+  EXPECT_EQ(snapshots_installed("A"), 1);
   expect_equal("A", "M");
 }
 
@@ -147,7 +148,7 @@ TEST_F(catch_up, changes_that_come_during_a_snapshot_follow_from_the_log) {
         return cluster_.is("A", phase::active);
       },
       seconds{60}));
-  EXPECT_EQ(cluster_.at("A").machine->installs, 1);
+  EXPECT_EQ(snapshots_installed("A"), 1);
   cluster_.run(seconds{1});
   expect_equal("A", "M");
 }
@@ -169,7 +170,7 @@ TEST_F(catch_up, begins_again_when_the_log_exceeds_its_hard_limit) {
       seconds{5}));
   write("M", 300, 600);
   ASSERT_TRUE(becomes_active("A"));
-  EXPECT_GE(cluster_.at("A").machine->installs, 2);
+  EXPECT_GE(snapshots_installed("A"), 2);
   EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_dropped).find("start of the log"), std::string::npos);
   expect_equal("A", "M");
 }
@@ -182,7 +183,7 @@ TEST_F(catch_up, a_slave_becomes_active_under_constant_load) {
   cluster_.crash("A");
   write("M", 50, 400);
   cluster_.faults.commit_time_max = milliseconds{2};
-  // The next change comes as soon as one is answered, so the log always grows while the slave catches up.
+  // Each answer triggers the next proposal, so the log keeps growing while the slave catches up.
   int i = 1000;
   cluster_.on_answer = [&](cluster::node& node, const completion&) {
     cluster_.propose(node.name, fmt::format("k{}=x", ++i));
@@ -236,17 +237,17 @@ TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_i
   start_master();
   start_slave("A");
   ASSERT_TRUE(becomes_active("A"));
-  cluster_.at("A").machine->poisoned = "b=1";
-  bool is_staged_clean = true;
+  cluster_.at("A").machine->poisoned = "b=1";  // A fails to apply this change
+  bool has_nothing_staged = true;
   cluster_.after_effects = [&](cluster::node& node) {
-    is_staged_clean = is_staged_clean && node.machine->staged == node.machine->published;
+    has_nothing_staged = has_nothing_staged && node.machine->staged == node.machine->published;
   };
   cluster_.propose_together("M", {"a=1", "b=1"});
   cluster_.run(milliseconds{100});
-  EXPECT_TRUE(is_staged_clean) << "the changes before it in the same message are also unstaged";
+  EXPECT_TRUE(has_nothing_staged) << "the changes before it in the same message are also unstaged";
   EXPECT_NE(cluster_.last_event_message("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
-  ASSERT_TRUE(cluster_.run_until(
-      [&] { return cluster_.at("A").machine->installs == 2 && cluster_.is("A", phase::active); }, seconds{10}));
+  ASSERT_TRUE(cluster_.run_until([&] { return snapshots_installed("A") == 2 && cluster_.is("A", phase::active); },
+                                 seconds{10}));
   expect_equal("A", "M");
 }
 
@@ -275,8 +276,8 @@ TEST_F(catch_up, a_dropped_slave_does_not_become_active_again_while_it_lacks_a_c
   ASSERT_TRUE(becomes_active("A") && becomes_active("B"));
   cluster_.propose("M", "a=1");
   cluster_.run(milliseconds{50});
-  // B is paused, so "b=1" stays unacknowledged. A cannot store that change and is dropped. It connects again with all
-  // acknowledged changes, but without "b=1".
+  // B is paused, so "b=1" stays unacknowledged. A cannot store that change and is dropped. When A connects again, it
+  // has all acknowledged changes, but not "b=1".
   cluster_.pause("B");
   cluster_.at("A").disk.commit_error = error{errc::storage_full, "the map is full"};
   cluster_.propose("M", "b=1");
@@ -297,7 +298,8 @@ TEST_F(catch_up, a_former_master_saves_its_unacknowledged_tail_of_changes_before
   ASSERT_TRUE(becomes_active("A"));
   write("M", 0, 10);
   cluster_.run(seconds{2});
-  // The master commits two changes that never reach the slave, so it does not answer their callers.
+  // The master commits two changes that never reach the slave, so it does not answer their callers. These two
+  // changes are its *tail*: the next master lacks them.
   cluster_.pause("A");
   cluster_.propose_together("M", {"lost1=x", "lost2=x"});
   cluster_.crash("M");
@@ -423,7 +425,7 @@ TEST_F(catch_up, initdb_copies_a_replica_and_then_starts_in_its_own_role) {
   ASSERT_TRUE(becomes_active("A"));
   expect_equal("A", "M");
 
-  // Copy from a slave and start as master, once the old master is gone.
+  // The master stops. A new replica, N, copies the database of the slave and starts as master.
   cluster_.stop("M");
   options = cluster::defaults("N", role::master);
   options.initdb_from_replica = "A";

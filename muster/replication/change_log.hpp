@@ -12,14 +12,14 @@
 namespace muster::replication {
 
 /// An in-memory copy of the recent changes in the store. They are numbered without gaps up to the last change of the
-/// database. A slave that missed a few changes catches up from the master's log. A replica that must discard its last
-/// changes, because the master does not have them, first saves them from its own log to a file.
+/// database. A slave that missed a few changes catches up from the master's log. A slave also uses its own log: before
+/// it discards changes that the master lacks, it copies them from that log to a file.
 class change_log {
  public:
-  /// An empty log after change `last`.
+  /// An empty log for a database whose last change is `last`.
   explicit change_log(serial last = serial{0}) noexcept : last_{last} {}
 
-  /// `corrupt` unless the entries are numbered without a gap and end at `last`.
+  /// Fails with `corrupt` unless the entries are numbered without a gap and end at `last`.
   [[nodiscard]] static result<change_log> from_entries(std::vector<log_entry> entries, serial last);
 
   /// The oldest change in the log; next(last()) if the log is empty.
@@ -31,8 +31,8 @@ class change_log {
   /// Whether the log holds all changes after `after`.
   [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return next(after) >= first(); }
 
-  /// Appends the changes after `after` to `out`: at most `count_max` changes and `bytes_max` bytes, but at least one
-  /// change if there is one. The log must reach back to `after`.
+  /// Appends the changes after `after` to `out`: at most `count_max` changes and `bytes_max` bytes. The first change
+  /// is copied even if it exceeds `bytes_max`. `reaches_back_to(after)` must be true.
   void copy_after(serial after, std::size_t bytes_max, std::vector<log_entry>& out,
                   std::size_t count_max = std::numeric_limits<std::size_t>::max()) const;
 
@@ -46,12 +46,11 @@ class change_log {
     std::size_t bytes_hard_max{0};
     serial keep_after;         ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
     serial always_keep_after;  ///< changes after this one are always kept
-    /// An append and its trim together shorten the log by at most this many changes, unless the log exceeds
-    /// `bytes_hard_max`. So a long log that is no longer needed shrinks step by step, and no single commit has to
-    /// erase all of it.
+    /// A commit shortens the log by at most this many changes, unless the log exceeds `bytes_hard_max`. This spreads
+    /// the work of erasing a long log over several commits.
     std::size_t trim_entries_max{1000};
   };
-  /// The serial below which to trim the log after appending `added`, so that it stays within `limits`.
+  /// The oldest change to keep so that the log stays within `limits` after `added` is appended.
   [[nodiscard]] serial trim_point(const bounds& limits, const std::vector<log_entry>& added) const;
 
  private:

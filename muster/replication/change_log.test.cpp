@@ -7,11 +7,13 @@
 namespace muster::replication {
 namespace {
 
-log_entry entry(std::uint64_t number, std::size_t size = 10) { return {serial{number}, shared_bytes{bytes(size, 7)}}; }
+log_entry entry(std::uint64_t number, std::size_t size_bytes = 10) {
+  return {serial{number}, shared_bytes{bytes(size_bytes, 7)}};
+}
 
-change_log filled_log(std::uint64_t from, std::uint64_t to) {
-  change_log out{serial{from - 1}};
-  for (std::uint64_t i = from; i <= to; ++i) {
+change_log filled_log(std::uint64_t first, std::uint64_t last) {
+  change_log out{serial{first - 1}};
+  for (std::uint64_t i = first; i <= last; ++i) {
     out.append(entry(i));
   }
   return out;
@@ -101,7 +103,7 @@ RC_GTEST_PROP(change_log, keeps_its_bounds_and_never_trims_changes_that_it_must_
     log.trim_below(keep_from);
     RC_ASSERT(log.last() == serial{end});
     const bool may_be_trimmed = log.first() <= limits.always_keep_after && log.size() > 0;
-    // A trim spares the entries that were just added, which are fewer than 5.
+    // Each step adds up to 4 entries, and never trims those, even if the log exceeds `bytes_hard_max`.
     RC_ASSERT((!may_be_trimmed || log.held_bytes() <= limits.bytes_hard_max || log.first().value() > end - 5));
   }
 }

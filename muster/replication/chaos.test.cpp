@@ -12,8 +12,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// Random changes, faults and operator actions on a few replicas. The invariants are checked each time a replica has
-/// handled an input. When the faults end, all replicas must become equal, and must hold every change that was
+/// Subjects a few replicas to random changes, faults and operator actions, and checks the invariants whenever a replica
+/// has acted. When the faults end, all replicas must become equal. They must also hold every change that was
 /// confirmed to a caller.
 class chaos {
  public:
@@ -22,7 +22,7 @@ class chaos {
     for (std::size_t i = 0; i < count; ++i) {
       names_.push_back(fmt::format("R{}", i));
     }
-    cluster_.after_effects = [this](cluster::node& node) { check(node); };
+    cluster_.after_effects = [this](cluster::node& node) { check_invariants(node); };
     cluster_.on_answer = [this](cluster::node& node, const completion& reply) { check_answer(node, reply); };
   }
 
@@ -89,7 +89,7 @@ class chaos {
     return std::ranges::all_of(confirmed_keys_, [&](const std::string& key) { return keys.contains(key); });
   }
 
-  /// The operator promotes a replica that has lost nothing. No other master runs at that time.
+  /// Acts as the operator: kills all masters, then starts as master a replica that holds every confirmed change.
   void promote() {
     for (const auto& name : names_) {
       if (is_master(name)) cluster_.crash(name);
@@ -103,7 +103,7 @@ class chaos {
     }
     const std::string chosen = candidates[random_.below(candidates.size())];
     options settings = random_options(chosen, role::master);
-    settings.force = true;  // this replica has lost nothing, as checked above
+    settings.force = true;
     cluster_.start(settings);
   }
 
@@ -151,31 +151,33 @@ class chaos {
     }
   }
 
-  void check(cluster::node& node) {
+  void check_invariants(cluster::node& node) {
     const history& own_history = node.replica->history();
     EXPECT_LE(own_history.acknowledged, own_history.last);
-    // Readers see exactly the durable state.
+    // Changes are staged only while a commit is in progress.
     if (!node.storing) {
       EXPECT_EQ(node.machine->published, node.machine->staged);
     }
-    std::map<std::uint64_t, bytes> rows;
+    // Readers see exactly the durable state.
+    std::map<std::uint64_t, bytes> published_rows;
     for (const auto& [key, value] : node.machine->published) {
-      rows[value.written_at.value()] = row_of(key, value.value);
+      published_rows[value.written_at.value()] = row_of(key, value.value);
     }
     std::map<std::uint64_t, bytes> stored_rows;
     for (const auto& [key, value] : node.disk.live_copy.rows) {
       stored_rows[key.second] = value;
     }
-    EXPECT_EQ(rows, stored_rows) << node.name;
-    // Each serial of a term belongs to the same change on all replicas, at all times.
+    EXPECT_EQ(published_rows, stored_rows) << node.name;
+    // A term and a serial identify the same change on all replicas, at all times.
     for (const auto& [number, change] : node.disk.live_copy.log) {
-      const auto it = changes_.try_emplace({own_history.terms.term_of(number).id, number}, text(change.view())).first;
+      const auto it =
+          seen_changes_.try_emplace({own_history.terms.term_of(number).id, number}, text(change.view())).first;
       EXPECT_EQ(it->second, text(change.view())) << node.name << " at " << number.value();
     }
   }
 
-  /// Whether the slave is refused until an operator decides. Either its master lacks changes that the slave knows to be
-  /// acknowledged, or two masters have terms with the same number.
+  /// Whether the slave stays refused until an operator replaces its database. That happens if the master lacks
+  /// acknowledged changes that the slave has, or if two masters have used the same term number.
   bool needs_operator(const std::string& name) {
     return cluster_.is(name, phase::refused) &&
            cluster_.at(name).replica->status().trouble.find("--initdb-from-replica") != std::string::npos;
@@ -188,8 +190,8 @@ class chaos {
       cluster_.at(name).disk.commit_error.reset();
       if (is_running(name)) cluster_.resume(name);
     }
-    // Start every replica as a slave, unless it already runs as one. All must answer the master that `promote` starts
-    // below, so that its new term is above all other terms.
+    // Start every replica as a slave, unless it already runs as one. The master that `promote` starts below asks the
+    // others for their terms. All must be running, so that it chooses a term above all of theirs.
     for (const auto& name : names_) {
       if (is_master(name) || !is_running(name) || cluster_.is(name, phase::start_refused)) {
         cluster_.start(random_options(name, role::slave));
@@ -221,7 +223,7 @@ class chaos {
     };
     ASSERT_TRUE(cluster_.run_until(all_settled, seconds{120})) << status_text();
     for (const auto& name : names_) {
-      // A master may have advanced `history::acknowledged` past a change, and died before it answered the caller. That
+      // A master may have recorded a change as acknowledged, and then died before it answered the caller. That
       // change is not in `confirmed_keys_`, so the new master may lack it. The new master then rightly refuses the old
       // one as a slave, and the operator replaces the old master's database.
       if (needs_operator(name)) {
@@ -254,7 +256,7 @@ class chaos {
   std::uint64_t last_key_{0};
   std::map<std::uint64_t, std::string> keys_by_ticket_;
   std::set<std::string> confirmed_keys_;
-  std::map<std::pair<uuid, serial>, std::string> changes_;
+  std::map<std::pair<uuid, serial>, std::string> seen_changes_;
 };
 
 TEST(chaos, keeps_acknowledged_changes_and_ends_with_all_replicas_equal) {
