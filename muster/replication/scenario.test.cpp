@@ -16,12 +16,13 @@ namespace {
 using std::chrono::milliseconds;
 
 /// Replaces random ids with letters, in the order of their appearance, so that the output is readable and reproducible.
-/// An id is a UUID (36 characters) or its first 8 digits.
+/// An id is a UUID (36 characters) or its first 8 hex digits.
 class id_abbreviator {
  public:
   std::string operator()(const std::string& input) {
     return replace_ids(
-        replace_ids(input, 36, [](const std::string& word) { return uuid::parse(word).has_value(); }), 8,
+        replace_ids(input, /*length=*/36, [](const std::string& word) { return uuid::parse(word).has_value(); }),
+        /*length=*/8,
         [&](const std::string& word) { return word.find_first_not_of("0123456789abcdef") == std::string::npos; });
   }
 
@@ -220,7 +221,7 @@ class script {
   id_abbreviator abbreviate_ids_;
   std::string out_;
   bool is_tracing_{false};
-  std::uint64_t last_ticket_{0};
+  std::uint64_t last_ticket_{0};  // the cluster numbers its tickets consecutively
   std::map<std::uint64_t, std::string> request_by_ticket_;
   std::map<std::string, std::size_t> printed_event_counts_;
 };
@@ -253,12 +254,12 @@ TEST(scenarios, produce_their_recorded_output) {
     SCOPED_TRACE(entry.path().filename().string());
     std::stringstream content;
     content << std::ifstream{entry.path()}.rdbuf();
-    const std::string before = content.str();
-    const std::string after = run_script(content);
+    const std::string recorded = content.str();
+    const std::string actual = run_script(content);
     if (rewrite) {
-      std::ofstream{entry.path()} << after;
+      std::ofstream{entry.path()} << actual;
     } else {
-      EXPECT_EQ(after, before) << "if the change is intended, run with MUSTER_REWRITE=1 to rewrite the scripts";
+      EXPECT_EQ(actual, recorded) << "if the change is intended, run with MUSTER_REWRITE=1 to rewrite the scripts";
     }
   }
   EXPECT_GT(count, 10U);

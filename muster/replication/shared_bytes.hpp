@@ -9,8 +9,8 @@
 
 namespace muster::replication {
 
-/// Immutable bytes with shared ownership. The log, the store and the messages to all slaves share one change without
-/// copies.
+/// Immutable bytes with shared ownership. The log, the store and the messages to all slaves point to the same bytes of
+/// a change, instead of copying them.
 class shared_bytes {
  public:
   shared_bytes() noexcept = default;

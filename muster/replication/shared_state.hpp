@@ -20,17 +20,17 @@
 
 namespace muster::replication {
 
-/// The part of a replica that began the current *step*, a commit to the store (see `journal`). That part receives the
-/// step's outcome.
+/// A *step* is one commit to the store. Its owner is the part of the replica that began it and receives its outcome.
+/// A `flush` stores only metadata, and no part waits for its outcome.
 enum class step_owner : std::uint8_t { none, flush, starter, leader, follower };
 
-/// The state that all parts of one replica share: the options, what is durable, the phase, and the effects collected
-/// for the driver. For use inside this folder only.
+/// The state that all parts of one replica share: the options, the journal, the phase, and the `effects` (messages,
+/// commits, etc.) that the caller of `replica::poll_ready` must carry out. For use inside this folder only.
 struct shared_state {
-  shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& machine_used,
+  shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& replicated_machine,
                prng& entropy)
       : options{std::move(settings)},
-        machine{machine_used},
+        machine{replicated_machine},
         random{entropy},
         incarnation{uuid::random(entropy)},
         journal{std::move(meta), std::move(log), options} {}
@@ -40,7 +40,7 @@ struct shared_state {
   replication::options options;
   state_machine& machine;
   prng& random;
-  uuid incarnation;
+  uuid incarnation;  ///< a random id of this process
   replication::journal journal;
   replication::phase phase{replication::phase::asking};
   /// Why an operator must act; empty while all is well.
@@ -89,7 +89,7 @@ struct shared_state {
     effects.persist = std::move(step);
   }
 
-  /// Sets the list of serving replicas. If it has changed, the driver gets the new replica set.
+  /// Sets the list of serving replicas. If the list has changed, it is also put into `effects`.
   void set_replicas(bool master_first, std::vector<replica_info> serving) {
     if (replica_set.version == 0 || master_first != replica_set.master_first || serving != replica_set.replicas) {
       replica_set = {.version = replica_set.version + 1, .master_first = master_first, .replicas = std::move(serving)};

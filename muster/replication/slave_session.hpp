@@ -16,21 +16,22 @@
 namespace muster::replication {
 
 /// The stages of a slave's session, in order. `copying` is skipped if the master's log has all changes that the slave
-/// lacks. "Callers wait for a slave" means that the master answers a change only when that slave has acknowledged it.
+/// lacks. In the last two stages, callers wait for the slave: the master tells a caller that its change has succeeded
+/// only when the slave has acknowledged that change.
 enum class session_stage : std::uint8_t {
   waiting,  ///< opened; the master sends nothing before the slave's first acknowledgement
   copying,  ///< the slave receives a snapshot
   reading,  ///< the slave catches up from the log
   joining,  ///< the slave has been sent the whole log; callers wait for it, but only briefly
-  active,   ///< the slave holds every answered change; callers wait for it, up to a time limit
+  active,   ///< the slave holds every change reported as successful; callers wait for it, up to a time limit
 };
 
 /// A master's view of one slave's session.
 struct slave_session {
   session_id id;
   peer_id peer;
-  std::uint8_t version{1};
-  std::uint64_t attempt{0};
+  std::uint8_t version{1};   ///< the negotiated protocol version
+  std::uint64_t attempt{0};  ///< from the slave's `open` message
   open_purpose purpose{open_purpose::follow};
   catch_up_plan plan{catch_up_plan::log};
   replica_info info;
@@ -42,7 +43,7 @@ struct slave_session {
   /// active only if it has every change.
   instant join_not_before{};
 
-  /// The last change of the message in flight; empty if there is none. At most one message with changes is in flight.
+  /// At most one message with changes is in flight. This is its last change; empty if no such message is in flight.
   std::optional<serial> sent_through;
   /// When the slave was first sent the changes that it has not acknowledged yet.
   instant unacknowledged_since{};
@@ -53,7 +54,7 @@ struct slave_session {
   std::uint64_t known_replica_set_version{0};
   std::unique_ptr<snapshot_sender> snapshot;
 
-  /// Callers wait for this slave.
+  /// Whether callers wait for this slave.
   [[nodiscard]] bool must_acknowledge() const noexcept {
     return stage == session_stage::joining || stage == session_stage::active;
   }

@@ -27,11 +27,11 @@ result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_ch
   return rows;
 }
 
-result<void> snapshot_receiver::finish(const snapshot_chunk& last) {
-  const history& position = last.history;
-  if (!position.has_database() || position.last.value() - position.acknowledged.value() != last.recent.size()) {
+result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
+  const history& position = last_chunk.history;
+  if (!position.has_database() || position.last.value() - position.acknowledged.value() != last_chunk.recent.size()) {
     return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", position.last,
-                last.recent.size(), position.acknowledged);
+                last_chunk.recent.size(), position.acknowledged);
   }
   return sink_->finish();
 }

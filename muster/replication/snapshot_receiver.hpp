@@ -19,8 +19,8 @@ class snapshot_receiver {
  public:
   explicit snapshot_receiver(std::unique_ptr<snapshot_sink> sink) : sink_{std::move(sink)} {}
 
-  /// Keeps a chunk until all earlier ones are stored. Returns false for a chunk that is already stored, which the
-  /// caller must acknowledge again.
+  /// Buffers a chunk for `take_next`. Returns false if the chunk is already in the store; the caller must then
+  /// acknowledge it again.
   bool offer(snapshot_chunk&& chunk);
   /// The next chunk in order, if it has arrived.
   [[nodiscard]] std::optional<snapshot_chunk> take_next();
@@ -28,11 +28,11 @@ class snapshot_receiver {
   /// Marks the chunk from the last `take_next` as stored.
   void mark_stored() { early_chunks_.erase(next_index_++); }
 
-  /// Returns the rows to store for this chunk.
+  /// Adds the chunk to the new state. Returns the rows that the caller must write to the store.
   [[nodiscard]] result<std::vector<row_write>> add_to_state(const snapshot_chunk& chunk);
-  /// Checks that `last.recent` has one entry for each change after `last.history.acknowledged`, and then checks the new
-  /// state as a whole. Fails with `corrupt` if either check fails.
-  [[nodiscard]] result<void> finish(const snapshot_chunk& last);
+  /// Checks that `last_chunk.recent` has one entry for each change after `last_chunk.history.acknowledged`. Then checks
+  /// the new state as a whole. Fails with `corrupt` if either check fails.
+  [[nodiscard]] result<void> finish(const snapshot_chunk& last_chunk);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 
  private:

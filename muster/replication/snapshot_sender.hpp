@@ -24,17 +24,18 @@ class snapshot_sender {
 
   /// The serial of the last change that the snapshot contains.
   [[nodiscard]] serial last_serial() const noexcept { return position_.last; }
-  /// The receiver has acknowledged all chunks.
+  /// Whether the receiver has acknowledged all chunks.
   [[nodiscard]] bool finished() const noexcept { return has_sent_last_chunk_ && in_flight_.empty(); }
-  /// The time of the last acknowledgement, or of `start`.
+  /// When the receiver last acknowledged a new chunk. Until it does so, the time passed to `start`.
   [[nodiscard]] instant last_progress() const noexcept { return last_progress_; }
 
   void start(instant now) noexcept { last_progress_ = now; }
   /// The receiver has stored all chunks below `next_index`.
   void handle_received(std::uint64_t next_index, instant now);
-  /// Appends the chunks to send now: new ones within the window, and the oldest again if its acknowledgement is late.
+  /// Appends the chunks to send now to `out`. Repeats the oldest chunk if its acknowledgement is late, and adds new
+  /// chunks until `options::snapshot_window_chunks` are in flight.
   void poll_chunks(session_id session, instant now, std::vector<message>& out);
-  /// When the oldest chunk is to be sent again.
+  /// When to resend the oldest unacknowledged chunk.
   [[nodiscard]] instant resend_due() const noexcept;
 
  private:

@@ -43,15 +43,15 @@ class start : public ::testing::Test {
     start_replica(slave, role::slave);
     ASSERT_TRUE(becomes_active(slave));
   }
-  /// Starts a replica as master for a moment, and stops it.
+  /// Starts a replica as master, and kills it as soon as it serves.
   void serve_briefly(const std::string& name) {
     start_replica(name, role::master);
     ASSERT_TRUE(serves(name));
     cluster_.crash(name);
   }
-  /// The master M commits a change while it has no slave, and dies. Once another replica is promoted, that change is
-  /// M's diverged tail.
-  void leave_a_tail_behind() {
+  /// The master M commits a change while it has no slave, and dies. A slave that is promoted afterwards lacks that
+  /// change. When M returns as a slave, M saves the change to a file (see `cluster::node::tails`).
+  void commit_alone_and_crash() {
     cluster_.run(seconds{5});
     cluster_.propose("M", "alone=1");
     cluster_.run(seconds{2});
@@ -256,7 +256,7 @@ TEST_F(start, as_master_by_mistake_does_not_depose_the_master_later) {
   cluster_.propose("M", "c=1");
   cluster_.run(seconds{1});
 
-  // The same mistake again: the start is refused, and M is not affected.
+  // A is started as master again. This time M is running, so the start is refused, and M is not affected.
   start_replica("A", role::master);
   ASSERT_TRUE(is_refused("A"));
   EXPECT_NE(cluster_.last_event_message("A", event_kind::start_refused).find("'M' is running as the master"),
@@ -330,7 +330,7 @@ TEST_F(start, as_third_master_is_not_refused_for_changes_that_the_first_master_c
   join("B");
   cluster_.crash("A");
   cluster_.crash("B");
-  leave_a_tail_behind();
+  commit_alone_and_crash();
   start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   join("B");
@@ -412,7 +412,7 @@ TEST_F(start, again_after_force_needs_no_force_when_the_others_have_made_no_chan
 TEST_F(start, again_of_a_promoted_master_is_not_refused_for_changes_that_the_old_master_committed_alone) {
   start_master_and_slave();
   cluster_.crash("A");
-  leave_a_tail_behind();
+  commit_alone_and_crash();
   start_replica("A", role::master);
   ASSERT_TRUE(serves("A"));
   cluster_.propose("A", "new=1");
@@ -552,9 +552,9 @@ TEST_F(start, of_a_former_master_as_slave_continues_when_the_storage_is_full) {
 TEST_F(start, with_invalid_options_fails) {
   options nameless = cluster::defaults("", role::master);
   EXPECT_FALSE(cluster_.start(nameless));
-  options versions = cluster::defaults("M", role::master);
-  versions.versions = {3, 2};
-  EXPECT_FALSE(cluster_.start(versions));
+  options reversed_versions = cluster::defaults("M", role::master);
+  reversed_versions.versions = {/*min=*/3, /*max=*/2};
+  EXPECT_FALSE(cluster_.start(reversed_versions));
 }
 
 }  // namespace

@@ -14,8 +14,8 @@ void starter::start(instant now) {
   new_meta_ = shared_.journal.meta();
   if (shared_.options.role == role::master) {
     shared_.phase = phase::asking;
-    step_ = step::asking;
-    round_.begin(shared_, now, shared_.options.startup_check_timeout);
+    stage_ = stage::asking;
+    discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
     return;
   }
   shared_.phase = phase::storing_role;
@@ -23,37 +23,39 @@ void starter::start(instant now) {
   // yet stores no role.
   if (new_meta_.history.has_database()) {
     if (new_meta_.last_role == role::master && new_meta_.previous_terms) {
-      // This replica began a term as master. `previous_terms` is still set, so that term has had no change and
-      // no slave. Remove the term, or the master of the earlier term would see a higher term and step down.
+      // This replica began a term as master. `previous_terms` is kept only while a new term has had no change and no
+      // slave. Remove this unused term. Otherwise the master of the earlier term would see a higher term and step down.
       new_meta_.history.terms = *std::move(new_meta_.previous_terms);
     }
     new_meta_.previous_terms.reset();
     new_meta_.abandoned.reset();
     new_meta_.last_role = role::slave;
   }
-  step_ = new_meta_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
+  stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
 }
 
 void starter::handle_description(peer_id from, const description& received, instant now) {
-  round_.handle_description(from, received, now);
+  discovery_.handle_description(from, received, now);
 }
 
-void starter::handle_discovery_complete(std::uint64_t round) noexcept { round_.handle_complete(round); }
+void starter::handle_discovery_complete(std::uint64_t round) noexcept { discovery_.handle_complete(round); }
 
 void starter::handle_tick(instant now) {
-  if (step_ == step::asking && round_.is_over(now)) {
-    round_.cancel();
-    decide();
+  if (stage_ == stage::asking && discovery_.is_over(now)) {
+    discovery_.cancel();
+    decide_start_as_master();
   }
 }
 
-instant starter::next_deadline() const noexcept { return step_ == step::asking ? round_.deadline() : instant_never; }
+instant starter::next_deadline() const noexcept {
+  return stage_ == stage::asking ? discovery_.deadline() : instant_never;
+}
 
-void starter::decide() {
-  const auto others = round_.descriptions();
+void starter::decide_start_as_master() {
+  const auto others = discovery_.descriptions();
   std::vector<std::string> silent_names;
-  // A known replica with this replica's own name is normally not reported as silent. But a promoted slave may take the
-  // master's name, so at its first start as master that known replica is the old master, and is reported.
+  // Report the known replicas that have not answered. A restarting master skips the entry with its own name. A newly
+  // promoted slave does not: it may have taken the old master's name, and then the entry stands for the old master.
   const bool was_master = shared_.journal.meta().last_role == role::master;
   for (const auto& replica : shared_.journal.meta().known_replicas) {
     if ((replica.name != shared_.options.name || !was_master) &&
@@ -86,7 +88,7 @@ void starter::decide() {
     // A read-only start does not change the role of the database. If a new term is needed, the next start without
     // --readonly begins it.
     shared_.phase = phase::storing_role;
-    step_ = step::done;
+    stage_ = stage::done;
     return;
   }
   if (verdict.kind == start_kind::fresh) {
@@ -108,12 +110,12 @@ void starter::decide() {
   }
   new_meta_.last_role = role::master;
   shared_.phase = phase::storing_role;
-  step_ = new_meta_ == shared_.journal.meta() ? step::done : step::ready_to_persist;
+  stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
 }
 
 void starter::begin_steps() {
-  if (step_ == step::ready_to_persist && shared_.current_step_owner == step_owner::none) {
-    step_ = step::persisting;
+  if (stage_ == stage::ready_to_persist && shared_.current_step_owner == step_owner::none) {
+    stage_ = stage::persisting;
     shared_.begin_step(step_owner::starter, shared_.journal.begin_meta(new_meta_));
   }
 }
@@ -125,19 +127,19 @@ void starter::handle_committed(const result<void>& outcome) {
     shared_.report(
         event_kind::storage_refused, shared_.options.name,
         fmt::format("the slave role cannot be stored, but the start continues: {}", outcome.error().message));
-    step_ = step::done;
+    stage_ = stage::done;
     return;
   }
   if (!outcome) {
     refuse(fmt::format("the replica cannot store its role: {}", outcome.error().message));
     return;
   }
-  step_ = step::done;
+  stage_ = stage::done;
   if (!term_begun_message_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_message_);
 }
 
 void starter::refuse(const std::string& text) {
-  step_ = step::refused;
+  stage_ = stage::refused;
   shared_.phase = phase::start_refused;
   shared_.trouble = text;
   shared_.report(event_kind::start_refused, shared_.options.name, text);

@@ -20,22 +20,23 @@ class starter {
   void handle_committed(const result<void>& outcome);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
-  /// Begins the commit that stores the role (and a master's new term), if it is due and no other commit is running.
+  /// Begins the commit that stores the role and a master's new term. Does nothing unless that commit is due and the
+  /// store is idle.
   void begin_steps();
 
   /// Whether the start is complete, so that the replica may begin to work as master or slave.
-  [[nodiscard]] bool done() const noexcept { return step_ == step::done; }
+  [[nodiscard]] bool done() const noexcept { return stage_ == stage::done; }
   /// Refuses the start; the process must end.
   void refuse(const std::string& text);
 
  private:
-  enum class step { idle, asking, ready_to_persist, persisting, done, refused };
+  enum class stage { idle, asking, ready_to_persist, persisting, done, refused };
 
-  void decide();
+  void decide_start_as_master();
 
   shared_state& shared_;
-  step step_{step::idle};
-  discovery round_;
+  stage stage_{stage::idle};
+  discovery discovery_;
   durable_meta new_meta_;
   std::string term_begun_message_;
 };

@@ -22,18 +22,19 @@ class snapshot_source {
   [[nodiscard]] virtual std::optional<bytes> next_chunk(std::size_t bytes_max) = 0;
 };
 
-/// Builds a new state, beside the present one, from the chunks of another replica's `snapshot_source`, in order.
+/// Builds a new state from the chunks of another replica's `snapshot_source`, in order. The current state is untouched.
 class snapshot_sink {
  public:
   virtual ~snapshot_sink() = default;
   /// Reads one chunk, and appends its rows for the store to `rows`. After an error (`corrupt`) the sink is unusable.
   [[nodiscard]] virtual result<void> add(byte_view chunk, std::vector<row_write>& rows) = 0;
-  /// Called after the last chunk; checks the state as a whole. `install` follows unless the commit fails.
+  /// Called after the last chunk; checks the state as a whole. If the check succeeds, the replica commits the rows to
+  /// the store and then calls `state_machine::install`.
   [[nodiscard]] virtual result<void> finish() = 0;
 };
 
 /// The interface that applies the replicated changes. Implemented by the registry's catalog and by the tests. Only
-/// `replica` calls it, on the strand and never re-entrantly.
+/// `replica` calls it, from one thread and never re-entrantly.
 ///
 /// There are two states. Readers see the *published* state. The *staged* state also includes the changes of the batch
 /// that is being committed. Outside a batch both are equal.
@@ -42,13 +43,13 @@ class state_machine {
   virtual ~state_machine() = default;
 
   /// Validates `change` against the staged state, applies it there, and appends its rows for the store to `rows`. A
-  /// change without an effect appends no rows and needs no serial. After an error the staged state and `rows` are as
-  /// before the call. `change` may be any bytes. The function is deterministic: the same change at the same serial
-  /// turns the same state into the same state and rows on every replica.
+  /// change that has no effect appends no rows, and does not use up the serial `number`. After an error the staged
+  /// state and `rows` are as before the call. `change` may be malformed. The function must be deterministic: given the
+  /// same state, `number` and `change`, every replica gets the same new state and rows.
   [[nodiscard]] virtual result<void> stage(serial number, byte_view change, std::vector<row_write>& rows) = 0;
   /// Like `stage`, for a change that a caller proposes to the master. It may validate more strictly, and may replace
-  /// `change` with a different form, which is then written to the log. For that form, `stage` must give the same state
-  /// and rows as this call.
+  /// `change` with an equivalent change, which is then written to the log. On a slave, `stage` must turn that change
+  /// into the same state and rows as this call.
   [[nodiscard]] virtual result<void> stage_proposal(serial number, bytes& change, std::vector<row_write>& rows) {
     return stage(number, change, rows);
   }
@@ -59,10 +60,10 @@ class state_machine {
 
   /// The published state, to be sent to another replica.
   [[nodiscard]] virtual std::unique_ptr<snapshot_source> capture() const = 0;
-  /// Begins an empty state beside the published one. There is at most one at a time; destroy it to abandon it.
+  /// Returns an empty sink for a snapshot. At most one sink exists at a time; destroy it to abandon the snapshot.
   [[nodiscard]] virtual std::unique_ptr<snapshot_sink> begin_install() = 0;
-  /// Called when the sink's rows have durably replaced all others: publishes the sink's state. The sink must come from
-  /// `begin_install` of this object, and its `finish` must have succeeded.
+  /// Called when the sink's rows have replaced all rows in the store: publishes the sink's state. The sink must come
+  /// from `begin_install` of this object, and its `finish` must have succeeded.
   virtual void install(std::unique_ptr<snapshot_sink> sink) = 0;
 };
 

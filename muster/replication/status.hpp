@@ -18,7 +18,7 @@ struct slave_status {
   serial matched;  ///< the slave's last durable change; with `receives_snapshot`, the snapshot's last change
 };
 
-/// The state of a replica, for metrics, health and administrators. A copy, cheap enough for every scrape.
+/// A copy of a replica's status, for metrics, health checks and administrators. Cheap enough to make for each request.
 struct status {
   replication::role role{role::master};
   replication::phase phase{phase::asking};
@@ -29,7 +29,7 @@ struct status {
   std::size_t waiting_proposals{0};
   std::vector<slave_status> slaves;  ///< only on a master; sorted by name
   std::string master_name;           ///< a slave's current master, or a master's own name; may be empty
-  /// The reason for the phases `refused`, `stepped_down`, `start_refused` and `failed`, or why the store refuses
+  /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
   /// changes. Empty while all is well.
   std::string trouble;
 };

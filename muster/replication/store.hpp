@@ -41,8 +41,8 @@ struct commit {
     changes,
     /// Adds `rows` to the replacement. This need not be durable. `meta` and the log fields are not used.
     replacement_rows,
-    /// Adds `rows` to the replacement. Then one transaction, which is durable on return, makes it the live copy,
-    /// with `meta` and with `log_append` as its whole log. The old copy and its log are removed.
+    /// Adds `rows` to the replacement. Then one transaction, which is durable on return, makes the replacement
+    /// the live copy, sets `meta`, and stores `log_append` as the whole log. The old copy and its log are removed.
     replacement_swap,
   };
 
@@ -67,15 +67,15 @@ class load_visitor {
 };
 
 /// The interface to the durable storage of a replica. Implemented by `os::lmdb_store`, the simulated disk and the
-/// tests. Called on the replica's strand.
+/// tests. Called only on the thread that runs the replica.
 class store {
  public:
   virtual ~store() = default;
 
   /// Performs one step. Errors:
   /// - `io_error`: the state of the store is unknown, and the process must end;
-  /// - any other, usually `storage_full`: nothing has changed, and later steps may succeed. After a failed replacement
-  ///   step the next one begins a new replacement.
+  /// - any other, usually `storage_full`: nothing has changed, and later steps may succeed. If a replacement step
+  ///   fails, the next replacement step begins a new replacement.
   [[nodiscard]] virtual result<void> commit(replication::commit&& step) = 0;
 
   /// Reads the whole content. Called once, before the first commit. Stops at the first error of the visitor and returns

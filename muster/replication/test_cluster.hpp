@@ -45,7 +45,7 @@ class cluster {
     // Collected from all processes that have run on this node:
     std::vector<event> events;
     std::map<std::uint64_t, result<serial>> answers;
-    std::vector<save_tail> tails;
+    std::vector<save_tail> tails;  // requests to save changes that the master lacks
   };
 
   struct fault_options {
@@ -71,8 +71,8 @@ class cluster {
     return out;
   }
 
-  /// Starts a replica on the node `options.name`, which is created if necessary and otherwise keeps its disk. Kills a
-  /// replica that already runs on the node. False if the replica cannot be created.
+  /// Starts a replica on the node `options.name`, which is created if necessary. An existing node keeps its disk, but
+  /// its running replica is killed. Returns false if the replica cannot be created.
   bool start(options options) {
     node& target = nodes_[options.name];
     target.name = options.name;
@@ -102,11 +102,12 @@ class cluster {
     target.replica = *std::move(created);
     target.process = peer_id{++last_process_};
     names_by_process_[*target.process] = target.name;
-    pump(target);
+    perform_effects(target);
     return true;
   }
 
-  /// Like kill -9. A commit that was in progress may or may not have reached the disk.
+  /// Like kill -9. A commit that was in progress may or may not have reached the disk. With `connections_break`, the
+  /// other replicas notice the crash immediately.
   void crash(const std::string& name, bool connections_break = true) {
     node& target = nodes_.at(name);
     if (!target.replica) return;
@@ -127,7 +128,7 @@ class cluster {
   void stop(const std::string& name) {
     node& target = nodes_.at(name);
     target.replica->handle_stop(now_);
-    pump(target);
+    perform_effects(target);
     crash(name);
   }
 
@@ -138,11 +139,11 @@ class cluster {
     target.paused = false;
     for (auto& input : std::exchange(target.deferred_inputs, {})) {
       input();
-      pump(target);
+      perform_effects(target);
     }
   }
 
-  /// Loses all messages between the two, in both directions.
+  /// Drops all messages between `a` and `b`, in both directions.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
   void heal(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
   void heal_all() { cuts_.clear(); }
@@ -163,7 +164,7 @@ class cluster {
       numbers.push_back(++last_ticket_);
       target.replica->handle_proposal(ticket{numbers.back()}, text(change), now_);
     }
-    pump(target);
+    perform_effects(target);
     return numbers;
   }
   std::uint64_t barrier(const std::string& name) {
@@ -241,10 +242,10 @@ class cluster {
       return;
     }
     input();
-    pump(target);
+    perform_effects(target);
   }
 
-  void pump(node& target) {
+  void perform_effects(node& target) {
     if (target.paused || !target.replica) return;
     for (ready effects = target.replica->poll_ready(now_); !effects.empty();
          effects = target.replica->poll_ready(now_)) {
@@ -354,11 +355,11 @@ class cluster {
       if (target.storing && target.commit_ends_at <= now_) {
         commit step = *std::exchange(target.storing, std::nullopt);
         target.replica->handle_committed(target.disk.commit(std::move(step)), now_);
-        pump(target);
+        perform_effects(target);
       }
       if (target.replica && target.replica->next_deadline() <= now_) {
         target.replica->handle_tick(now_);
-        pump(target);
+        perform_effects(target);
       }
     }
   }
@@ -385,7 +386,7 @@ class cluster {
   std::vector<packet> in_flight_;
   std::vector<std::pair<instant, std::function<void()>>> timers_;
   std::uint64_t last_process_{0};
-  std::uint64_t last_sequence_{0};  // numbers both messages and packets
+  std::uint64_t last_sequence_{0};  // one counter for both messages and packets
   std::uint64_t last_ticket_{0};
 };
 

@@ -18,7 +18,7 @@ namespace muster::replication::testing {
 inline bytes text(std::string_view content) { return {content.begin(), content.end()}; }
 inline std::string text(byte_view content) { return {content.begin(), content.end()}; }
 
-/// The result of a change "key=value": the value, and the serial of the change, which is the row's key in the store.
+/// A value, and the serial of the change that wrote it. The store uses that serial as the key of the value's row.
 struct stored_value {
   serial written_at;
   std::string value;
@@ -135,7 +135,7 @@ class memory_store final : public store {
   std::optional<copy> replacement;    ///< the snapshot that is arriving
   std::optional<error> commit_error;  ///< if set, every step fails with this error
   int steps{0};                       ///< the successful steps, without those of kind `replacement_rows`
-  bool is_short_of_space{false};      ///< if set, the log is kept only from `commit::log_needed_from` on
+  bool is_short_of_space{false};      ///< if set, log entries below `commit::log_needed_from` are erased
 
   result<void> commit(replication::commit&& step) override {
     if (commit_error) {

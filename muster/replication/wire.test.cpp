@@ -61,7 +61,8 @@ message some_message() {
       return open{number(), *rc::gen::element(open_purpose::follow, open_purpose::copy), *rc::gen::arbitrary<bool>(),
                   some_description()};
     case 3: return refused{number(), refusal::split_brain, *rc::gen::arbitrary<std::string>(), some_description()};
-    case 4: return opened{number(), session, 1, catch_up_plan::snapshot, some_description(), some_replica_set()};
+    case 4:
+      return opened{number(), session, /*version=*/1, catch_up_plan::snapshot, some_description(), some_replica_set()};
     case 5: {
       append out;
       out.session = session;
@@ -123,23 +124,40 @@ TEST(replication_golden_file, holds_every_kind_of_message) {
   const session_id session{0x0102030405060708};
   const replica_set replicas{/*version=*/7, /*master_first=*/true, {{"Master", {0xe0}}, {"slave1", {0xe1}}}};
   const std::vector<log_entry> entries{{serial{401}, shared_bytes{bytes{1, 2}}}, {serial{402}, shared_bytes{bytes{3}}}};
-  const auto version_1 = [](const message& content) { return encode(content, 1); };
+  const auto encode_version_1 = [](const message& content) { return encode(content, /*session_version=*/1); };
   tests::expect_golden<message>(
       "replication-1",
-      {{"describe", describe{300, a_slave()}},
-       {"description", description{300, a_slave()}},
-       {"open", open{9, open_purpose::follow, /*wants_snapshot=*/true, a_slave()}},
-       {"refused", refused{9, refusal::split_brain, "why", a_slave()}},
-       {"opened", opened{9, session, 1, catch_up_plan::snapshot, a_slave(), replicas}},
-       {"append", append{session, {2, uuid_of(0xc2)}, serial{400}, entries, serial{400}, true, replicas, 7}},
-       {"append_heartbeat", append{session, {2, uuid_of(0xc2)}, serial{400}, {}, serial{400}, true, {}, 7}},
+      {{"describe", describe{/*round=*/300, a_slave()}},
+       {"description", description{/*round=*/300, a_slave()}},
+       {"open", open{/*attempt=*/9, open_purpose::follow, /*wants_snapshot=*/true, a_slave()}},
+       {"refused", refused{/*attempt=*/9, refusal::split_brain, "why", a_slave()}},
+       {"opened", opened{/*attempt=*/9, session, /*version=*/1, catch_up_plan::snapshot, a_slave(), replicas}},
+       {"append", append{session,
+                         {2, uuid_of(0xc2)},
+                         serial{400},
+                         entries,
+                         serial{400},
+                         /*active=*/true,
+                         replicas,
+                         7}},
+       {"append_heartbeat", append{session,
+                                   {2, uuid_of(0xc2)},
+                                   serial{400},
+                                   {},
+                                   serial{400},
+                                   /*active=*/true,
+                                   {},
+                                   7}},
        {"appended", appended{session, serial{402}, 7, bytes{0xee}}},
-       {"snapshot_chunk",
-        snapshot_chunk{
-            session, 3, true, shared_bytes{bytes{5, 6}}, a_slave().history, {{serial{400}, shared_bytes{bytes{1}}}}}},
-       {"snapshot_received", snapshot_received{session, 4}},
+       {"snapshot_chunk", snapshot_chunk{session,
+                                         3,
+                                         /*is_last=*/true,
+                                         shared_bytes{bytes{5, 6}},
+                                         a_slave().history,
+                                         {{serial{400}, shared_bytes{bytes{1}}}}}},
+       {"snapshot_received", snapshot_received{session, /*next_index=*/4}},
        {"closed", closed{session, refusal::missed_bound, "why"}}},
-      version_1, [](const bytes& content) { return decode(content); });
+      encode_version_1, [](const bytes& content) { return decode(content); });
 }
 
 TEST(replication_golden_file, holds_the_durable_meta) {
@@ -151,26 +169,26 @@ TEST(replication_golden_file, holds_the_durable_meta) {
 
 RC_GTEST_PROP(message_codec, round_trips_every_message, ()) {
   const message sent = some_message();
-  const auto decoded = decode(encode(sent, 1));
+  const auto decoded = decode(encode(sent, /*session_version=*/1));
   RC_ASSERT(decoded.has_value());
   RC_ASSERT(*decoded == sent);
 }
 
 RC_GTEST_PROP(message_codec, refuses_every_message_that_was_cut_short, ()) {
   const message sent = some_message();
-  bytes content = encode(sent, 1);
+  bytes content = encode(sent, /*session_version=*/1);
   content.resize(static_cast<std::size_t>(*rc::gen::inRange(0, static_cast<int>(content.size()))));
   RC_ASSERT(!decode(content).has_value());
 }
 
 TEST(message_codec, ignores_fields_that_a_later_version_appends_to_a_handshake) {
-  bytes content = encode(describe{}, 1);
+  bytes content = encode(describe{}, /*session_version=*/1);
   content.insert(content.end(), {1, 2, 3});
   EXPECT_TRUE(decode(content));
 }
 
 TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
-  bytes content = encode(appended{}, 1);
+  bytes content = encode(appended{}, /*session_version=*/1);
   // Byte 0 is the version, and byte 1 the kind of message.
   content[0] = supported_versions.max + 1;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
@@ -178,7 +196,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
   content[1] = 200;
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   content[0] = handshake_version;
-  content[1] = 7;  // a known kind, but not of the handshake
+  content[1] = 7;  // a known kind, but not a handshake message
   EXPECT_EQ(decode(content).error().code, errc::incompatible);
   EXPECT_EQ(decode(bytes{}).error().code, errc::corrupt);
 }
@@ -186,9 +204,9 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
   append heartbeat;
   heartbeat.replicas = replica_set{/*version=*/1, /*master_first=*/true, std::vector<replica_info>(1'001)};
-  EXPECT_TRUE(decode(encode(heartbeat, 1)));
+  EXPECT_TRUE(decode(encode(heartbeat, /*session_version=*/1)));
   heartbeat.replicas->replicas.resize(100'000);
-  EXPECT_FALSE(decode(encode(heartbeat, 1)));
+  EXPECT_FALSE(decode(encode(heartbeat, /*session_version=*/1)));
 }
 
 TEST(version, is_the_highest_that_both_replicas_support) {
@@ -227,7 +245,7 @@ RC_GTEST_PROP(framing, reassembles_messages_from_frames_in_any_order, ()) {
 TEST(framing, sends_a_chunk_of_the_usual_size_as_one_frame) {
   snapshot_chunk chunk;
   chunk.content = shared_bytes{bytes(options{}.message_bytes_max, 1)};
-  EXPECT_EQ(to_frames(encode(chunk, 1), 1).size(), 1U);
+  EXPECT_EQ(to_frames(encode(chunk, /*session_version=*/1), /*number=*/1).size(), 1U);
 }
 
 TEST(framing, limits_the_memory_of_incomplete_messages) {
@@ -266,7 +284,7 @@ TEST(durable_meta, round_trips_and_rejects_a_later_format) {
   meta.abandoned = abandoned_history{.term = 7, .last = serial{300}};
   meta.previous_terms.reset();
   EXPECT_EQ(*decode_meta(encode(meta)), meta);
-  later_format[0] = 9;
+  later_format[0] = 9;  // byte 0 is the format version
   EXPECT_EQ(decode_meta(later_format).error().code, errc::incompatible);
   EXPECT_FALSE(decode_meta(bytes{}));
 }
