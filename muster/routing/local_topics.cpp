@@ -20,44 +20,45 @@ any_key relay_key(std::string_view topic_name) {
 }
 
 std::shared_ptr<local_topics> local_topics::for_receptionist(const receptionist::handle& services) {
-  // The map's key is the memory address of the object behind the receptionist's ref. An instance keeps that object
-  // alive, so the address cannot be reused while the instance exists.
+  // The map's key points to the object behind a receptionist's ref. Each `local_topics` keeps that object alive, so no
+  // other receptionist can get the same key while the `local_topics` exists.
   static actor_kernel::guarded<std::map<const actor_kernel::endpoint*, std::weak_ptr<local_topics>>> instances;
-  const any_ref owner = services.ref();
+  const any_ref receptionist_ref = services.ref();
   return instances.with([&](auto& locked) {
     std::erase_if(locked, [](const auto& entry) { return entry.second.expired(); });
-    std::weak_ptr<local_topics>& slot = locked[actor_kernel::refs::target(owner).get()];
+    std::weak_ptr<local_topics>& slot = locked[actor_kernel::refs::target(receptionist_ref).get()];
     auto instance = slot.lock();
     if (!instance) slot = instance = std::make_shared<local_topics>(services);
     return instance;
   });
 }
 
-local_topics::local_topics(receptionist::handle services) : services_{std::move(services)} {}
+local_topics::local_topics(receptionist::handle services) : receptionist_{std::move(services)} {}
 
 actor_kernel::spawn_location local_topics::here() const {
-  return {.kernel = services_.kernel(), .tree_level = actor_kernel::cell::level::system};
+  return {.kernel = receptionist_.kernel(), .tree_level = actor_kernel::cell::level::system};
 }
 
 result<void> local_topics::subscribe(const topic_id& id, const any_ref& subscriber, const relay_factory& make_relay) {
   if (subscriber.is_stopped() || subscriber.is_remote() ||
-      &actor_kernel::refs::target(subscriber)->kernel() != services_.kernel().get()) {
+      &actor_kernel::refs::target(subscriber)->kernel() != receptionist_.kernel().get()) {
     return fail(errc::invalid_argument, "{} cannot subscribe to the topic '{}'; only a running actor of this node can",
                 subscriber, id.name);
   }
   return state_.with([&](state& locked) {
-    result<void> outcome = locked.table.add(id, subscriber, services_.settings());
-    if (outcome) outcome = start_actors(locked, id, make_relay);
+    result<void> outcome = locked.table.add(id, subscriber, receptionist_.settings());
+    if (outcome) outcome = ensure_registrar_and_relay(locked, id, make_relay);
     if (outcome) outcome = locked.registrar.try_tell({id, subscriber});
     if (!outcome) locked.table.remove(id, subscriber);
     return outcome;
   });
 }
 
-result<void> local_topics::start_actors(state& locked, const topic_id& id, const relay_factory& make_relay) {
+result<void> local_topics::ensure_registrar_and_relay(state& locked, const topic_id& id,
+                                                      const relay_factory& make_relay) {
   if (locked.relays.contains(id)) return {};
   const auto unique_name = [&](std::string_view kind) {
-    return fmt::format("topics/{}-{}", kind, services_.kernel()->next_unique_number());
+    return fmt::format("topics/{}-{}", kind, receptionist_.kernel()->next_unique_number());
   };
   if (!locked.registrar) {
     auto registrar = try_spawn<topic_registrar>(spawn_options{.name = unique_name("registrar"), .is_brief = true},
@@ -67,7 +68,7 @@ result<void> local_topics::start_actors(state& locked, const topic_id& id, const
   }
   constexpr std::size_t backlog_max = 100'000;
   // A relay copies each message for this node's subscribers. The copy constructor is user code, which may block or
-  // throw. So a relay does not set `is_brief`, and it restarts after every exception.
+  // throw. So the relay restarts after every exception, and it lacks `is_brief`, the promise never to block.
   constexpr supervision always_restart{.on_failure = supervision::action::restart,
                                        .restarts_max = std::numeric_limits<std::size_t>::max(),
                                        .window = std::chrono::milliseconds{1}};

@@ -16,8 +16,8 @@ namespace muster::routing {
 /// The key under which the relays of a topic (see `local_topics`) are registered. Throws `refused` for an invalid name.
 [[nodiscard]] any_key relay_key(std::string_view topic_name);
 
-/// Tells the `topic_registrar` that a subscription has begun or ended. That actor keeps a topic's relay registered with
-/// the receptionist as long as the topic has local subscribers.
+/// Tells the actor `topic_registrar` that a subscription has begun or ended. The registrar keeps a topic's relay (see
+/// `local_topics`) registered with the receptionist as long as the topic has local subscribers.
 struct subscription_changed {
   static constexpr bool skips_dead_letter = true;
   topic_id id;
@@ -30,7 +30,7 @@ struct subscription_changed {
 class local_topics final : public actor_kernel::spawning<local_topics>,
                            public std::enable_shared_from_this<local_topics> {
  public:
-  /// Spawns a relay with these options, and returns a request, not yet sent, that registers it with the receptionist.
+  /// Spawns a relay. Returns the request that registers the relay with the receptionist, but does not send it.
   using relay_factory = std::function<result<receptionist::register_>(const spawn_options&)>;
 
   /// Returns the instance that belongs to this receptionist, and creates it if necessary.
@@ -43,8 +43,8 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   [[nodiscard]] subscriber_list subscribers(const topic_id& id);
   [[nodiscard]] any_ref relay(const topic_id& id) const;
 
-  [[nodiscard]] const receptionist::handle& services() const noexcept { return services_; }
-  [[nodiscard]] actor_kernel::spawn_location here() const;  ///< where `spawning` puts new actors
+  [[nodiscard]] const receptionist::handle& receptionist_handle() const noexcept { return receptionist_; }
+  [[nodiscard]] actor_kernel::spawn_location here() const;  ///< where the inherited `try_spawn` puts new actors
 
   // --- for the `topic_registrar` ---
 
@@ -52,19 +52,20 @@ class local_topics final : public actor_kernel::spawning<local_topics>,
   void unsubscribe_all(const any_ref& subscriber);
   /// The request that registers the topic's relay; nothing if the topic has no relay.
   [[nodiscard]] std::optional<receptionist::register_> registration(const topic_id& id) const;
-  /// Removes and returns the topic's relay, unless the topic has subscribers again.
+  /// Removes and returns the topic's relay. Returns null instead if the topic has subscribers or has no relay.
   [[nodiscard]] any_ref take_unused_relay(const topic_id& id);
 
  private:
   struct state {
     subscriber_table table;
-    std::map<topic_id, receptionist::register_> relays;
-    actor_ref<subscription_changed> registrar;  ///< null before the first subscription
+    std::map<topic_id, receptionist::register_> relays;  ///< each request holds the ref of the topic's relay
+    actor_ref<subscription_changed> registrar;           ///< null before the first subscription
   };
 
-  [[nodiscard]] result<void> start_actors(state& locked, const topic_id& id, const relay_factory& make_relay);
+  [[nodiscard]] result<void> ensure_registrar_and_relay(state& locked, const topic_id& id,
+                                                        const relay_factory& make_relay);
 
-  const receptionist::handle services_;
+  const receptionist::handle receptionist_;
   actor_kernel::guarded<state> state_;  // lock order: this lock first, then the actor kernel's locks
 };
 

@@ -29,15 +29,16 @@ struct retry_questions {
 using follower_message =
     std::variant<cluster::member_news, cluster::path_answer, local_routee_changed, retry_questions>;
 
-/// Drives a `routee_table`. It runs no user code.
+/// Drives a `routee_table`, which decides whom to watch and whom to send a *question*: "Do you have an actor at this
+/// path?" This actor runs no user code.
 class follower_actor final : public actor<follower_message> {
  public:
   follower_actor(std::shared_ptr<cluster::node> cluster_node, routee_table table, path_follower::listener on_change)
       : node_{std::move(cluster_node)}, table_{std::move(table)}, on_change_{std::move(on_change)} {}
 
   void on_start(context& self) override {
-    observation_.emplace(self.here().kernel, table_.path(),
-                         [follower = self.self()] { (void)follower.try_tell(local_routee_changed{}); });
+    local_path_observation_.emplace(self.here().kernel, table_.path(),
+                                    [follower = self.self()] { (void)follower.try_tell(local_routee_changed{}); });
     node_->subscribe(self.self());
     apply_effects(self);
   }
@@ -50,7 +51,7 @@ class follower_actor final : public actor<follower_message> {
       table_.handle_answer(answer->address);
     } else if (std::holds_alternative<retry_questions>(input)) {
       is_retry_pending_ = false;
-      // A node that has left its cluster ignores subscriptions until it joins again, so repeat the subscription.
+      // Subscribe again, because a node ignores subscriptions between leaving its cluster and joining again.
       if (!is_subscribed_) node_->subscribe(self.self());
       table_.handle_retry();
     }
@@ -91,7 +92,7 @@ class follower_actor final : public actor<follower_message> {
   const std::shared_ptr<cluster::node> node_;
   routee_table table_;
   const path_follower::listener on_change_;
-  std::optional<actor_kernel::path_observation> observation_;
+  std::optional<actor_kernel::path_observation> local_path_observation_;
   bool is_subscribed_{false};  // the first `member_news` has arrived
   bool is_retry_pending_{false};
 };
@@ -125,8 +126,8 @@ path_follower::path_follower(actor_system& system, const std::shared_ptr<cluster
   }
   routee_table table{path_, role_, cluster_node->members()};
   on_change(table.routees(), table.is_settled());
-  // A system actor with `is_brief` runs before user actors. Otherwise busy user actors could delay the removal of a
-  // leaving member from the routees.
+  // `is_brief` gives a system actor priority over user actors. Without that priority, busy user actors could delay the
+  // removal of a leaving member from the routees.
   actor_ = system.spawn_system<follower_actor>(
       spawn_options{.name = fmt::format("routers/{}", kernel_->next_unique_number()), .is_brief = true}, cluster_node,
       std::move(table), std::move(on_change));

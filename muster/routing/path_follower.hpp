@@ -13,8 +13,8 @@ class node;
 
 namespace muster::routing {
 
-/// The untyped part of a `path_router`. While it exists, a system actor keeps the *routees* up to date: the actors from
-/// which the router chooses.
+/// The untyped part of a `path_router`. The router sends to its *routees*: the actors that the cluster's members have
+/// at one actor path. A `path_follower` owns a system actor that keeps the list of routees up to date.
 class path_follower {
  public:
   /// Receives the routees, and `is_settled`, which is true if every reachable cluster member has answered whether it

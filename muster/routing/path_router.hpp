@@ -40,8 +40,8 @@ class well_known_path {
 ///     muster::path_router<job> workers{system, node, worker_path, "worker"};  // members with the role "worker"
 ///     workers.tell(job{...});
 ///
-/// A new router sends a request to every member, so reuse or copy a router instead of creating another. Copies share
-/// their state.
+/// Each new router asks the members over the network whether they have the actor. To avoid that cost, reuse or copy a
+/// router instead of creating another. Copies share their state.
 template <typename T>
 class path_router : public router<T, path_router<T>> {
   using base = router<T, path_router<T>>;
@@ -50,15 +50,15 @@ class path_router : public router<T, path_router<T>> {
   /// A snapshot of the *routees*, the actors from which the router chooses. They are ordered by node.
   struct routee_list {
     std::shared_ptr<const std::vector<actor_ref<T>>> refs;
-    /// True when all reachable members have answered whether they have the actor. Until then, a new router assumes that
-    /// all current members have it, so a message may become a dead letter.
+    /// True when all reachable members have answered whether they have an actor at the path. Until then, a new router
+    /// assumes that the current members have one. A message to a member that has none becomes a dead letter.
     bool is_settled{false};
 
     [[nodiscard]] std::span<const actor_ref<T>> view() const noexcept { return *refs; }
   };
 
-  /// An empty role stands for all members. Throws `refused` for a null node, an invalid path or role, or a system that
-  /// is stopping.
+  /// The router uses only the members that have `role`, or all members if `role` is empty. Throws `refused` for a null
+  /// node, an invalid path or role, or a system that is stopping.
   path_router(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const well_known_path<T>& path,
               std::string role = {}, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)},

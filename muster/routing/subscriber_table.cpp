@@ -3,17 +3,17 @@
 namespace muster::routing {
 
 result<void> subscriber_table::add(const topic_id& id, const any_ref& subscriber,
-                                   const receptionist::settings& bounds) {
+                                   const receptionist::settings& limits) {
   if (contains(subscriber) && by_subscriber_.at(subscriber).contains(id)) return {};
-  const auto reject = [&](std::string_view bound, std::size_t limit) {
+  const auto reject = [&](std::string_view property_name, std::size_t limit) {
     return fail(errc::limit_exceeded,
                 "{} cannot subscribe to the topic '{}': the limit of {} is reached (cluster.receptionist.{})",
-                subscriber, id.name, limit, bound);
+                subscriber, id.name, limit, property_name);
   };
-  if (count(id) >= bounds.max_subscribers_per_key) {
-    return reject("max-subscribers-per-key", bounds.max_subscribers_per_key);
+  if (count(id) >= limits.max_subscribers_per_key) {
+    return reject("max-subscribers-per-key", limits.max_subscribers_per_key);
   }
-  if (total_ >= bounds.max_subscribers_total) return reject("max-subscribers-total", bounds.max_subscribers_total);
+  if (total_ >= limits.max_subscribers_total) return reject("max-subscribers-total", limits.max_subscribers_total);
   topic_entry& entry = by_topic_[id];
   entry.subscribers.insert(subscriber);
   entry.snapshot = nullptr;

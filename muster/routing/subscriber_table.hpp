@@ -25,12 +25,12 @@ struct topic_id {
 
 using subscriber_list = std::shared_ptr<const std::vector<any_ref>>;
 
-/// The local subscribers of all topics. The receptionist's limits on subscribers apply to them. The class does no I/O.
-/// Internal to this folder.
+/// The local subscribers of all topics. The table limits their number according to the receptionist's settings. It does
+/// no I/O. Internal to this folder.
 class subscriber_table {
  public:
   /// Adding the same subscription again has no effect. Fails with `limit_exceeded` and a message that names the limit.
-  [[nodiscard]] result<void> add(const topic_id& id, const any_ref& subscriber, const receptionist::settings& bounds);
+  [[nodiscard]] result<void> add(const topic_id& id, const any_ref& subscriber, const receptionist::settings& limits);
   /// Returns false if there was no such subscription.
   bool remove(const topic_id& id, const any_ref& subscriber);
 

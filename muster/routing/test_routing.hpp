@@ -23,7 +23,7 @@ using strings = std::vector<std::string>;
   return received_texts;
 }
 
-/// A cluster in virtual time. The fixture counts the frames that each node is sent on the actor channel.
+/// A cluster in virtual time. The fixture counts, by receiving node, the network frames of `channel::actors`.
 class routing_test : public ::testing::Test {
   std::map<std::string, std::size_t> frames_by_address_;
 

@@ -44,9 +44,9 @@ class topic {
   }
 
   /// Subscribes a local actor until it stops or unsubscribes. Subscribing again has no effect. Messages published on
-  /// this node reach the actor immediately. Messages from another node reach it once that node has learned that this
-  /// node has subscribers. The errors are:
-  /// - `limit_exceeded`: a bound on subscribers is reached (`receptionist::options`); the message names it.
+  /// this node reach the actor immediately. A publisher on another node must first learn that this node has
+  /// subscribers, so the actor may miss that publisher's first messages. The errors are:
+  /// - `limit_exceeded`: there are too many subscribers (see `receptionist::options`); the error names the limit.
   /// - `invalid_argument`: the ref is null, stopped or remote.
   /// - `unavailable`: the actor system is stopping.
   [[nodiscard]] result<void> subscribe(const actor_ref<T>& subscriber) const {
@@ -58,17 +58,17 @@ class topic {
   [[nodiscard]] const std::string& name() const noexcept { return id_.name; }
 
  private:
+  // Each node with subscribers has a *relay*: an actor that copies the topic's messages to the subscribers on its node.
   template <typename Visit>
   std::size_t for_each_relay(const Visit& visit) const {
     std::size_t count = 0;
-    const auto listed_relays = topics_->services().lookup(key_).refs;
+    const auto listed_relays = topics_->receptionist_handle().lookup(key_).refs;
     for (const actor_ref<T>& relay : listed_relays) {
       if (!relay.is_remote()) continue;
       visit(relay);
       ++count;
     }
-    // A relay is the actor that copies messages to the subscribers on its node. Look up this node's relay directly,
-    // because the receptionist lists it only some time after `subscribe`.
+    // Get this node's relay directly, because the receptionist lists it only some time after `subscribe`.
     if (const auto relay = receptionist::ref_for<T>(topics_->relay(id_))) {
       visit(relay);
       ++count;

@@ -13,7 +13,7 @@ namespace muster::routing::testing {
 struct fragile {
   static constexpr std::string_view message_name = "test.fragile";
 
-  explicit fragile(int copies) : copies_left{copies} {}
+  explicit fragile(int allowed_copies) : copies_left{allowed_copies} {}
   fragile(const fragile& other) : copies_left{other.copies_left - 1} {
     if (copies_left < 0) throw std::runtime_error{"no more copies"};
   }
@@ -41,21 +41,21 @@ class publishing : public routing_test {
     EXPECT_TRUE(topic_on(name).subscribe(subscriber.ref()));
     return subscriber;
   }
-  bool sees_nodes(const std::string& name, std::size_t count) {
+  bool wait_for_node_count(const std::string& name, std::size_t count) {
     return cluster.run_until([&] { return topic_on(name).node_count() == count; }, seconds{30});
   }
 };
 
 TEST_F(publishing, to_1000_subscribers_on_four_nodes_takes_one_frame_for_each_node) {
-  nodes.start_all(6);
-  const strings hosts{"B", "C", "D", "E"};
+  nodes.start_all(6);  // nodes A to F
+  const strings subscriber_nodes{"B", "C", "D", "E"};
   std::vector<probe<text_message>> subscribers;
-  while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(hosts[subscribers.size() % 4]));
+  while (subscribers.size() < 1000) subscribers.push_back(subscriber_on(subscriber_nodes[subscribers.size() % 4]));
   cluster.run(seconds{5});
   EXPECT_EQ(topic_on("A").publish({"hello"}), 4U);
   cluster.run(seconds{1});
   for (const auto& subscriber : subscribers) ASSERT_EQ(texts(subscriber), strings{"hello"});
-  for (const std::string& host : hosts) EXPECT_EQ(frames_to(host), 1U);
+  for (const std::string& node_name : subscriber_nodes) EXPECT_EQ(frames_to(node_name), 1U);
   EXPECT_EQ(frames_to("A") + frames_to("F"), 0U);
 }
 
@@ -63,7 +63,7 @@ TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_
   nodes.start_all(2);
   const auto remote = subscriber_on("B");
   ASSERT_TRUE(topic_on("B").subscribe(remote.ref()));  // a second time, without effect
-  ASSERT_TRUE(sees_nodes("A", 1));
+  ASSERT_TRUE(wait_for_node_count("A", 1));
   cluster.network.link_faults = {.duplicated_percent = 30, .in_order = false};
   const auto local = subscriber_on("A");
   strings sent;
@@ -80,7 +80,7 @@ TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
   nodes.start_all(2);
   subscriber_on("A");
   subscriber_on("B");
-  ASSERT_TRUE(sees_nodes("A", 2));
+  ASSERT_TRUE(wait_for_node_count("A", 2));
   EXPECT_EQ(topic<text_message>(nodes.at("A"), "sports").publish({}), 0U);
   EXPECT_EQ(topic<fragile>(nodes.at("A"), "news").publish(fragile{2}), 0U);
   EXPECT_EQ(dead_letters_of("A"), 0U);
@@ -88,12 +88,12 @@ TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
 
 TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
   nodes.start_all(2);
-  // B's relay is the actor that passes messages on to B's subscribers. It keeps running during a short time without
-  // subscribers, but stops during a long one.
+  // B's relay is the actor that passes messages on to B's subscribers. It stops 2 s after the last subscriber has
+  // gone, so it survives the pause of 1 s, but not those of 5 s.
   for (const seconds pause : {seconds{1}, seconds{5}, seconds{5}}) {
     const auto stopping = subscriber_on("B");
     const auto unsubscribing = subscriber_on("B");
-    ASSERT_TRUE(sees_nodes("A", 1));
+    ASSERT_TRUE(wait_for_node_count("A", 1));
     topic_on("A").publish({"in time"});
     cluster.run(seconds{5});
     const std::size_t actors_before = cluster.system("B").actor_count();
@@ -103,14 +103,14 @@ TEST_F(publishing, reaches_a_node_only_while_it_has_subscribers) {
     cluster.run(pause);
     EXPECT_EQ(topic_on("A").node_count(), 0U);
     EXPECT_EQ(texts(unsubscribing), strings{"in time"});
-    // `stopping` has ended, and after a long pause the relay too.
+    // B has lost the actor `stopping`. After a pause of 5 s it has also lost the relay.
     EXPECT_EQ(actors_before - cluster.system("B").actor_count(), pause == seconds{1} ? 1U : 2U);
   }
   EXPECT_EQ(dead_letters_of("A") + dead_letters_of("B"), 0U);
 }
 
 TEST_F(publishing, rejects_a_subscriber_beyond_a_bound_and_names_the_bound) {
-  nodes.start("A", {}, receptionist::options{}.max_subscribers_per_key(1).max_subscribers_total(2));
+  nodes.start("A", /*seeds=*/{}, receptionist::options{}.max_subscribers_per_key(1).max_subscribers_total(2));
   const auto first = subscriber_on("A");
   const auto late = nodes.actor("A", "late").ref();
   EXPECT_EQ(topic_on("A").subscribe(late).error().message,
@@ -158,7 +158,7 @@ TEST_F(publishing, reaches_an_actor_that_subscribed_while_its_node_was_not_a_mem
   cluster.run(seconds{10});
   EXPECT_EQ(cluster.at("B").log.values("topic_stays_on_this_node", "topic"), strings{"news"});
   cluster.join_again("B", {"A"});
-  EXPECT_TRUE(sees_nodes("A", 1));
+  EXPECT_TRUE(wait_for_node_count("A", 1));
 }
 
 TEST(topic, works_without_a_cluster_and_survives_a_copy_constructor_that_throws) {
@@ -166,7 +166,8 @@ TEST(topic, works_without_a_cluster_and_survives_a_copy_constructor_that_throws)
   const topic<fragile> news_topic{receptionist::start(harness.system, nullptr), "news"};
   const probe<fragile> subscriber{harness.system};
   ASSERT_TRUE(news_topic.subscribe(subscriber.ref()));
-  // A delivery takes two copies: `publish` makes the first, and the relay makes the second.
+  // A delivery takes two copies: `publish` makes the first, and the topic's relay actor makes the second.
+  // A `fragile{1}` allows only one copy, so it throws in the relay.
   for (int i = 0; i < 100; ++i) news_topic.publish(fragile{1});
   news_topic.publish(fragile{2});
   harness.run();

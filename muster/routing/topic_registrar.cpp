@@ -24,8 +24,8 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
   relay_status& status = relays_[id];
   if (!topics_->relay(id)) {  // the topic has no local subscribers
     status.is_registered = false;
-    topics_->services().tell(receptionist::deregister{request->key, request->ref});
-    // The relay stays a little longer, so that messages in flight do not become dead letters.
+    topics_->receptionist_handle().tell(receptionist::deregister{request->key, request->ref});
+    // The relay keeps running until the timer expires, so that messages in flight do not become dead letters.
     return restart_timer(self, id);
   }
   if (std::exchange(status.is_registered, true)) return;
@@ -34,7 +34,7 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
     request->reply_to = reply_to;
     return request->while_alive();
   };
-  self.ask<receptionist::registered>(topics_->services().ref(), with_reply_to, std::chrono::minutes{1},
+  self.ask<receptionist::registered>(topics_->receptionist_handle().ref(), with_reply_to, std::chrono::minutes{1},
                                      [this, &self, id](const result<receptionist::registered>& answer) {
                                        if (!answer) handle_refusal(self, id, answer.error());
                                      });
@@ -43,7 +43,7 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
 void topic_registrar::handle_refusal(context& self, const topic_id& id, const error& cause) {
   const auto found = relays_.find(id);
   if (found == relays_.end()) return;
-  // Retry later: by then the node may have joined again, or may be below its limit of registrations.
+  // The node may have left its cluster or reached its limit of registrations. Both can change, so retry later.
   found->second.is_registered = false;
   restart_timer(self, id);
   if (std::exchange(found->second.has_logged_refusal, true)) return;

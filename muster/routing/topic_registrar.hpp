@@ -11,8 +11,8 @@
 namespace muster::routing {
 
 /// A *relay* is the actor that copies a topic's messages to the subscribers on its node. The `topic_registrar` keeps a
-/// timer for each relay, and gets this message when the timer expires. The registrar then stops the relay if the topic
-/// has no local subscribers. Otherwise it registers the relay again if the last attempt has failed.
+/// timer for each relay, and gets this message when the timer expires. If the topic has no local subscribers, the
+/// registrar then stops the relay. If the topic has some, the registrar retries a failed registration of the relay.
 struct relay_timeout {
   static constexpr bool skips_dead_letter = true;
   topic_id id;

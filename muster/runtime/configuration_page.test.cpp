@@ -24,7 +24,7 @@ const joining_process sample_process{.system = "shop", .node = "a", .host = "web
 /// A row of the table of settings.
 struct row {
   std::string default_value;  ///< without backticks; empty if the default is described in words
-  std::string allowed;
+  std::string allowed;        ///< the column with the allowed values
 };
 
 /// Returns the rows of the table, by the name of the setting.
@@ -40,13 +40,13 @@ std::map<std::string, row> documented_rows() {
     std::getline(cells, name, '|');
     std::getline(cells, value, '|');
     std::getline(cells, allowed, '|');
-    const auto code_in_cell = [](std::string text) {
+    const auto text_in_backticks = [](std::string text) {
       text.erase(0, text.find_first_not_of(' '));
       text.erase(text.find_last_not_of(' ') + 1);
       const bool is_code = text.size() > 1 && text.front() == '`' && text.find('`', 1) == text.size() - 1;
       return is_code ? text.substr(1, text.size() - 2) : std::string{};
     };
-    EXPECT_TRUE(out.emplace(code_in_cell(name), row{code_in_cell(value), allowed.substr(1)}).second)
+    EXPECT_TRUE(out.emplace(text_in_backticks(name), row{text_in_backticks(value), allowed.substr(1)}).second)
         << name << " has two rows";
   }
   return out;
@@ -68,6 +68,7 @@ std::set<std::string> names_in_error(const std::string& error_text, std::string_
   return out;
 }
 
+/// Returns the resulting settings as one string, so that tests can compare them, or else the error message.
 std::string settings_of(const config::property_map& properties) {
   const auto plan = plan_join({.properties = properties}, sample_process);
   if (!plan) return plan.error().message;
@@ -104,7 +105,7 @@ TEST(configuration_page, gives_the_actual_defaults) {
   std::size_t compared_count = 0;
   for (const auto& [name, documented_row] : documented_rows()) {
     const std::string& value = documented_row.default_value;
-    if (value.empty()) continue;  // a sentence instead of a value
+    if (value.empty()) continue;  // the page describes this default in words
     if (name.starts_with("cluster.receptionist.")) {
       EXPECT_EQ(receptionist_settings_of({{name, value}}), receptionist_settings_of({})) << name;
     } else {
@@ -137,7 +138,8 @@ TEST(configuration_page, gives_the_actual_ranges) {
   for (const auto& [name, documented_row] : documented_rows()) {
     const bool is_time = documented_row.allowed.starts_with("a time");
     std::smatch bounds;
-    if (!is_time && !std::regex_match(documented_row.allowed, bounds, range)) continue;  // a word or a sentence
+    if (!is_time && !std::regex_match(documented_row.allowed, bounds, range)) continue;  // the page gives no range
+    // The page defines "a time" as 1 ms to 24 h.
     const std::string minimum = is_time ? "1ms" : bounds.str(1);
     const std::string maximum = is_time ? "24h" : bounds.str(3);
     const auto error_with = [&name = name](const std::string& value) {
@@ -146,7 +148,7 @@ TEST(configuration_page, gives_the_actual_ranges) {
       if (name == "cluster.join-retry-max") properties.emplace("cluster.join-retry-min", "1ms");
       return validation_error(properties);
     };
-    const auto shifted = [](const std::string& bound, int delta) {
+    const auto add_to_bound = [](const std::string& bound, int delta) {
       const bool is_number = bound.find_first_not_of("0123456789") == std::string::npos;
       return is_number
                  ? fmt::to_string(std::stoll(bound) + delta)
@@ -155,11 +157,12 @@ TEST(configuration_page, gives_the_actual_ranges) {
                        std::chrono::duration_cast<std::chrono::microseconds>(*parse_duration(bound)).count() + delta);
     };
     EXPECT_EQ(error_with(minimum), "") << name;
-    EXPECT_TRUE(error_with(shifted(minimum, -1)).starts_with(name + " is '")) << error_with(shifted(minimum, -1));
+    EXPECT_TRUE(error_with(add_to_bound(minimum, -1)).starts_with(name + " is '"))
+        << error_with(add_to_bound(minimum, -1));
     if (!maximum.empty()) {
       EXPECT_EQ(error_with(maximum), "") << name;
-      EXPECT_TRUE(error_with(shifted(maximum, 1)).starts_with(name + " is '"))
-          << name << error_with(shifted(maximum, 1));
+      EXPECT_TRUE(error_with(add_to_bound(maximum, 1)).starts_with(name + " is '"))
+          << name << error_with(add_to_bound(maximum, 1));
     }
     ++compared_count;
   }

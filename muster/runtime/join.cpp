@@ -18,7 +18,7 @@
 namespace muster::cluster {
 namespace {
 
-/// Forwards to an actor system's log. It may outlive the system, and then drops events.
+/// Forwards events to an actor system's log. This object may outlive the system; it then drops the events.
 class system_log final : public event_log {
  public:
   explicit system_log(std::shared_ptr<actor_kernel::kernel_state> kernel) : kernel_{std::move(kernel)} {}
@@ -29,6 +29,7 @@ class system_log final : public event_log {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
+/// Returns the function that resolves host names. A resolver costs a thread, so create one only if a seed needs it.
 named_seeds::lookup make_lookup(bool has_seed_names) {
   if (!has_seed_names) return [](const std::string&, const named_seeds::lookup_done&) {};
   return [resolver = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done on_done) {
@@ -40,7 +41,7 @@ named_seeds::lookup make_lookup(bool has_seed_names) {
 
 result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
   auto codecs = std::move(settings.codecs);
-  constexpr std::uint64_t suffix_count = 1U << 24U;
+  constexpr std::uint64_t suffix_count = 1U << 24U;  // six hexadecimal digits
   auto plan =
       plan_join(std::move(settings), {.system = system.name(),
                                       .node = system.node().name,

@@ -19,21 +19,21 @@ namespace muster::cluster {
 ///     muster::actor_system system{"shop", {.runs_on = *muster::os::actor_pool::make({})}};
 ///     auto cluster = muster::cluster::join(system, {.seeds = {"tcp -h 10.0.0.1 -p 4070"}});
 ///
-/// An option overrides its property, which overrides the default. The comments name each option's property without the
-/// prefix `cluster.`, so `node-name` stands for `cluster.node-name`. docs/configuration.md lists all properties.
+/// Most options can also be set through `properties`. If both are set, the option wins. The comments below omit the
+/// prefix of a property's name: `node-name` stands for `cluster.node-name`. docs/configuration.md lists all properties.
 struct join_options {
   /// This node's name, unique in the cluster (`node-name`). The default is the actor system's node name, if set, or
   /// else the host name with a random suffix. TLS requires an explicit name.
   std::string name{};
-  /// The cluster's name (`name`); by default that of the actor system. Nodes of other clusters are refused.
+  /// The cluster's name (`name`). The default is the actor system's name. Nodes of other clusters are refused.
   std::string cluster{};
-  /// Ice endpoints, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). The default is any free port of
-  /// the loopback address.
+  /// The Ice endpoints on which this node listens, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). The
+  /// default is any free port of the loopback address.
   std::string listen{};
   /// The endpoints at which other nodes reach this one, if they differ from `listen` (`published`).
   std::string published{};
   /// Endpoints of nodes to join (`seeds`, comma-separated). They may include this node. A host name stands for all its
-  /// addresses and is resolved at each attempt. Without seeds the node starts a new cluster.
+  /// addresses and is resolved at each attempt to join. Without seeds the node starts a new cluster.
   std::vector<std::string> seeds{};
   /// A file with more seeds, one per line; # starts a comment (`seeds-file`).
   std::string seeds_file{};
@@ -55,18 +55,18 @@ struct join_options {
   /// All other node settings. Properties and the options above override them.
   options more{};
 
-  /// Decodes messages from other nodes. The default uses the process's table of message types, with a communicator for
-  /// proxies and Slice class instances.
+  /// Decodes messages from other nodes. The default decodes all message types that are registered in this process. It
+  /// creates an Ice communicator of its own to decode proxies and Slice class instances.
   std::shared_ptr<const inbound_codecs> codecs{};
 };
 
 /// Makes the system a cluster node, over Ice. The call returns as soon as the node listens, and the node is usable from
 /// then on. Joining continues in the background until it succeeds; `node::subscribe` reports the success. A system may
-/// join again, under the same name, after its node has ended.
+/// join again, under the same name, after its node has left the cluster.
 ///
-/// The node lives as long as the system, even if the handle is dropped. Fails with `invalid_argument` for a bad option
-/// or property, `already_exists` if the system is already a node or the port is in use, or `not_found` for a missing
-/// file.
+/// The node lives as long as the system, even if the caller drops the returned pointer. Fails with `invalid_argument`
+/// for a bad option or property, `already_exists` if the system is already a node or the port is in use, or `not_found`
+/// for a missing file.
 [[nodiscard]] result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings);
 /// Like `try_join`, but throws `refused`.
 [[nodiscard]] std::shared_ptr<node> join(actor_system& system, join_options settings = {});

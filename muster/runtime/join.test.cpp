@@ -67,7 +67,7 @@ class stop_watcher : public actor<std::variant<actor_ref<order>, terminated>> {
   text_recorder* const recorder_;
 };
 
-/// The number of probes that `prober` has started and that have not failed.
+/// The number of SWIM probes that `prober` has started, minus those that have failed.
 std::uint64_t successful_probes(const program& prober) {
   membership::counters probe_counters;
   prober.node->inspect([&](const node_core& core) { probe_counters = core.membership_status().counters; }).get();
@@ -198,12 +198,13 @@ TEST(join, a_node_that_has_left_joins_again_and_its_registered_actor_gets_messag
 }
 
 TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_may_have) {
-  // With these settings a silent node becomes unreachable within 1.7 s. The `probe_count` probes take at least 2 s.
+  // With these settings a silent node becomes unreachable within 1.7 s. The test lasts longer than that: it waits for
+  // `probe_count` probes, which take at least 2 s.
   join_options settings{.probe_interval = 20ms};
   settings.more.membership.probe_timeout = 100ms;
   settings.more.membership.suspicion_time = 1s;
   constexpr std::uint64_t probe_count = 100;
-  // The one thread of b's pool, plus the extra threads that the pool adds while actors block.
+  // User actors may use the one thread of b's pool, plus the extra threads that the pool adds while actors block.
   constexpr std::size_t user_threads = 1 + os::turn_schedule::lent_max;
   std::atomic<bool> was_unreachable{false};
   std::atomic<std::size_t> blocked_count{0};
@@ -217,7 +218,7 @@ TEST(join, a_node_answers_probes_while_user_actors_block_all_threads_that_they_m
     }
   }));
 
-  std::promise<void> release;  // Its destructor releases the actors, before `b` ends.
+  std::promise<void> release;  // Destroying this promise unblocks the actors. That happens before `b` is destroyed.
   const auto block = [&blocked_count, released = release.get_future().share()](int) {
     ++blocked_count;
     released.wait();
@@ -291,7 +292,7 @@ TEST(join, works_over_tls_and_checks_the_names_in_the_certificates) {
   b.services->lookup(order_key).refs[0].tell({"soup", spawn_recorder(*b.system, answers)});
   EXPECT_TRUE(eventually([&] { return !answers.texts().empty(); }));
 
-  // A node whose name differs from its certificate.
+  // This node calls itself c, but its certificate names b.
   const program intruder{"c", tls_options("b", {a.node->address()})};
   EXPECT_TRUE(a.log.wait_for("impersonated", "it claimed to be 'c'"));
   EXPECT_EQ(a.member_count(), 2U);

@@ -79,26 +79,26 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
   return {};
 }
 
-void read_settings(property_reader& from, options& node, ice::cluster_transport_options& transport) {
+void read_settings(property_reader& reader, options& node, ice::cluster_transport_options& transport) {
   std::string roles;
-  from.text("roles", roles);
+  reader.text("roles", roles);
   if (!roles.empty()) node.roles = split_trimmed(roles, ',');
   auto& membership = node.membership;
-  from.time("probe-interval", membership.probe_interval);
-  from.time("probe-timeout", membership.probe_timeout);
-  from.time("suspicion-time", membership.suspicion_time);
-  from.time("removal-timeout", membership.removal_timeout);
-  from.time("removed-horizon", membership.removed_horizon, std::chrono::seconds{1}, std::chrono::hours{720});
-  from.time("heal-interval", membership.heal_interval);
-  from.time("join-retry-min", membership.join_retry_min);
-  from.time("join-retry-max", membership.join_retry_max);
-  from.time("leave-timeout", membership.leave_timeout);
-  from.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
-  from.flag("keep-majority", membership.keep_majority);
-  from.time("majority-delay", membership.majority_delay);
-  from.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
-             fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
-  // No property sets these two limits, so they must grow with `frame-bytes-max`, or the largest frame would not fit.
+  reader.time("probe-interval", membership.probe_interval);
+  reader.time("probe-timeout", membership.probe_timeout);
+  reader.time("suspicion-time", membership.suspicion_time);
+  reader.time("removal-timeout", membership.removal_timeout);
+  reader.time("removed-horizon", membership.removed_horizon, std::chrono::seconds{1}, std::chrono::hours{720});
+  reader.time("heal-interval", membership.heal_interval);
+  reader.time("join-retry-min", membership.join_retry_min);
+  reader.time("join-retry-max", membership.join_retry_max);
+  reader.time("leave-timeout", membership.leave_timeout);
+  reader.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
+  reader.flag("keep-majority", membership.keep_majority);
+  reader.time("majority-delay", membership.majority_delay);
+  reader.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
+               fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
+  // The largest frame must fit into the node's queues. No property sets the limits of the queues, so raise them here.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
   // The transport must accept the largest frame that the node sends.
@@ -107,23 +107,23 @@ void read_settings(property_reader& from, options& node, ice::cluster_transport_
       frame_overhead_bytes_max;
   transport.in_flight_bytes_max = std::max(transport.in_flight_bytes_max, 4 * node.frame_bytes_max);
   const std::size_t two_frames = 2 * transport.frame_bytes_max;
-  from.bytes(
+  reader.bytes(
       "in-flight-bytes-max", transport.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
       fmt::format("a number of bytes of at least {}, enough for two frames (cluster.frame-bytes-max)", two_frames));
   const auto read_milliseconds = [&](std::string_view short_name, std::chrono::milliseconds& setting) {
     duration time{setting};
-    from.time(short_name, time);
+    reader.time(short_name, time);
     setting = std::chrono::ceil<std::chrono::milliseconds>(time);
   };
   read_milliseconds("connect-timeout", transport.connect_timeout);
   read_milliseconds("stop-timeout", transport.stop_timeout);
   duration silence{transport.silence_timeout};
-  from.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
+  reader.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
-/// Chooses the node's name. The actor system's name is not used, because all copies of a program share it. With TLS no
-/// name is generated, because it would not match the certificate.
+/// Chooses the node's name. `process.node` defaults to the actor system's name. That default is not used, because all
+/// copies of a program share it. With TLS no name is generated, because it would not match the certificate.
 result<std::string> choose_node_name(std::string configured_name, bool is_encrypted, const joining_process& process) {
   if (!configured_name.empty()) return configured_name;
   if (process.node != process.system) return process.node;
@@ -214,7 +214,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (!endpoints) return fail(errc::invalid_argument, "cluster.listen: {}", endpoints.error().message);
   const bool is_encrypted = endpoints->front().is_encrypted();
   if (settings.only_from_origin) only_from_origin = settings.only_from_origin;
-  // If `only_from_origin` is not set, it is true with TLS; without TLS the value from `settings.more` stays.
+  // With TLS, `only_from_origin` defaults to true. Without TLS, the default is the value in `settings.more`.
   if (only_from_origin || is_encrypted) {
     out.node.gossip.taken_from =
         only_from_origin.value_or(true) ? gossip::news_source::origin_only : gossip::news_source::any_member;

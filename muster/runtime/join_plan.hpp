@@ -10,9 +10,9 @@
 
 namespace muster::cluster {
 
-/// A seed that is given by host name.
+/// A seed (an endpoint through which to join the cluster) whose host is a name, not an IP address.
 struct seed_name {
-  std::string address;  ///< as it appears in the node's seeds
+  std::string address;  ///< the whole endpoint, as in `options::seeds`: "tcp -h seeds.example -p 4070"
   std::string transport;
   std::string host;
   std::string port;
@@ -20,11 +20,11 @@ struct seed_name {
   friend bool operator==(const seed_name&, const seed_name&) = default;
 };
 
-/// The resolved settings of a node and its transport. Internal to this folder.
+/// The final settings of a node and its transport. Internal to this folder.
 struct join_plan {
   options node;
   ice::cluster_transport_options transport_options;
-  std::vector<seed_name> seed_names;  ///< the seeds that need resolving
+  std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
 };
 
 /// Facts about this process, from which defaults are derived.

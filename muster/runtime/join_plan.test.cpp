@@ -12,15 +12,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-const joining_process shop{.system = "shop", .node = "shop", .host = "web_7", .unique_suffix = "0a1b2c"};
+const joining_process shop_process{.system = "shop", .node = "shop", .host = "web_7", .unique_suffix = "0a1b2c"};
 
-std::string error_for(join_options settings, const joining_process& process = shop) {
+std::string error_for(join_options settings, const joining_process& process = shop_process) {
   const auto plan = plan_join(std::move(settings), process);
   return plan ? std::string{} : plan.error().message;
 }
 
 TEST(join_plan, defaults_to_a_new_cluster_on_the_loopback_address) {
-  const auto plan = plan_join({}, shop);
+  const auto plan = plan_join({}, shop_process);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->transport_options.listen, "tcp -h 127.0.0.1");
   EXPECT_EQ(plan->node.cluster, "shop");
@@ -45,7 +45,7 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   settings.removal_timeout = 90s;
   settings.more.membership.probe_interval = 1s;
   settings.more.membership.probe_timeout = 2s;
-  const auto plan = plan_join(settings, shop);
+  const auto plan = plan_join(settings, shop_process);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.name, "from-property");
   EXPECT_EQ(plan->node.cluster, "bazaar");
@@ -60,7 +60,7 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   settings.name = "from-option";
   settings.cluster = "market";
   settings.keep_majority = false;
-  const auto overridden = plan_join(settings, shop);
+  const auto overridden = plan_join(settings, shop_process);
   EXPECT_EQ(overridden->node.name, "from-option");
   EXPECT_EQ(overridden->node.cluster, "market");
   EXPECT_FALSE(overridden->node.membership.keep_majority);
@@ -68,12 +68,13 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
 
 TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and_by_default_with_tls) {
   using gossip::news_source;
+  // `property` and `option` are the two ways to set only-from-origin; "" and {} leave them unset.
   const auto source_for = [](const std::string& listen, const std::string& property, std::optional<bool> option,
-                             news_source base_source = news_source::any_member) {
+                             news_source initial_source = news_source::any_member) {
     join_options settings{.name = "a", .listen = listen, .properties = {{"cluster.only-from-origin", property}}};
     settings.only_from_origin = option;
-    settings.more.gossip.taken_from = base_source;
-    return plan_join(settings, shop)->node.gossip.taken_from;
+    settings.more.gossip.taken_from = initial_source;
+    return plan_join(settings, shop_process)->node.gossip.taken_from;
   };
   const std::string plain = "tcp -h 127.0.0.1";
   const std::string encrypted = "ssl -h 127.0.0.1";
@@ -89,7 +90,7 @@ TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and
 }
 
 TEST(join_plan, uses_the_node_name_of_the_actor_system) {
-  auto process = shop;
+  auto process = shop_process;
   process.node = "till-4";
   EXPECT_EQ(plan_join({}, process)->node.name, "till-4");
 }
@@ -98,7 +99,7 @@ TEST(join_plan, splits_seeds_into_endpoints_and_lists_the_host_names_to_resolve)
   join_options settings;
   settings.seeds = {"tcp -p 4070 -h 10.0.0.1", "tcp -h Seeds.Example -p 4070:tcp -h 10.0.0.1 -p 4070",
                     "tcp -h \"::1\" -p 4071"};
-  const auto plan = plan_join(settings, shop);
+  const auto plan = plan_join(settings, shop_process);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_EQ(plan->node.seeds, (std::vector<std::string>{"tcp -h 10.0.0.1 -p 4070", "tcp -h seeds.example -p 4070",
                                                         "tcp -h \"::1\" -p 4071"}));
@@ -109,13 +110,13 @@ TEST(join_plan, splits_seeds_into_endpoints_and_lists_the_host_names_to_resolve)
 TEST(join_plan, raises_the_limits_of_the_transport_to_fit_the_largest_frame) {
   join_options settings;
   settings.more.frame_bytes_max = std::size_t{64} * 1024 * 1024;
-  const auto plan = plan_join(settings, shop);
+  const auto plan = plan_join(settings, shop_process);
   EXPECT_GT(plan->transport_options.frame_bytes_max, settings.more.frame_bytes_max);
   EXPECT_GE(plan->transport_options.in_flight_bytes_max, 2 * plan->transport_options.frame_bytes_max);
 }
 
 TEST(join_plan, raises_dependent_limits_when_a_property_raises_the_frame_size) {
-  const auto plan = plan_join({.properties = {{"cluster.frame-bytes-max", "268435456"}}}, shop);
+  const auto plan = plan_join({.properties = {{"cluster.frame-bytes-max", "268435456"}}}, shop_process);
   ASSERT_TRUE(plan) << plan.error().message;
   EXPECT_TRUE(validate(plan->node)) << validate(plan->node).error().message;
   EXPECT_GE(plan->transport_options.in_flight_bytes_max, 2 * plan->transport_options.frame_bytes_max);
@@ -149,9 +150,9 @@ TEST(join_plan, limits_the_length_of_names_and_the_number_of_seeds) {
 
 TEST(join_plan, takes_roles_from_the_option_or_else_the_property) {
   join_options settings{.properties = {{"cluster.roles", "web, worker"}}};
-  EXPECT_EQ(plan_join(settings, shop)->node.roles, (std::vector<std::string>{"web", "worker"}));
+  EXPECT_EQ(plan_join(settings, shop_process)->node.roles, (std::vector<std::string>{"web", "worker"}));
   settings.roles = {"store"};
-  EXPECT_EQ(plan_join(settings, shop)->node.roles, settings.roles);
+  EXPECT_EQ(plan_join(settings, shop_process)->node.roles, settings.roles);
 }
 
 TEST(join_plan, names_the_invalid_setting) {
@@ -174,7 +175,7 @@ TEST(join_plan, names_the_invalid_setting) {
   EXPECT_NE(error_for({.seeds = {"ssl -h 10.0.0.1 -p 1"}}).find("which listens without TLS; use tcp or ws"),
             std::string::npos);
   EXPECT_NE(error_for({.listen = "ssl -p 4070"}).find("cluster.node-name is not set"), std::string::npos);
-  const auto missing = plan_join({.seeds_file = "/nowhere/seeds"}, shop);
+  const auto missing = plan_join({.seeds_file = "/nowhere/seeds"}, shop_process);
   ASSERT_FALSE(missing);
   EXPECT_EQ(missing.error().code, errc::not_found);
   EXPECT_NE(missing.error().message.find("/nowhere/seeds"), std::string::npos);

@@ -9,8 +9,8 @@
 namespace muster::cluster {
 namespace {
 
-/// The most frames queued for a name that is being resolved. Dropping further frames is safe, because the node retries
-/// its join.
+/// How many frames may wait while one host name is being resolved. Dropping further frames is safe, because the node
+/// keeps trying to join.
 constexpr std::size_t waiting_max = 8;
 
 }  // namespace
@@ -20,7 +20,7 @@ named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transpo
     : log_{std::move(log)}, inner_{std::move(inner)}, look_up_{std::move(look_up)} {
   for (auto& seed : seed_names) {
     std::string address = seed.address;
-    names_.emplace(std::move(address), name_state{.name = std::move(seed)});
+    seeds_.emplace(std::move(address), name_state{.name = std::move(seed)});
   }
 }
 
@@ -53,7 +53,7 @@ void named_seeds::stop() {
   {
     const std::lock_guard lock{mutex_};
     is_stopped_ = true;
-    for (auto& [address, seed] : names_) seed.waiting.clear();
+    for (auto& [address, seed] : seeds_) seed.waiting_frames.clear();
   }
   inner_->stop();
 }
@@ -69,7 +69,7 @@ bool named_seeds::has_room(const std::string& address, channel channel, std::siz
 void named_seeds::expect(const std::string& address, std::string_view name) {
   {
     const std::lock_guard lock{mutex_};
-    if (const auto found = names_.find(address); found != names_.end()) found->second.is_member = !name.empty();
+    if (const auto found = seeds_.find(address); found != seeds_.end()) found->second.is_member = !name.empty();
   }
   inner_->expect(address, name);
 }
@@ -78,11 +78,11 @@ bool named_seeds::queue_for_lookup(const std::string& address, channel channel, 
   std::string host;
   {
     const std::lock_guard lock{mutex_};
-    const auto found = names_.find(address);
-    if (found == names_.end() || found->second.is_member) return false;
+    const auto found = seeds_.find(address);
+    if (found == seeds_.end() || found->second.is_member) return false;
     auto& seed = found->second;
     if (is_stopped_) return true;
-    if (seed.waiting.size() < waiting_max) seed.waiting.emplace_back(channel, frame);
+    if (seed.waiting_frames.size() < waiting_max) seed.waiting_frames.emplace_back(channel, frame);
     if (std::exchange(seed.is_resolving, true)) return true;
     host = seed.name.host;
   }
@@ -98,9 +98,9 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
   bool must_warn = false;
   {
     const std::lock_guard lock{mutex_};
-    auto& seed = names_.at(address);
+    auto& seed = seeds_.at(address);
     seed.is_resolving = false;
-    frames.swap(seed.waiting);
+    frames.swap(seed.waiting_frames);
     must_warn = !hosts && !seed.has_warned && !is_stopped_;
     seed.has_warned = !hosts;
     if (is_stopped_) return;
@@ -115,7 +115,7 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));
   }
   for (const auto& target : targets) {
-    // If the transport refuses a frame, dropping it is safe, because the node retries its join.
+    // If the transport refuses a frame, dropping it is safe, because the node keeps trying to join.
     for (const auto& [channel, frame] : frames) (void)inner_->send(target, channel, frame);
   }
 }

@@ -18,9 +18,10 @@
 
 namespace muster::cluster {
 
-/// Wraps a transport to support host names as seeds. A frame for such a seed goes to all addresses of the host, except
-/// this node's own. The name is resolved in the background for each send, so a new or changed DNS record is picked up.
-/// Other frames pass through unchanged. Any thread may use this transport. Internal to this folder.
+/// Wraps a transport so that a seed (an endpoint through which to join the cluster) may have a host name. A frame for
+/// such a seed goes to all IP addresses of the host, except this node's own. The name is resolved in the background for
+/// each send, so a new or changed DNS record is picked up. Other frames pass through unchanged. Any thread may use this
+/// transport. Internal to this folder.
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
   using lookup_done = std::function<void(result<std::vector<std::string>>)>;
@@ -41,13 +42,13 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
  private:
   struct name_state {
     seed_name name;
-    bool is_member{false};  ///< `name.address` is a member's published address; frames to it need no lookup
+    bool is_member{false};  ///< a known member has `name.address` (see `expect`), so frames need no lookup
     bool is_resolving{false};
     bool has_warned{false};
-    std::vector<std::pair<channel, shared_frame>> waiting{};
+    std::vector<std::pair<channel, shared_frame>> waiting_frames{};
   };
 
-  /// Queues a frame for a named seed. Returns false if `address` needs no lookup; the caller then sends the frame.
+  /// Queues a frame until the host in `address` is resolved. Returns false instead if `address` needs no lookup.
   [[nodiscard]] bool queue_for_lookup(const std::string& address, channel channel, const shared_frame& frame);
   void handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts);
   /// Records this node's own addresses, so that it sends no frames to itself.
@@ -57,7 +58,7 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   const std::shared_ptr<transport> inner_;
   const lookup look_up_;
   mutable std::mutex mutex_;  // never held during a call to another object
-  std::map<std::string, name_state, std::less<>> names_;
+  std::map<std::string, name_state, std::less<>> seeds_;
   std::set<std::string, std::less<>> own_addresses_;
   bool is_stopped_{false};
 };

@@ -10,7 +10,7 @@ namespace {
 /// Records the frames that are sent.
 class recording_transport final : public transport {
  public:
-  result<std::string> start(std::shared_ptr<transport_receiver>) override { return address; }
+  result<std::string> start(std::shared_ptr<transport_receiver>) override { return own_address; }
   void stop() override { ++stop_count; }
   send_outcome send(const std::string& to, channel, const shared_frame& frame) override {
     sent.emplace_back(to, std::string{frame->begin(), frame->end()});
@@ -18,7 +18,7 @@ class recording_transport final : public transport {
   }
   bool has_room(const std::string&, channel, std::size_t) const override { return true; }
 
-  std::string address{"tcp -h 10.0.0.1 -p 4070"};
+  std::string own_address{"tcp -h 10.0.0.1 -p 4070"};
   std::vector<std::pair<std::string, std::string>> sent;
   int stop_count{0};
 };
@@ -88,17 +88,17 @@ TEST_F(named_seeds_test, warn_once_about_an_unknown_name) {
 TEST_F(named_seeds_test, do_not_resolve_numeric_addresses_or_the_addresses_of_known_members) {
   start();
   send("tcp -h 10.0.0.9 -p 4070", "x");
-  seeds_->expect(seed_address_, "a");
+  seeds_->expect(seed_address_, /*name=*/"a");  // the member a has this address
   send(seed_address_, "y");
   EXPECT_TRUE(lookups_.empty());
   EXPECT_EQ(transport_->sent, (sent_frames{{"tcp -h 10.0.0.9 -p 4070", "x"}, {seed_address_, "y"}}));
-  seeds_->expect(seed_address_, "");
+  seeds_->expect(seed_address_, /*name=*/"");  // no member has it any more
   send(seed_address_, "z");
   EXPECT_EQ(lookups_.size(), 1U);
 }
 
 TEST_F(named_seeds_test, skip_this_node_even_if_its_own_address_has_a_host_name) {
-  transport_->address = "tcp -h me.example -p 4070";
+  transport_->own_address = "tcp -h me.example -p 4070";
   start();
   answer_lookup(std::vector<std::string>{"10.0.0.5"});
   send(seed_address_, "hello");
