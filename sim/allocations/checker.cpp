@@ -17,7 +17,9 @@ bool matches(const session::offered_object& object, const session::allocation_ta
 void checker::handle_offer(const session::offer& new_offer) {
   offer_ = new_offer;
   // Forgets the objects that are no longer offered.
-  std::erase_if(holders_, [this](const auto& entry) { return states_for({entry.second, entry.first, {}}).empty(); });
+  std::erase_if(holders_, [this](const auto& entry) {
+    return server_states_for({entry.second, entry.first, {}}).empty();
+  });
   update_owners();
 }
 
@@ -29,20 +31,21 @@ bool checker::handle_release(session::session_id holder, const Ice::Identity& id
 }
 
 void checker::handle_ended(session::session_id id) {
-  ended_.insert(id);
+  ended_sessions_.insert(id);
   std::erase_if(holders_, [&](const auto& entry) { return entry.second == id; });
   update_owners();
 }
 
-// --- Promises ---
+// --- Checks ---
 
 result<void> checker::check(const session::allocation_effects& effects, instant now) {
   for (const auto& answer : effects.answers) {
     if (auto checked = check(answer, now); !checked) return checked;
   }
   for (const auto& [ticket, pending] : waiting_) {
-    const bool must_end = pending.deadline <= now || ended_.contains(pending.requester) || states_for(pending).empty();
-    if (must_end || !grantable(pending).empty()) {
+    const bool must_fail =
+        pending.deadline <= now || ended_sessions_.contains(pending.requester) || server_states_for(pending).empty();
+    if (must_fail || !grantable_objects(pending).empty()) {
       return fail(errc::conflict, "request {} still waits, although it should have been answered", ticket);
     }
   }
@@ -62,11 +65,11 @@ result<void> checker::check(const session::allocation_effects::answer& answer, i
     if (may_fail(pending, answer.outcome.error().code, now)) return {};
     return fail(errc::conflict, "request {} fails without a reason", answer.ticket);
   }
-  if (!grantable(pending).contains(*answer.outcome)) {
+  if (!grantable_objects(pending).contains(*answer.outcome)) {
     return fail(errc::conflict, "request {} gets an object that is not free for it", answer.ticket);
   }
   for (const auto& [ticket, other] : waiting_) {
-    if (ticket < answer.ticket && !grantable(other).empty()) {
+    if (ticket < answer.ticket && !grantable_objects(other).empty()) {
       return fail(errc::conflict, "request {} overtakes request {}", answer.ticket, ticket);
     }
   }
@@ -76,9 +79,9 @@ result<void> checker::check(const session::allocation_effects::answer& answer, i
 }
 
 bool checker::may_fail(const request& pending, errc code, instant now) const {
-  if (code == errc::timed_out) return pending.deadline <= now && grantable(pending).empty();
-  const auto states = states_for(pending);
-  if (states.empty() || ended_.contains(pending.requester)) return true;
+  if (code == errc::timed_out) return pending.deadline <= now && grantable_objects(pending).empty();
+  const auto states = server_states_for(pending);
+  if (states.empty() || ended_sessions_.contains(pending.requester)) return true;
   const auto* id = std::get_if<Ice::Identity>(&pending.target);
   if (id == nullptr) return states == std::set{availability::disabled};
   return holders_.contains(*id) && holders_.at(*id) == pending.requester;
@@ -86,9 +89,9 @@ bool checker::may_fail(const request& pending, errc code, instant now) const {
 
 // --- The model ---
 
-std::set<Ice::Identity> checker::grantable(const request& pending) const {
-  if (ended_.contains(pending.requester)) return {};
-  const auto states = states_for(pending);
+std::set<Ice::Identity> checker::grantable_objects(const request& pending) const {
+  if (ended_sessions_.contains(pending.requester)) return {};
+  const auto states = server_states_for(pending);
   const bool has_ready_or_awaited = states.contains(availability::ready) || states.contains(availability::node_awaited);
   const auto required_state = has_ready_or_awaited ? availability::ready : availability::unreachable;
   std::set<Ice::Identity> objects;
@@ -96,15 +99,15 @@ std::set<Ice::Identity> checker::grantable(const request& pending) const {
     if (std::holds_alternative<std::string>(pending.target) && server.state != required_state) continue;
     for (const auto& object : server.objects) {
       if (!matches(object, pending.target) || holders_.contains(object.id)) continue;
-      auto others = holders_of(server);
-      others.erase(pending.requester);
-      if (others.empty() || !is_exclusive(server)) objects.insert(object.id);
+      auto other_holders = holders_of(server);
+      other_holders.erase(pending.requester);
+      if (other_holders.empty() || !is_exclusive(server)) objects.insert(object.id);
     }
   }
   return objects;
 }
 
-std::set<availability> checker::states_for(const request& pending) const {
+std::set<availability> checker::server_states_for(const request& pending) const {
   std::set<availability> states;
   for (const auto& server : offer_) {
     for (const auto& object : server.objects) {

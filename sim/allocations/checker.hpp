@@ -20,7 +20,7 @@ class checker {
 
   void handle_offer(const session::offer& new_offer);
   void handle_request(session::allocation_ticket ticket, const request& pending) { waiting_.emplace(ticket, pending); }
-  /// Returns whether the release must succeed.
+  /// Returns whether the table must accept the same release.
   [[nodiscard]] bool handle_release(session::session_id holder, const Ice::Identity& id);
   void handle_ended(session::session_id id);
 
@@ -30,9 +30,9 @@ class checker {
  private:
   [[nodiscard]] result<void> check(const session::allocation_effects::answer& answer, instant now);
   [[nodiscard]] bool may_fail(const request& pending, errc code, instant now) const;
-  [[nodiscard]] std::set<Ice::Identity> grantable(const request& pending) const;
+  [[nodiscard]] std::set<Ice::Identity> grantable_objects(const request& pending) const;
   /// The states of the servers that have an object for this request.
-  [[nodiscard]] std::set<session::availability> states_for(const request& pending) const;
+  [[nodiscard]] std::set<session::availability> server_states_for(const request& pending) const;
   [[nodiscard]] std::set<session::session_id> holders_of(const session::offered_server& server) const;
   [[nodiscard]] bool is_exclusive(const session::offered_server& server) const;
   void update_owners();
@@ -40,9 +40,9 @@ class checker {
   session::offer offer_;
   std::map<Ice::Identity, session::session_id> holders_;
   std::map<session::allocation_ticket, request> waiting_;
-  std::set<session::session_id> ended_;
-  std::map<std::string, session::session_id> owners_;
-  std::map<std::string, session::session_id> announced_owners_;  ///< according to the table's effects
+  std::set<session::session_id> ended_sessions_;
+  std::map<std::string, session::session_id> owners_;            ///< the session that holds each exclusive server
+  std::map<std::string, session::session_id> announced_owners_;  ///< `owners_` as the table's effects report it
 };
 
 }  // namespace muster::sim::allocations

@@ -25,10 +25,10 @@ class master {
     object_count_ = 1 + random_.below(10);
     outcome_.scenario = fmt::format("{} clients, {} objects, {} servers", clients, object_count_, servers);
     while (offer_.size() < servers) offer_.push_back({fmt::format("s{}", offer_.size()), random_.chance(1, 2)});
-    for (std::uint64_t i = 0; i < 2 * object_count_; ++i) place_object();
+    for (std::uint64_t i = 0; i < 2 * object_count_; ++i) add_move_or_remove_object();
     update_offer();
     for (std::uint64_t i = 0; i < clients; ++i) client_step(/*id=*/{});
-    while (violation_.empty() && clock_.run_one()) schedule_tick();
+    while (violation_.empty() && clock_.run_one()) schedule_next_deadline();
     if (sessions_.size() + table_.held_count() + table_.waiting_count() != 0) {
       report_violation("sessions, allocations or requests remain after all clients have vanished");
     }
@@ -42,8 +42,7 @@ class master {
   std::string random_type() { return fmt::format("::T{}", random_.below(2)); }
   session::offered_server& random_server() { return offer_[random_.below(offer_.size())]; }
 
-  // Adds, moves or removes an object.
-  void place_object() {
+  void add_move_or_remove_object() {
     const auto id = random_identity();
     for (auto& server : offer_) std::erase_if(server.objects, [&](const auto& object) { return object.id == id; });
     auto& host = random_server();
@@ -51,7 +50,7 @@ class master {
   }
 
   void update_offer() {
-    if (random_.chance(1, 2)) place_object();
+    if (random_.chance(1, 2)) add_move_or_remove_object();
     auto& changed = random_server();
     changed.is_exclusive = random_.chance(1, 2);
     changed.state = static_cast<session::availability>(random_.chance(1, 2) ? 0 : random_.below(4));
@@ -63,11 +62,11 @@ class master {
     }
     checker_.handle_offer(offer_);
     if (defect_ != sabotage::misses_updates || random_.chance(1, 2)) table_.handle_offer(offer_);
-    check();
+    poll_and_check();
     if (clock_.now() < clients_vanish_at_) clock_.after(random_ms(1000), [this] { update_offer(); });
   }
 
-  // One step of a client. If it has no live session, for example after a long pause, it creates one.
+  // One step of a client. A client without a live session, for example after a long pause, creates a session.
   void client_step(session::session_id id) {
     if (!sessions_.keep_alive(id, clock_.now())) {
       id = sessions_.create(session::session_kind::client, "user", std::chrono::seconds{1}, clock_.now()).value();
@@ -91,7 +90,7 @@ class master {
     log_.line(clock_.now(), "m", "request {} of session {} for {}", ticket, requester,
               id != nullptr ? id->name : std::get<std::string>(request.target));
     checker_.handle_request(ticket, request);
-    check();
+    poll_and_check();
   }
 
   void release(session::session_id holder) {
@@ -102,26 +101,26 @@ class master {
     if (table_.handle_release(holder, id).has_value() != must_succeed) {
       report_violation("a release has the wrong outcome");
     }
-    check();
+    poll_and_check();
   }
 
   void end_session(session::session_id id) {
     log_.line(clock_.now(), "m", "session {} ends", id);
     checker_.handle_ended(id);
     if (defect_ != sabotage::keeps_ended_sessions) table_.handle_ended(id);
-    check();
+    poll_and_check();
   }
 
-  void schedule_tick() {
+  void schedule_next_deadline() {
     const auto next = std::min(sessions_.next_deadline(), table_.next_deadline());
-    if (next == instant_never || !scheduled_ticks_.insert(next).second) return;
+    if (next == instant_never || !scheduled_deadlines_.insert(next).second) return;
     clock_.at(next, [this] {
       for (const auto& expired : sessions_.expire(clock_.now())) end_session(expired.id);
-      check();
+      poll_and_check();
     });
   }
 
-  void check() {
+  void poll_and_check() {
     auto effects = table_.poll_effects(clock_.now());
     if (defect_ == sabotage::reverses_answers) std::ranges::reverse(effects.answers);
     if (defect_ == sabotage::loses_owners) effects.owner_changes.clear();
@@ -142,11 +141,11 @@ class master {
   scheduler clock_;
   trace log_;
   std::uint64_t object_count_{0};
-  session::offer offer_;
+  session::offer offer_;  ///< the servers and objects that sessions can allocate
   session::session_table sessions_;
   session::allocation_table table_;
   checker checker_;
-  std::set<instant> scheduled_ticks_;
+  std::set<instant> scheduled_deadlines_;
   std::string violation_;
   run_outcome outcome_;
 };

@@ -11,8 +11,8 @@ using node_protocol::server_state;
 std::string_view problem_of(const node_protocol::server_status& status, const desired_server& desired,
                             const machine& host) {
   const auto files = host.directories().find(status.id);
-  if (files == host.directories().end() || !files->second.installed) return "is not installed";
-  const auto& plan = *files->second.installed;
+  if (files == host.directories().end() || !files->second.installed_plan) return "is not installed";
+  const auto& plan = *files->second.installed_plan;
   if (plan.executable != desired.executable || setting_of(plan) != desired.setting) return "has outdated files";
   if (status.is_enabled != files->second.is_enabled) {
     return "has an enabled flag that differs from the one in its directory";
@@ -24,10 +24,9 @@ std::string_view problem_of(const node_protocol::server_status& status, const de
     if (status.is_enabled && desired.activation == "always") {
       return "is not running, although its activation mode is 'always'";
     }
-    // An operator may run a manual or disabled server outside the node, so the node accepts such a server's
-    // endpoints without having a process for it. A very late registration by a process that has ended looks the same,
-    // and is accepted too. So endpoints without a process are an error only for an enabled server that starts on
-    // demand.
+    // A manual or disabled server may have endpoints but no process. The node accepts its registration, because an
+    // operator may have started the server by hand. In this simulation, such a registration is a delayed one from a
+    // process that has ended.
     return status.is_enabled && status.starts_on_demand && !status.adapters.empty() ? "has endpoints but no process"
                                                                                     : "";
   }

@@ -4,12 +4,13 @@
 
 namespace muster::sim::nodes {
 
-/// Checks the properties that must hold once faults and calls have ended. The error names the first violation.
+/// Checks what must hold once the faults and the workload have ended. The error names the first violation.
 /// - Each node has exactly the servers that the administrator wants there, with up-to-date files.
 /// - Each process belongs to an active server, and runs with that server's current program and properties.
-/// - Each enabled `always` server runs, and a server's enabled flag equals the one stored in its directory.
+/// - Each enabled server whose activation mode is `always` runs.
+/// - Each server's enabled flag equals the one stored in its directory.
 /// - What each replica knows about the servers (`deployment::grid_state`) equals their state on the nodes.
-/// - No call or request is unanswered.
+/// - No call to a replica and no request to a node still waits for an answer.
 [[nodiscard]] result<void> check_converged(const grid& sim);
 
 }  // namespace muster::sim::nodes

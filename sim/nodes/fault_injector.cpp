@@ -9,8 +9,8 @@ void restart_later(grid& sim, replica& sim_replica) {
   sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{6}), [&sim_replica] { sim_replica.start(); });
 }
 
-// Simulates a safe promotion: the old master and the successor are killed, and the successor restarts as master with
-// every change.
+// Simulates a promotion that loses no committed change. Kills the old master and the successor, and later restarts the
+// successor as master and the old master as a slave.
 void promote(grid& sim, node_index successor) {
   for (const auto index : {sim.catalog_history.master(), successor}) {
     sim.replicas[index].kill();
@@ -28,8 +28,8 @@ void cut_link(grid& sim, node_index from, node_index to) {
     sim.net.cuts().set_cut(from, to, is_cut);
     if (is_mutual) sim.net.cuts().set_cut(to, from, is_cut);
   };
-  set_cut(true);
-  sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{14}), [set_cut] { set_cut(false); });
+  set_cut(/*is_cut=*/true);
+  sim.clock().after(fault_length(sim.run.random, std::chrono::seconds{14}), [set_cut] { set_cut(/*is_cut=*/false); });
 }
 
 void inject_fault(grid& sim, fault kind) {

@@ -16,7 +16,7 @@ struct grid {
   }
 
   [[nodiscard]] scheduler& clock() noexcept { return run.clock; }
-  /// Runs the next event. Returns false once a check has failed.
+  /// Runs the next event. Returns false once a check has failed, or if no event is left.
   [[nodiscard]] bool step() { return run.violation.empty() && run.clock.run_one(); }
 
   run_state& run;

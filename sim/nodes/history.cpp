@@ -67,8 +67,8 @@ void history::commit() {
   for (const auto& [id, spec] : desired_) application->nodes[spec.node].servers.push_back(descriptor_of(id, spec));
 
   std::vector<catalog::row> rows;
-  const auto outcome =
-      catalog::apply(states_.emplace_back(), catalog::add_application{"id", {}, application}, /*serial=*/1, rows);
+  const auto outcome = catalog::apply(
+      states_.emplace_back(), catalog::add_application{/*uuid=*/"id", /*edit=*/{}, application}, /*serial=*/1, rows);
   if (!outcome) run_.report_violation("the catalog refuses the application: {}", outcome.error().message);
 }
 

@@ -16,7 +16,7 @@ namespace muster::sim::nodes {
 struct desired_server {
   std::string node;
   std::string activation;
-  /// Increases each time a server with this id is added. The node sees it as the server's first command-line option.
+  /// Increases when the server is removed and added again. It is also the server's first command-line option.
   std::uint64_t generation{0};
   std::string executable;  ///< a change restarts the server
   std::string setting;     ///< the value of the property `setting_name`; a change is delivered to the running server
@@ -25,8 +25,8 @@ struct desired_server {
 inline constexpr const char* group_id = "group";
 inline constexpr const char* setting_name = "Setting";
 
-/// The committed states of the catalog, by serial. In this simulation the replicas take their states from here instead
-/// of replicating them; sim/replicas simulates replication.
+/// The state of the registry's catalog after each committed change, indexed by the change's serial number. The
+/// simulated replicas read these states instead of replicating changes; sim/replicas simulates replication.
 class history {
  public:
   explicit history(run_state& run);

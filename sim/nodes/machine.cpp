@@ -19,7 +19,7 @@ machine::machine(run_state& run, const history& catalog_history, replica_list& r
       on_ended_{std::move(on_ended)},
       last_pid_{static_cast<std::int32_t>(number + 1) * 10'000} {}
 
-// --- The host ---
+// --- Actions and calls of the node ---
 
 grid_node::action_done machine::perform(const grid_node::host_action& action) {
   const auto& server = action.server;
@@ -29,8 +29,8 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
     if (signal->signal == "SIGTERM") shut_down(server);
   } else if (const auto* install = std::get_if<grid_node::install_server>(&action.content)) {
     auto& files = directories_[server];
-    files.installed = install->plan;
-    // The server's first option is its `desired_server::generation`.
+    files.installed_plan = install->plan;
+    // The server's first command-line option is its `desired_server::generation`.
     files.generation = std::max<std::uint64_t>(files.generation, std::stoull(install->plan->options.front()));
   } else if (run_.fails_by_chance()) {
     done.failure = error{errc::unavailable, "the host has failed"};
@@ -39,7 +39,7 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   } else if (const auto* store = std::get_if<grid_node::store_enabled>(&action.content)) {
     directories_[server].is_enabled = store->is_enabled;
   } else {
-    erase(server);
+    erase_directory(server);
   }
   return done;
 }
@@ -66,15 +66,15 @@ std::vector<grid_node::found_server> machine::scan() const {
   found.reserve(directories_.size());
   for (const auto& [server, files] : directories_) {
     const bool is_left_over = processes_.contains(server) && run_.defect != sabotage::overlooks_leftovers;
-    found.push_back({server, files.is_enabled, is_left_over ? processes_.at(server).pid : 0});
+    found.push_back({server, files.is_enabled, /*pid=*/is_left_over ? processes_.at(server).pid : 0});
   }
   return found;
 }
 
-void machine::erase(const std::string& server) {
+void machine::erase_directory(const std::string& server) {
   const auto entry = directories_.extract(server);
   if (processes_.contains(server)) run_.report_violation("{} erases the data of {} while it runs", name_, server);
-  if (entry && entry.mapped().installed && !history_.is_removed(entry.mapped().generation)) {
+  if (entry && entry.mapped().installed_plan && !history_.is_removed(entry.mapped().generation)) {
     run_.report_violation("{} erases the data of {}, which no administrator has removed", name_, server);
   }
 }
@@ -83,7 +83,7 @@ void machine::erase(const std::string& server) {
 
 std::int32_t machine::spawn(const descriptor::server_plan& plan) {
   const auto pid = ++last_pid_;
-  const auto installed_plan = directories_[plan.id].installed;
+  const auto installed_plan = directories_[plan.id].installed_plan;
   if (!installed_plan) {
     run_.report_violation("{} starts {} without its files", name_, plan.id);
   } else if (!processes_.try_emplace(plan.id, process{pid, plan.executable, setting_of(*installed_plan)}).second) {
@@ -98,7 +98,7 @@ std::int32_t machine::spawn(const descriptor::server_plan& plan) {
 
 void machine::send_registration(const std::string& server, std::int32_t pid, const node_protocol::command& command,
                                 const std::function<void()>& on_registered) {
-  // A slow start may outlast the activation timeout.
+  // Sometimes the process stalls for up to 8 s, which can exceed the node's activation timeout of 4 s.
   const duration delay_max = run_.fails_by_chance() ? std::chrono::seconds{8} : run_.settings.host_delay_max;
   run_.clock.after(run_.delay(delay_max), [=, this] {
     if (!is_running(server, pid) || processes_.at(server).is_stopping) return;
@@ -125,7 +125,7 @@ void machine::shut_down(const std::string& server) {
     });
   };
   if (auto* sim_replica = any_running(replicas_, run_.random)) {
-    // Without a proxy, this unregisters the adapter.
+    // A `register_adapter` without a proxy unregisters the adapter.
     sim_replica->request(server, node_protocol::register_adapter{server, server}, exit_later);
   } else {
     exit_later(/*has_unregistered=*/false);

@@ -10,9 +10,9 @@
 
 namespace muster::sim::nodes {
 
-/// The directories and server processes of a node's machine, which outlive the node's process. Like an Ice server, a
-/// server process registers its `Ice::Process` object and then its adapter, through any replica, and exits if that
-/// fails.
+/// Simulates the directories and server processes on a node's machine. They outlive the node's own process. Like a real
+/// Ice server, each server process asks a replica to register its `Ice::Process` object and then its adapter. It exits
+/// if a registration fails.
 ///
 /// The machine checks that a server never has two processes, and that only the data of removed servers is erased.
 class machine {
@@ -25,8 +25,8 @@ class machine {
   };
 
   struct directory {
-    grid_node::shared_plan installed;
-    std::uint64_t generation{0};  ///< the latest `desired_server::generation` that has used the directory
+    grid_node::shared_plan installed_plan;
+    std::uint64_t generation{0};  ///< the highest `desired_server::generation` that was installed here
     bool is_enabled{true};
   };
 
@@ -44,7 +44,7 @@ class machine {
   [[nodiscard]] const std::map<std::string, directory>& directories() const noexcept { return directories_; }
 
  private:
-  void erase(const std::string& server);
+  void erase_directory(const std::string& server);
   [[nodiscard]] std::int32_t spawn(const descriptor::server_plan& plan);
   void send_registration(const std::string& server, std::int32_t pid, const node_protocol::command& command,
                          const std::function<void()>& on_registered);
@@ -59,7 +59,7 @@ class machine {
   std::function<void(const grid_node::process_ended&)> on_ended_;
   std::map<std::string, process> processes_;
   std::map<std::string, directory> directories_;
-  std::int32_t last_pid_;  ///< pids differ between machines, because a server uses its pid as its port
+  std::int32_t last_pid_;  ///< unique across machines, because a process's pid also serves as its address
 };
 
 /// The value of the property `setting_name` (history.hpp) in the server's configuration.

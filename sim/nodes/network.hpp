@@ -24,7 +24,7 @@ class stream {
     push(std::nullopt);
     is_closed_ = true;
   }
-  /// Loses the messages in flight, and closes.
+  /// Drops the messages in flight and closes the stream.
   void reset() {
     for (auto& entry : in_flight_) entry.second.reset();
     close();

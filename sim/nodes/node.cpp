@@ -10,7 +10,7 @@ node::node(run_state& run, const history& catalog_history, replica_list& replica
       replicas_{replicas},
       network_{net},
       index_{run.settings.replicas + number},
-      machine_{run, catalog_history, replicas, number, [this](const auto& ended) { handle_ended(ended); }},
+      machine_{run, catalog_history, replicas, number, [this](const auto& ended) { handle_process_ended(ended); }},
       timer_{run.clock, [this] { turn(); }} {}
 
 // --- Start and stop ---
@@ -81,7 +81,7 @@ void node::turn() {
   kill();
 }
 
-void node::handle_ended(const grid_node::process_ended& ended) {
+void node::handle_process_ended(const grid_node::process_ended& ended) {
   if (core_) {
     input_in_order(last_event_times_[ended.server],
                    [this, ended] { core_->handle_process_ended(ended, run_.clock.now()); });

@@ -20,32 +20,32 @@ class node {
   /// Stops the node cleanly. A simulated service manager starts the node again after every stop or kill.
   void stop();
   void kill();
-  /// Kills the node and its servers. Its connections become silent, but do not close.
+  /// Kills the node and its servers. The node's connections become silent, but do not close.
   void lose_power();
 
   /// Null while the node does not run.
   [[nodiscard]] const grid_node::node* core() const noexcept { return core_.get(); }
   [[nodiscard]] machine& host() noexcept { return machine_; }
   [[nodiscard]] const machine& host() const noexcept { return machine_; }
-  /// Whether a request on an open link has no reply yet.
+  /// Whether the node still owes a reply to a replica, on a connection that is open.
   [[nodiscard]] bool has_unanswered_requests() const;
 
  private:
   struct open_link {
     connection* conn{nullptr};
-    std::set<std::uint64_t> unanswered{};
+    std::set<std::uint64_t> unanswered{};  ///< request ids
   };
 
-  void turn();
+  void turn();  ///< carries out the pending effects of the core
   void connect(const grid_node::new_link& request);
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
   void send(grid_node::outgoing message);
   void search_replicas();
-  void handle_ended(const grid_node::process_ended& ended);
-  /// Passes an input to the core at `time`, unless this process has ended by then.
+  void handle_process_ended(const grid_node::process_ended& ended);
+  /// Passes an input to the core at `time`, unless the node's process has ended by then.
   void input_at(instant time, task input);
-  /// Like `input_at`, but runs the input after a random delay, and not before the previous input of the same queue.
-  /// `last_time` holds the time of that previous input, and is updated.
+  /// Runs the input after a random delay, but not before `last_time`. Updates `last_time` to the chosen time, so that
+  /// inputs that use the same variable run in order.
   void input_in_order(instant& last_time, task input);
 
   run_state& run_;
@@ -56,7 +56,7 @@ class node {
   turn_timer timer_;
 
   std::unique_ptr<grid_node::node> core_;
-  std::uint64_t incarnation_{0};  ///< how often the process has ended
+  std::uint64_t incarnation_{0};  ///< how many times the node's process has ended
   std::map<node_protocol::link_id, open_link> links_;
   std::map<std::string, instant> last_action_times_;  ///< by server: when the machine performs the core's latest action
   std::map<std::string, instant> last_event_times_;   ///< by server: when the core gets the machine's latest event

@@ -11,7 +11,7 @@ namespace muster::sim::nodes {
 
 /// Simulates a slow observer of the nodes that one replica knows. It subscribes to a real `observation::feed` with a
 /// short queue, rebuilds the state of the nodes from the notifications, and checks that no notification is missing or
-/// repeated. When the queue overflows, it subscribes again.
+/// repeated. When the queue overflows, the observer subscribes again.
 class observer {
  public:
   explicit observer(run_state& run) : run_{run}, subscription_{feed_.subscribe(observation::topic::nodes)} {}
@@ -20,7 +20,7 @@ class observer {
 
  private:
   /// The observed value of each node, server and adapter. The keys are {node, ""}, {node, server id} and
-  /// {node, "@" + adapter id}. Default values have no entry.
+  /// {node, "@" + adapter id}. A server in its default state and an adapter without a proxy have no entry.
   using facts = std::map<std::pair<std::string, std::string>, std::string>;
 
   [[nodiscard]] static facts facts_of(const deployment::grid_state& nodes);

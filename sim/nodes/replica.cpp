@@ -6,8 +6,8 @@
 namespace muster::sim::nodes {
 namespace {
 
-// Every call must be answered within this time. It exceeds the longest time limit of `node_tracker`, which is the limit
-// for starting a server that its node has not reported.
+// Every call must be answered within this time. `node_tracker` itself gives up earlier: it waits longest, 70 s, for a
+// request to start or stop a server whose timeouts it does not know yet.
 constexpr duration answer_timeout = std::chrono::seconds{90};
 
 catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
@@ -35,7 +35,7 @@ void replica::start() {
     catch_up(history_.last_serial());
     return;
   }
-  publish();
+  publish_catalog();
   run_.clock.after(run_.delay(run_.settings.slave_lag_max), [this] { catch_up(history_.last_serial()); });
 }
 
@@ -62,10 +62,10 @@ void replica::catch_up(std::uint64_t serial) {
   if (!is_running()) return;
   position_.term = history_.term();
   position_.serial = std::max(position_.serial, serial);
-  publish();
+  publish_catalog();
 }
 
-void replica::publish() {
+void replica::publish_catalog() {
   const bool is_master = history_.master() == index_;
   view_.state = history_.state_at(position_.serial);
   tracker_->handle_replica_state({.catalog = view_.state,
@@ -175,7 +175,7 @@ void replica::answer(deployment::ticket caller, bool has_succeeded) {
     run_.report_violation("{} answers call {} twice", name_, caller);
     return;
   }
-  if (has_succeeded) ++successes_;
+  if (has_succeeded) ++successful_calls_;
   call.mapped()(has_succeeded);
 }
 

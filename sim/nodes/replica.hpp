@@ -15,11 +15,11 @@
 namespace muster::sim::nodes {
 
 /// A simulated replica. It runs the real `node_tracker` and `resolver` on one of the committed catalog states in
-/// `history`, which need not be the latest. It checks that each call gets one answer within the time limit.
+/// `history`, which need not be the latest. It checks that the tracker answers each call exactly once, and in time.
 class replica {
  public:
   using call_done = std::function<void(bool has_succeeded)>;
-  /// Gets the null proxy if the request failed.
+  /// Is called with the located proxy, or with the null proxy if the locate request fails.
   using locate_done = std::function<void(const catalog::encoded_proxy&)>;
 
   replica(run_state& run, const history& catalog_history, node_index index);
@@ -32,10 +32,10 @@ class replica {
   void accept(connection& conn);
 
   // Call the following three functions only while the replica runs.
-  /// Sends the command to the node that this replica's catalog names for the server.
+  /// Sends the command to the server's node, according to this replica's catalog.
   void request(const std::string& server, node_protocol::command command, const call_done& done);
   void locate(const std::string& id, const locate_done& done);
-  /// Opens a call that waits for the nodes to apply this replica's catalog.
+  /// Starts a call that waits until the nodes have applied the latest change in this replica's catalog.
   void await_applied();
 
   [[nodiscard]] bool is_running() const noexcept { return tracker_ != nullptr; }
@@ -43,12 +43,12 @@ class replica {
   [[nodiscard]] const catalog::encoded_proxy& address() const noexcept { return address_; }
   [[nodiscard]] const deployment::grid_state& grid_state() const noexcept { return grid_state_; }
   [[nodiscard]] bool has_open_calls() const noexcept { return !calls_.empty(); }
-  [[nodiscard]] std::uint64_t successes() const noexcept { return successes_; }
+  [[nodiscard]] std::uint64_t successful_calls() const noexcept { return successful_calls_; }
 
  private:
-  void publish();
+  void publish_catalog();
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_replica> message);
-  void turn();
+  void turn();  ///< carries out the pending effects of the tracker
   void send(deployment::outgoing message);
   [[nodiscard]] deployment::ticket register_call(call_done done);
   void answer(deployment::ticket caller, bool has_succeeded);
@@ -68,8 +68,8 @@ class replica {
   locator::resolver resolver_;
   std::map<node_protocol::link_id, connection*> links_;
   std::map<deployment::ticket, call_done> calls_;
-  std::uint64_t last_number_{0};  ///< one counter numbers both links and tickets
-  std::uint64_t successes_{0};
+  std::uint64_t last_number_{0};  ///< the latest link id or ticket; both come from this counter
+  std::uint64_t successful_calls_{0};
 };
 
 using replica_list = std::deque<replica>;

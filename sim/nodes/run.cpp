@@ -14,7 +14,7 @@ void run_for(grid& sim, duration time) {
   }
 }
 
-void end_faults(grid& sim) {
+void end_faults_and_converge(grid& sim) {
   using std::chrono::seconds;
   sim.run.log_line("sim", "** the faults end");
   sim.run.faults_have_ended = true;
@@ -37,7 +37,7 @@ void expect_located(run_state& run, replica& sim_replica, const machine& host, c
   });
 }
 
-void locate_all(grid& sim) {
+void kill_master_and_locate_all(grid& sim) {
   if (sim.replicas.size() > 1) sim.replicas[sim.catalog_history.master()].kill();
   for (const auto& sim_node : sim.nodes) {
     for (const auto& status : sim_node.core()->statuses()) {
@@ -71,11 +71,11 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   start_workload(sim);
   start_faults(sim);
   run_for(sim, settings.fault_phase);
-  if (run.violation.empty()) end_faults(sim);
-  if (run.violation.empty()) locate_all(sim);
+  if (run.violation.empty()) end_faults_and_converge(sim);
+  if (run.violation.empty()) kill_master_and_locate_all(sim);
 
   finish_outcome(out, run.violation, run.clock, log);
-  for (const auto& sim_replica : sim.replicas) out.work_done += sim_replica.successes();
+  for (const auto& sim_replica : sim.replicas) out.work_done += sim_replica.successful_calls();
   return out;
 }
 

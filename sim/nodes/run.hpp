@@ -14,9 +14,9 @@ struct run_options {
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
 };
 
-/// Runs one grid. In the first phase, callers change the application and use its servers while faults occur. Then the
-/// grid must converge (checker.hpp). Finally the master is killed, unless it is the only replica. Each running
-/// replica must then locate every enabled server that starts on demand.
+/// Simulates one grid of replicas and nodes. First, callers change the deployed application and use its servers while
+/// faults occur. Then the grid must converge (checker.hpp). Finally the master is killed, unless it is the only
+/// replica. Each running replica must then locate every enabled server that starts on demand.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace muster::sim::nodes

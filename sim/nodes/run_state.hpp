@@ -37,8 +37,8 @@ struct run_state {
   }
 };
 
-/// Schedules the *turns* of one simulated replica or node. A turn carries out the effects of the inputs so far. Inputs
-/// that arrive at the same instant lead to only one turn, as they do on a strand of the real program.
+/// Schedules the *turns* of one simulated replica or node. In a turn, the replica or node carries out the effects of
+/// its inputs, such as sending messages. As in the real program, several inputs can share one turn.
 class turn_timer {
  public:
   turn_timer(scheduler& clock, task turn) : clock_{clock}, turn_{std::move(turn)} {}
@@ -52,7 +52,7 @@ class turn_timer {
   instant wake_time_{instant_never};
 };
 
-/// A direct proxy that stands for a replica or for a server's process.
+/// Returns an Ice proxy with the given port, as the address of a simulated replica or server process.
 [[nodiscard]] catalog::encoded_proxy proxy_at(std::int32_t port);
 
 }  // namespace muster::sim::nodes

@@ -11,13 +11,13 @@
 
 namespace muster::sim::nodes {
 
-/// A defect that the simulator injects on purpose, outside the cores under test. The simulator's checks must find it.
+/// A defect that the simulator injects on purpose, outside the code under test. The simulator's checks must find it.
 enum class sabotage : std::uint8_t {
   none,
   loses_reports,        ///< a replica misses some of the nodes' reports about their servers
-  loses_plans,          ///< a node misses the new and changed servers of an incremental `assignment`
+  loses_plans,          ///< a node misses the updates that add or change its servers
   removes_dropped,      ///< a replica tells a node to delete the data of a moved server
-  overlooks_leftovers,  ///< a restarted node does not find the server processes that are left over
+  overlooks_leftovers,  ///< a restarted node does not find the server processes that are still running
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer
 };
@@ -31,9 +31,9 @@ enum class fault : std::uint8_t {
   node_stopped,
   replica_killed,
   replica_stopped,
-  promotion,
-  cut,
-  reset,
+  promotion,  ///< a random replica becomes master
+  cut,        ///< for a while, the network blocks one or both directions between a node and a replica
+  reset,      ///< some connections close and lose their messages in flight
   server_crash
 };
 
@@ -44,15 +44,15 @@ struct scenario {
   std::size_t servers{};  ///< how many different server ids the run uses
   duration session_timeout{};
   duration network_delay_max{};
-  duration host_delay_max{};
+  duration host_delay_max{};  ///< the longest time for a step on a node's machine, such as starting a process
   duration slave_lag_max{};
-  duration disable_on_failure{};
+  duration disable_on_failure{};  ///< how long a failed server stays disabled
   /// The chance that an action on a node's machine fails, or that a server stalls as it starts or stops.
   std::uint64_t failure_percent{};
   duration call_interval{};
   duration fault_interval{};
-  duration fault_phase{};
-  std::vector<fault> faults;  ///< a random subset, so that common faults do not hide rare combinations
+  duration fault_phase{};     ///< how long the run injects faults
+  std::vector<fault> faults;  ///< a random subset, because some bugs show only when other faults are absent
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;

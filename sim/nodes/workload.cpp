@@ -34,9 +34,9 @@ void make_random_call(grid& sim, replica& sim_replica) {
     case 2: request("start", node_protocol::start_server{server}); break;
     case 3: request("stop", node_protocol::stop_server{server}); break;
     case 4: request("kill", node_protocol::signal_server{server, "SIGKILL"}); break;
-    case 5: request("disable", node_protocol::enable_server{server, false}); break;
+    case 5: request("disable", node_protocol::enable_server{server, /*is_enabled=*/false}); break;
     case 6:
-    case 7: request("enable", node_protocol::enable_server{server, true}); break;
+    case 7: request("enable", node_protocol::enable_server{server, /*is_enabled=*/true}); break;
     case 8: request("ping the node of", node_protocol::ping_node{}); break;
     case 9: locate(group_id); break;
     default: locate(server); break;
@@ -46,7 +46,7 @@ void make_random_call(grid& sim, replica& sim_replica) {
 }  // namespace
 
 void start_workload(grid& sim) {
-  // `until_next_fault` is only a random delay with the given mean, so it suits calls too.
+  // Despite its name, `until_next_fault` just returns a random delay with the given mean.
   sim.clock().after(until_next_fault(sim.run.random, sim.run.settings.call_interval), [&sim] {
     if (sim.run.faults_have_ended) return;
     if (auto* sim_replica = any_running(sim.replicas, sim.run.random)) make_random_call(sim, *sim_replica);
