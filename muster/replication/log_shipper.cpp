@@ -84,9 +84,9 @@ void log_shipper::handle_snapshot_received(peer_id from, const snapshot_received
 
 void log_shipper::start_snapshot(slave_session& slave, instant now) {
   std::vector<log_entry> recent;
-  // The snapshot is sent with all changes after `acknowledged`, that is, those not yet confirmed to their callers. The
-  // log always has them (see `journal::begin_changes`). No size limit is needed here: the queue of proposals limits
-  // their number, and their bytes are shared with the log, not copied.
+  // Along with the snapshot, send the changes that are not yet confirmed to their callers (see
+  // `snapshot_chunk::recent`). The log always has them. They need no size limit: `options::proposals_max` limits their
+  // number, and `recent` shares their bytes with the log.
   shared_.journal.log().copy_after(shared_.history().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
   slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.history(), std::move(recent),
                                                      shared_.options);
@@ -166,8 +166,8 @@ void log_shipper::forget_delivered_commits() {
 
 void log_shipper::handle_overdue(slave_session& slave, instant now) {
   if (slave.stage == session_stage::joining) {
-    // Callers have waited for this slave in vain, and must not wait for it again soon. Until `join_not_before`, it
-    // becomes active only if it holds every change.
+    // The master has delayed its answers so that this slave could catch up, but the slave was too slow. The master does
+    // not try that again until `join_not_before`. Meanwhile the slave becomes active only if it holds every change.
     slave.stage = session_stage::reading;
     slave.join_not_before = now + shared_.options.join_retry_delay;
     return;
@@ -240,8 +240,8 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
 
 bool log_shipper::may_become_active(const slave_session& slave, instant now) const {
   // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
-  // must also hold the changes whose callers still wait for other slaves. Otherwise these callers would immediately
-  // wait for this slave too. A few such slaves could then take turns and make callers wait forever.
+  // must hold the unanswered changes too, because their callers must wait for it once it is active. Otherwise a few
+  // slow slaves could be dropped and become active in turn, and those callers would wait forever.
   const serial acknowledged = shared_.journal.pending_acknowledged();
   return slave.matched >= (now < slave.join_not_before ? std::max(acknowledged, shared_.history().last) : acknowledged);
 }

@@ -21,7 +21,7 @@ namespace muster::replication {
 /// its database to a replica that copies it.
 ///
 /// This class admits and refuses sessions, helps slaves to catch up, sends them all durable changes, and drops slaves
-/// that exceed their time limit. It does not answer callers: `leader` does that, depending on `matched_by_all`.
+/// that exceed their time limit. The class `leader`, not this one, answers the callers who proposed the changes.
 class log_shipper {
  public:
   explicit log_shipper(shared_state& shared) noexcept : shared_{shared} {}
@@ -29,7 +29,7 @@ class log_shipper {
   void handle_open(peer_id from, const open& received, instant now);
   void handle_appended(peer_id from, const appended& received, instant now);
   void handle_snapshot_received(peer_id from, const snapshot_received& received, instant now);
-  /// False if this object does not have the session that `received` names.
+  /// Returns false if the session in `received` is not one of this object's sessions.
   bool handle_closed(peer_id from, const closed& received, instant now);
   void handle_peer_gone(peer_id peer, instant now);
   void handle_tick(instant now);
@@ -37,13 +37,14 @@ class log_shipper {
 
   /// Sends new durable changes to all slaves that are ready for them.
   void ship_all(instant now);
-  /// Updates the `replica_set`, the list of the master and its active slaves, and announces it. Called when this
+  /// Updates the `replica_set` (the master and its active slaves) and sends it to the slaves. Called when this
   /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
   void refresh_replica_set(instant now);
   void close_all(refusal reason, const std::string& text);
 
-  /// The master answers the caller of a change only when its active and joining slaves (see `session_stage`) hold that
-  /// change. Returns the last change that all these slaves hold, or this replica's last change if there are none.
+  /// Before the master answers the caller of a change, it waits for the slaves that are *active* (caught up) or
+  /// *joining* (almost caught up). Returns the last change that all these slaves hold. Without such slaves, returns
+  /// this replica's last change.
   [[nodiscard]] serial matched_by_all() const;
   [[nodiscard]] bool answers_wait_for_slaves() const;
   [[nodiscard]] std::size_t active_count() const;
@@ -51,7 +52,7 @@ class log_shipper {
   [[nodiscard]] serial log_needed_after() const;
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
-  /// The peer of the active slave with this name.
+  /// The connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> peer_of(std::string_view name) const;
 
  private:
@@ -76,7 +77,7 @@ class log_shipper {
   /// Whether the log still holds the changes that the slave needs. If not, drops the slave.
   [[nodiscard]] bool ensure_log_covers(slave_session& slave, instant now);
   void send_append(slave_session& slave, std::vector<log_entry> entries, instant now);
-  /// Whether the slave holds every change that was confirmed to a caller.
+  /// To become active, a slave must hold at least every change whose success the master has reported to a caller.
   [[nodiscard]] bool may_become_active(const slave_session& slave, instant now) const;
   void become_active(slave_session& slave, instant now);
   /// The time at which the slave will exceed one of two time limits. The first limit is for its next answer, and the
@@ -85,7 +86,7 @@ class log_shipper {
   [[nodiscard]] instant overdue_at(const slave_session& slave) const;
   void forget_delivered_commits();
   void delay_join(const std::string& name, instant now);
-  /// Called when the slave has exceeded its time limit. May remove the slave.
+  /// Called when the slave has exceeded its time limit. May destroy `slave`.
   void handle_overdue(slave_session& slave, instant now);
   void answer_open(slave_session& slave);
   /// Ends the session: sends the reason to the slave, and removes the slave.
@@ -100,13 +101,12 @@ class log_shipper {
 
   shared_state& shared_;
   sessions sessions_;
-  /// Commits whose callers may still be waiting for a slave, with the time when each became durable here; the oldest
-  /// first.
+  /// The commits that an active or joining slave may still lack, oldest first.
   std::deque<durable_commit> undelivered_;
   /// Slaves, by name, that recently failed to store or apply changes, or stored them too slowly. Until the given time,
   /// callers do not wait for such a slave while it catches up. `delay_join` adds a slave.
   std::map<std::string, instant> join_not_before_;
-  /// The last reported refusal, by slave name. A refused slave keeps retrying, but each refusal is reported only once.
+  /// The last refusal that was logged, by slave name. A refused slave keeps retrying, but a repeat is not logged.
   std::map<std::string, std::string> reported_refusals_;
 };
 

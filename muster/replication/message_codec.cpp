@@ -13,14 +13,15 @@ namespace muster::replication {
 
 namespace {
 
-// The kind byte is the index of the alternative in `message`, so add new kinds only at the end of that variant.
+// A message's kind byte is the index of its type in the variant `message`, so add new types only at the variant's end.
 constexpr std::uint8_t last_handshake_kind = 3;
 static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, message>, refused>);
 
-/// More replicas than a master can have, but few enough to limit the memory that a malicious message can take.
+/// Limits the memory that a malicious message can take. No real replica set is this large.
 constexpr std::size_t replica_set_size_max = 2'048;
 
-// --- parts of messages. `size` writes or reads any number as a varint. Pass `get_enum` the highest enumerator. ---
+// --- parts of messages ---
+// `out.size(n)` writes any number as a varint, and `in.size()` reads one. Pass `get_enum` the last enumerator.
 
 void put(byte_writer& out, const replica_info& replica) {
   out.string(replica.name);
@@ -81,7 +82,7 @@ self_description get_self_description(byte_reader& in) {
   return out;
 }
 
-/// Writes consecutive changes without their serials. The first one follows `previous`, which the caller writes.
+/// Writes consecutive changes without their serials. `previous` is the serial before the first change.
 void put(byte_writer& out, const std::vector<log_entry>& entries, serial previous) {
   out.size(entries.size());
   for (const auto& entry : entries) {

@@ -29,7 +29,7 @@ enum class role : std::uint8_t { master, slave };
 /// The present activity of a replica. Each comment begins with the roles that can be in the phase.
 enum class phase : std::uint8_t {
   asking,         ///< master: asks the replicas that it knows whether it may serve
-  copying,        ///< both, with initdb_from_replica: copies another replica's database before anything else
+  copying,        ///< both, with --initdb-from-replica: copies another replica's database before anything else
   storing_role,   ///< both: stores its role (a master also its database id and term); printed as "beginning"
   serving,        ///< master: accepts changes
   stepped_down,   ///< master: has met another master, and only answers reads until an operator decides
@@ -38,9 +38,9 @@ enum class phase : std::uint8_t {
   catching_up,    ///< slave: receives the changes that it missed, one by one or as a snapshot
   active,         ///< slave: holds every change whose success the master has reported to a caller
   refused,        ///< slave: the master refused it, or it refused the master; reports why, and tries again at intervals
-  start_refused,  ///< both: may not start; the process ends and logs the reason
+  start_refused,  ///< both: is not allowed to start; the process logs the reason and ends
   failed,         ///< both: the storage failed; the process ends
-  read_only,      ///< master: serves its database and does not interfere with other masters; printed as "showing"
+  read_only,      ///< master, with --readonly: answers reads, but accepts no changes or slaves; printed as "showing"
 };
 
 [[nodiscard]] std::string_view to_string(role value) noexcept;
@@ -66,7 +66,7 @@ struct replica_info {
 };
 
 /// The replicas that serve now: the master first, if there is one, then the slaves by name. A master lists its active
-/// slaves. A slave uses its master's list. A slave without a master lists itself and the replicas that answer.
+/// slaves. A slave uses its master's list. A slave without a master lists itself and the replicas that it can reach.
 struct replica_set {
   std::uint64_t version{0};  ///< rises whenever the list changes; each process counts on its own
   bool master_first{false};  ///< the first replica is the master
@@ -92,7 +92,7 @@ struct self_description {
 
 /// Asks a replica to describe itself. `from` describes the sender.
 struct describe {
-  std::uint64_t round{0};  ///< the sender's number for this search; the answer repeats it
+  std::uint64_t round{0};  ///< numbers the sender's searches for other replicas; the answer repeats it
   self_description from;
   friend bool operator==(const describe&, const describe&) = default;
 };
@@ -113,7 +113,7 @@ enum class open_purpose : std::uint8_t {
 struct open {
   std::uint64_t attempt{0};  ///< the sender's number for this attempt; the answer repeats it
   open_purpose purpose{open_purpose::follow};
-  bool wants_snapshot{false};  ///< the sender could not apply a change of the log
+  bool wants_snapshot{false};  ///< set if the sender has failed to apply a change from the master's log
   self_description from;
   friend bool operator==(const open&, const open&) = default;
 };
@@ -129,9 +129,9 @@ enum class refusal : std::uint8_t {
   split_brain,        ///< two masters began terms independently: the terms have the same number but different ids
   duplicate_name,     ///< another replica with this name is running
   missed_bound,       ///< the other side missed a time limit: open a new session
-  log_overrun,        ///< the slave fell behind the start of the log: open a new session
+  log_overrun,        ///< the master's log no longer has the changes that the slave needs: open a new session
   stepped_down,       ///< this master has met another one and accepts no more changes
-  session_unwanted,   ///< the sender stops, is read-only, rejects a certificate, etc.; printed as "asked_to_leave"
+  session_unwanted,   ///< e.g. the sender shuts down or rejects a certificate; printed as "asked_to_leave"
   storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
 };
@@ -152,8 +152,8 @@ struct refused {
 
 enum class catch_up_plan : std::uint8_t { log, snapshot };
 
-/// The positive answer to `open`. The slave checks it, persists the master's terms if `plan` is `log`, and then sends
-/// the first acknowledgement. The master sends nothing else before that.
+/// The positive answer to `open`. If `plan` is `log`, the slave first stores the master's list of terms. The master
+/// sends nothing more until the slave answers with `appended` or `snapshot_received`.
 struct opened {
   std::uint64_t attempt{0};
   session_id session;
@@ -175,12 +175,12 @@ struct append {
   std::vector<log_entry> entries;       ///< numbered from next(previous) on without a gap
   serial acknowledged;                  ///< the master's `history::acknowledged`; may exceed this slave's last change
   bool active{false};                   ///< the master counts this slave as active
-  std::optional<replica_set> replicas;  ///< omitted if the slave is known to have `replica_set_version`
+  std::optional<replica_set> replicas;  ///< omitted if the slave already has version `replica_set_version`
   std::uint64_t replica_set_version{0};
   friend bool operator==(const append&, const append&) = default;
 };
 
-/// The slave has stored and published all changes up to `last`.
+/// The slave has stored all changes up to `last`, and has made them visible to its readers.
 struct appended {
   session_id session;
   serial last;
@@ -196,16 +196,16 @@ struct snapshot_chunk {
   std::uint64_t index{0};  ///< the first chunk has 0
   bool is_last{false};
   shared_bytes content;
-  /// The terms and serials that the snapshot's state has reached; the same in all chunks.
+  /// The sender's history when it took the snapshot; the same in all chunks.
   replication::history history;
-  /// In the last chunk: the changes after `history.acknowledged`. The snapshot already includes their effects. But a
-  /// later master may lack these changes, and the receiver must then save them to a file. So its log starts with them.
+  /// In the last chunk: the changes after `history.acknowledged`. The snapshot already includes their effects. The
+  /// receiver keeps them in its log, because it must save them to a file if a later master lacks them.
   std::vector<log_entry> recent;
   friend bool operator==(const snapshot_chunk&, const snapshot_chunk&) = default;
 };
 
-/// The slave has stored all chunks below `next_index`. After the last chunk it means that the snapshot is durable and
-/// published.
+/// The slave has stored all chunks below `next_index`. Once that includes the last chunk, the snapshot is durable and
+/// visible to the slave's readers.
 struct snapshot_received {
   session_id session;
   std::uint64_t next_index{0};

@@ -19,18 +19,18 @@ struct options {
   std::string name;  ///< unique among the replicas; not empty
   replication::role role{role::master};
   bytes endpoints;  ///< how others reach this replica, encoded by the registry
-  /// Turns encoded endpoints into text. Log messages say where a replica runs, because its name is not enough: an old
-  /// master and its successor have the same name. If this function is not set, the messages omit the location.
+  /// Turns encoded endpoints into text for log messages. A replica's name alone is ambiguous there, because an old
+  /// master and its successor have the same name. If this function is not set, the messages omit the endpoints.
   std::function<std::string(byte_view endpoints)> format_endpoints;
   /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
   /// known terms. A *term* is the numbered period in which one master writes the database.
   bool force{false};
-  /// --initdb-from-replica: before anything else, replace the database with a copy of that replica's.
+  /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
   std::optional<std::string> initdb_from_replica;
   /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
   /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
   bool read_only{false};
-  /// The master accepts changes only while at least this many slaves are active.
+  /// The master accepts changes only while at least this many slaves are *active* (caught up).
   std::size_t active_slaves_min{0};
   version_range versions{supported_versions};
 
@@ -44,13 +44,13 @@ struct options {
   duration discovery_grace{std::chrono::milliseconds{200}};
   /// How long a slave waits for the answer to `open`, its request for a session with the master.
   duration open_timeout{std::chrono::seconds{2}};
-  /// The master answers a change when every active slave has acknowledged it. It drops a slave that takes longer than
-  /// this.
+  /// The master answers the caller of a change when every active slave has acknowledged the change. It drops a slave
+  /// that takes longer than this.
   duration acknowledge_timeout{std::chrono::seconds{2}};
-  /// While a slave is about to become active, the master already waits for its acknowledgement before it answers a
-  /// change. If the slave takes longer than this, the master stops waiting for it.
+  /// When a slave has almost caught up, the master delays its answers to callers, so that the slave can fetch the last
+  /// changes and become active. If the slave takes longer than this, the master stops waiting for it.
   duration join_timeout{std::chrono::milliseconds{500}};
-  /// For how long the master answers changes without waiting for a slave that has exceeded `join_timeout`.
+  /// After a slave has exceeded `join_timeout`, this much time passes before the master waits for it in that way again.
   duration join_retry_delay{std::chrono::seconds{30}};
   /// How long the master waits for the acknowledgement of one message while a slave catches up.
   duration catch_up_timeout{std::chrono::seconds{30}};
@@ -71,8 +71,8 @@ struct options {
   /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged
   /// the previous one.
   duration batch_wait_max{std::chrono::milliseconds{10}};
-  /// After the master has answered a batch, it waits at most this long for the same callers to send their next changes,
-  /// so that these share one batch.
+  /// After the master has answered a batch, it waits at most this long for the same callers to send their next changes.
+  /// Those changes can then share one batch.
   duration gather_time_max{std::chrono::milliseconds{5}};
 
   // Size limits.
@@ -80,9 +80,9 @@ struct options {
   std::size_t batch_changes_max{1024};                     ///< changes in one commit
   std::size_t message_bytes_max{std::size_t{256} * 1024};  ///< approximate size of a message, and of a snapshot chunk
   std::size_t snapshot_window_chunks{4};                   ///< unacknowledged chunks in flight to one slave
-  std::size_t proposals_max{8192};  ///< unanswered proposals; the master refuses more with `limit_exceeded`
-  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< total size of unanswered proposals
-  std::size_t log_entries_max{10'000};                            ///< changes kept for returning slaves
+  std::size_t proposals_max{8192};  ///< unanswered changes; the master refuses more with `limit_exceeded`
+  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< total size of unanswered changes
+  std::size_t log_entries_max{10'000};                            ///< changes kept for slaves that reconnect
   std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
   /// The log may grow to this size while a slave catches up. Beyond it, the slave must begin its catch-up again.
   std::size_t log_bytes_hard_max{std::size_t{64} * 1024 * 1024};

@@ -35,25 +35,24 @@ struct lineage_step {
   friend bool operator==(const lineage_step&, const lineage_step&) = default;
 };
 
-/// Records which term wrote which changes. Both the term numbers and the first serials of the steps rise. If two
-/// databases have the same steps up to a serial, they hold the same changes up to it, because each term has only one
-/// master.
+/// Records which term wrote which changes. It has one step per term, sorted by term number and by first serial. Each
+/// term has only one master. So if two replicas agree on the terms up to serial n, they have the same changes up to n.
 class lineage {
  public:
   lineage() noexcept = default;
 
-  /// `corrupt` unless term numbers and first serials rise strictly, and the first serial is 1.
+  /// Fails with `corrupt` unless term numbers and first serials rise strictly, and the first serial is 1.
   [[nodiscard]] static result<lineage> from_steps(std::vector<lineage_step> steps);
 
   [[nodiscard]] const std::vector<lineage_step>& steps() const noexcept { return steps_; }
   [[nodiscard]] bool empty() const noexcept { return steps_.empty(); }
   /// The newest term; no term if the lineage is empty.
   [[nodiscard]] term current() const noexcept { return steps_.empty() ? term{} : steps_.back().term; }
-  /// The term that wrote, or will write, change `number`; no term if `number` is before the first step.
+  /// The term that wrote, or will write, change `number`; no term if `number` is 0 or the lineage is empty.
   [[nodiscard]] term term_of(serial number) const noexcept;
 
-  /// Begins a new term, which writes from change `first` on. Its number must exceed the current one. Terms that begin
-  /// at or after `first` are removed, because none of their changes is kept.
+  /// Begins a new term, which writes from change `first` on. Its number must exceed the current one. Removes older
+  /// terms that begin at or after `first`, because the new term takes over their serials.
   void begin(const term& new_term, serial first);
 
   friend bool operator==(const lineage&, const lineage&) = default;
@@ -65,8 +64,8 @@ class lineage {
 /// Says which changes a replica holds. Two replicas compare their histories to find out whether one can catch up by
 /// appending the other's later changes.
 struct history {
-  uuid database;        ///< created with the database; none if this replica has never had a copy
-  lineage terms;        ///< may reach beyond `last`, because a replica learns of a term before its first change
+  uuid database;        ///< the id of the database, shared by all its copies; none if this replica has no copy yet
+  lineage terms;        ///< a term may begin after `last`: a replica learns of a term before it gets its changes
   serial last;          ///< the last durable change
   serial acknowledged;  ///< callers may have been told that changes up to this one succeeded; never beyond `last`
   /// At least one other replica has stored all changes up to this one durably. Later changes may exist only here: a

@@ -9,12 +9,13 @@
 namespace muster::replication {
 namespace {
 
+/// Terms with the same number and different seeds get different ids.
 term make_term(std::uint64_t number, std::uint64_t seed = 0) {
   prng source{number * 1000 + seed};
   return {.number = number, .id = uuid::random(source)};
 }
 
-/// Each step is a term and its first serial.
+/// Each step is a term and the serial of its first change. `last` is the serial of the last change.
 history make_history(std::initializer_list<std::pair<term, std::uint64_t>> steps, std::uint64_t last) {
   history out;
   for (const auto& [term, first] : steps) {
@@ -77,39 +78,41 @@ TEST(fork_point, is_zero_without_common_changes) {
   EXPECT_EQ(fork_point(history{}, make_history({{make_term(1), 1}}, 9)), serial{0});
 }
 
-/// Two replicas write, are promoted and follow each other at random. The fork point must be where their changes differ.
+/// At random, two replicas write changes, become master, or copy changes from each other. The fork point must be the
+/// last change that they have in common.
 RC_GTEST_PROP(fork_point, is_where_the_changes_really_diverge, ()) {
   struct replica {
-    history position;
+    history own_history;
     std::vector<uuid> term_ids;  // which term wrote each change
     bool is_master{false};       // this replica began its current term
   };
-  prng ids{*rc::gen::arbitrary<std::uint64_t>()};
+  prng id_source{*rc::gen::arbitrary<std::uint64_t>()};
   std::vector<replica> replicas(2);
-  replicas[0].position.terms.begin({.number = 1, .id = uuid::random(ids)}, serial{1});
+  replicas[0].own_history.terms.begin({.number = 1, .id = uuid::random(id_source)}, serial{1});
   replicas[1] = replicas[0];
   replicas[0].is_master = true;
-  // Replica `action % 2` writes a change (actions 0, 1), is promoted (2, 3), or follows the other replica (4, 5).
+  // Replica `action % 2` writes a change (actions 0, 1), becomes master (2, 3), or copies from the other (4, 5).
   const auto actions = *rc::gen::container<std::vector<int>>(rc::gen::inRange(0, 6));
   for (const int action : actions) {
     replica& self = replicas[static_cast<std::size_t>(action % 2)];
     const replica& other = replicas[static_cast<std::size_t>((action + 1) % 2)];
     if (action < 2) {
       if (!self.is_master) continue;
-      self.position.last = next(self.position.last);
-      self.term_ids.push_back(self.position.terms.current().id);
+      self.own_history.last = next(self.own_history.last);
+      self.term_ids.push_back(self.own_history.terms.current().id);
     } else if (action < 4) {
-      self.position.terms.begin({.number = self.position.terms.current().number + 1, .id = uuid::random(ids)},
-                                next(self.position.last));
+      self.own_history.terms.begin(
+          {.number = self.own_history.terms.current().number + 1, .id = uuid::random(id_source)},
+          next(self.own_history.last));
       self.is_master = true;
-    } else if (fork_point(self.position, other.position) == self.position.last &&
-               other.position.terms.current().number >= self.position.terms.current().number) {
-      // Follows the other replica: takes over its terms, and its next change if there is one.
-      self.position.terms = other.position.terms;
+    } else if (fork_point(self.own_history, other.own_history) == self.own_history.last &&
+               other.own_history.terms.current().number >= self.own_history.terms.current().number) {
+      // `self` acts as a slave of `other`: it copies all terms, and the next change if there is one.
+      self.own_history.terms = other.own_history.terms;
       self.is_master = false;
       if (other.term_ids.size() > self.term_ids.size()) {
         self.term_ids.push_back(other.term_ids[self.term_ids.size()]);
-        self.position.last = next(self.position.last);
+        self.own_history.last = next(self.own_history.last);
       }
     }
   }
@@ -118,19 +121,19 @@ RC_GTEST_PROP(fork_point, is_where_the_changes_really_diverge, ()) {
          replicas[0].term_ids[common] == replicas[1].term_ids[common]) {
     ++common;
   }
-  RC_ASSERT(fork_point(replicas[0].position, replicas[1].position) == serial{common});
+  RC_ASSERT(fork_point(replicas[0].own_history, replicas[1].own_history) == serial{common});
   for (const auto& self : replicas) {
     for (std::size_t i = 0; i < self.term_ids.size(); ++i) {
-      RC_ASSERT(self.position.terms.term_of(serial{i + 1}).id == self.term_ids[i]);
+      RC_ASSERT(self.own_history.terms.term_of(serial{i + 1}).id == self.term_ids[i]);
     }
   }
 }
 
 TEST(history, round_trips_and_rejects_impossible_values) {
-  history position = make_history({{make_term(1), 1}, {make_term(7), 30}}, 40);
+  history valid = make_history({{make_term(1), 1}, {make_term(7), 30}}, 40);
   prng source{5};
-  position.database = uuid::random(source);
-  position.acknowledged = serial{39};
+  valid.database = uuid::random(source);
+  valid.acknowledged = serial{39};
   const auto round_trip = [](const history& original) {
     byte_writer out;
     encode(out, original);
@@ -139,16 +142,16 @@ TEST(history, round_trips_and_rejects_impossible_values) {
     const history decoded = decode_history(in);
     return in.failed() ? std::optional<history>{} : std::optional{decoded};
   };
-  EXPECT_EQ(round_trip(position), position);
+  EXPECT_EQ(round_trip(valid), valid);
   EXPECT_EQ(round_trip(history{}), history{});
-  history invalid = position;
+  history invalid = valid;
   invalid.acknowledged = serial{41};
   EXPECT_FALSE(round_trip(invalid));
-  invalid = position;
+  invalid = valid;
   invalid.database = {};
   EXPECT_FALSE(round_trip(invalid));
   invalid = {};
-  invalid.database = position.database;
+  invalid.database = valid.database;
   EXPECT_FALSE(round_trip(invalid));
 }
 

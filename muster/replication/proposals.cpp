@@ -48,16 +48,16 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
       continue;
     }
     if (auto staged = shared_.machine.stage_proposal(next(last), call.change, out.rows); !staged) {
-      staged_.push_back({call.id, last, fail(std::move(staged).error()), change_bytes});
+      staged_.push_back({call.id, /*after=*/last, fail(std::move(staged).error()), change_bytes});
       continue;
     }
     if (out.rows.size() == rows_before) {  // a change without effect gets no serial
-      staged_.push_back({call.id, last, last, change_bytes});
+      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
       continue;
     }
     last = next(last);
     batch_bytes += call.change.size();
-    staged_.push_back({call.id, last, last, change_bytes});
+    staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
     out.entries.push_back({last, shared_bytes{std::move(call.change)}});
   }
   if (out.entries.empty()) batch_succeeded();  // nothing to commit, so nothing can fail
@@ -73,8 +73,8 @@ void proposals::batch_succeeded() {
 
 void proposals::batch_failed(const error& cause) {
   for (auto& call : staged_) {
-    // A call that was staged before the batch's first log entry wrote nothing and does not depend on the failed batch,
-    // so it keeps its answer.
+    // Some calls write nothing: barriers, refused changes, and changes without effect. If such a call came before the
+    // batch's first write, the failure does not affect its answer.
     if (call.after == shared_.history().last) {
       waiting_.push_back(std::move(call));
     } else {
@@ -106,18 +106,18 @@ void proposals::release_failed(serial upto, const error& cause) {
   }
 }
 
-void proposals::fail_all(const error& uncommitted, const error& committed) {
+void proposals::fail_all(const error& uncommitted_error, const error& committed_error) {
   for (auto& call : queued_) {
-    shared_.complete(call.id, fail(uncommitted));
+    shared_.complete(call.id, fail(uncommitted_error));
   }
   queued_.clear();
   for (auto& call : staged_) {
-    shared_.complete(call.id, fail(committed));
+    shared_.complete(call.id, fail(committed_error));
   }
   staged_.clear();
   for (auto& call : waiting_) {
-    // If the state machine has refused a change, its caller gets that refusal even if earlier changes are lost.
-    shared_.complete(call.id, call.outcome ? result<serial>{fail(committed)} : std::move(call.outcome));
+    // If the state machine has refused a change, its caller gets that refusal instead of `committed_error`.
+    shared_.complete(call.id, call.outcome ? result<serial>{fail(committed_error)} : std::move(call.outcome));
   }
   waiting_.clear();
   held_bytes_ = 0;

@@ -14,14 +14,14 @@
 
 namespace muster::replication {
 
-/// A master's unanswered proposals: the changes that callers have asked it to make. Each one first waits for a batch,
-/// is then part of the batch that is being committed, and finally waits for the slaves. Each is completed exactly once,
-/// which answers its caller.
+/// A master's unanswered proposals: the changes that callers have asked it to make. A proposal waits in a queue, is
+/// committed as part of a batch, and then waits until the slaves acknowledge it. To *complete* a proposal is to answer
+/// its caller, which happens exactly once.
 class proposals {
  public:
   explicit proposals(shared_state& shared) noexcept : shared_{shared} {}
 
-  /// Queues a proposal, or completes it with `limit_exceeded`.
+  /// Queues a proposal. If a size limit is exceeded, completes it with `limit_exceeded` instead.
   void add(ticket id, bytes change);
   /// Queues a barrier: a call that changes nothing. It completes once all earlier changes are acknowledged, and its
   /// result is the serial of the last of them.
@@ -39,21 +39,21 @@ class proposals {
     std::vector<log_entry> entries;
     std::vector<row_write> rows;
   };
-  /// Stages queued proposals on the state machine, in order: at most `changes_max` changes and about `bytes_max` bytes.
-  /// The state machine may refuse a proposal because of changes staged before it, so the proposer gets the refusal
-  /// only once those changes are acknowledged. If their commit fails, the proposer gets the commit's error instead. If
-  /// `entries` is empty, there is nothing to commit.
+  /// Builds the next batch from the queue: at most `changes_max` changes and about `bytes_max` bytes. The state machine
+  /// *stages* each proposal: it validates the change and returns the rows to write. If the batch has no `entries`,
+  /// there is nothing to commit. The state machine may refuse a proposal because of earlier changes, so its caller gets
+  /// the refusal only once those are acknowledged. If their commit fails, the caller gets the commit's error instead.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);
 
-  /// Answers all calls that wait only for changes up to `upto`. Returns their number.
+  /// Answers the calls that wait for change `upto` or an earlier one. Returns how many calls it has answered.
   std::size_t release(serial upto);
   /// Like `release`, but reports `cause` instead of each success.
   void release_failed(serial upto, const error& cause);
-  /// Fails all calls: those that wait for a batch with the error `uncommitted`, the others with `committed`. A refused
-  /// proposal that waits only for the slaves keeps its refusal.
-  void fail_all(const error& uncommitted, const error& committed);
+  /// Fails all calls: the queued ones with `uncommitted_error`, the others with `committed_error`. But if the state
+  /// machine has refused a proposal and its batch is already committed, the caller gets that refusal.
+  void fail_all(const error& uncommitted_error, const error& committed_error);
 
   [[nodiscard]] std::size_t size() const noexcept { return queued_.size() + staged_.size() + waiting_.size(); }
 

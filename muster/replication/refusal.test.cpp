@@ -24,7 +24,7 @@ class refusals : public ::testing::Test {
   bool becomes_active(const std::string& name) {
     return cluster_.run_until([&] { return cluster_.is(name, phase::active); }, seconds{30});
   }
-  /// M's answer to an `open` that the test sends.
+  /// Sends `request` to the master M from a fake peer. Returns M's answer, if that has the type `Answer`.
   template <typename Answer>
   std::optional<Answer> answer_to(open request) {
     cluster_.sent_to_unknown_peers.clear();
@@ -43,15 +43,14 @@ class refusals : public ::testing::Test {
     out.from.versions = {1, 1};
     return out;
   }
-  /// Makes A and M masters of terms with the same number: both are promoted from term 1 while they cannot see each
-  /// other.
+  /// Promotes both A and M from slave to master while they cannot reach each other. Each begins its own term 2.
   void make_split_brain() {
     cluster_.propose("M", "a=1");
     cluster_.run(seconds{2});
     cluster_.stop("A");
     cluster_.stop("M");
     cluster_.cut("A", "M");
-    start_replica("M", role::slave);  // so that its next start is a promotion
+    start_replica("M", role::slave);  // a former slave begins a new term when it starts as master
     cluster_.run(milliseconds{100});
     start_replica("M", role::master);
     start_replica("A", role::master);
@@ -81,8 +80,8 @@ TEST_F(refusals, a_slave_with_another_database_is_refused_and_keeps_its_data_and
   }
   EXPECT_EQ(cluster_.at("X").machine->published.size(), 1U);
 
-  history foreign = cluster_.at("X").replica->history();
-  const auto answer = answer_to<refused>(open_request("Y", foreign));
+  history foreign_history = cluster_.at("X").replica->history();
+  const auto answer = answer_to<refused>(open_request("Y", foreign_history));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::other_database);
   EXPECT_NE(cluster_.last_event_message("M", event_kind::slave_refused).find("--initdb-from-replica M"),
@@ -129,30 +128,30 @@ TEST_F(refusals, the_highest_common_version_is_used) {
   options.versions = {1, 3};
   cluster_.start(options);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("M", phase::serving); }, seconds{5}));
-  open lower = open_request("B");
-  lower.from.versions = {1, 2};
-  EXPECT_EQ(answer_to<opened>(lower)->version, 2);
-  open higher = open_request("C");
-  higher.from.versions = {2, 9};
-  EXPECT_EQ(answer_to<opened>(higher)->version, 3);
+  open older_slave = open_request("B");
+  older_slave.from.versions = {1, 2};
+  EXPECT_EQ(answer_to<opened>(older_slave)->version, 2);
+  open newer_slave = open_request("C");
+  newer_slave.from.versions = {2, 9};
+  EXPECT_EQ(answer_to<opened>(newer_slave)->version, 3);
 }
 
 TEST_F(refusals, a_refusal_for_lack_of_a_common_version_names_the_replica_to_upgrade) {
-  open lower = open_request("B");
-  lower.from.versions = {0, 0};
-  const auto answer = answer_to<refused>(lower);
+  open older_slave = open_request("B");
+  older_slave.from.versions = {0, 0};
+  const auto answer = answer_to<refused>(older_slave);
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::no_common_version);
   EXPECT_NE(answer->message.find("Upgrade 'B'"), std::string::npos);
-  open higher = open_request("C");
-  higher.from.versions = {2, 9};
-  EXPECT_NE(answer_to<refused>(higher)->message.find("Upgrade 'M'"), std::string::npos);
+  open newer_slave = open_request("C");
+  newer_slave.from.versions = {2, 9};
+  EXPECT_NE(answer_to<refused>(newer_slave)->message.find("Upgrade 'M'"), std::string::npos);
 }
 
 TEST_F(refusals, a_slave_that_knows_a_higher_term_makes_the_master_step_down) {
-  history newer = cluster_.at("M").replica->history();
-  newer.terms.begin({.number = 2, .id = uuid::random(random_)}, serial{1});
-  const auto answer = answer_to<refused>(open_request("B", newer));
+  history with_higher_term = cluster_.at("M").replica->history();
+  with_higher_term.terms.begin({.number = 2, .id = uuid::random(random_)}, serial{1});
+  const auto answer = answer_to<refused>(open_request("B", with_higher_term));
   ASSERT_TRUE(answer);
   EXPECT_EQ(answer->reason, refusal::stepped_down);
   EXPECT_TRUE(cluster_.is("M", phase::stepped_down));
@@ -173,8 +172,9 @@ TEST_F(refusals, a_slave_ignores_a_master_of_a_lower_term) {
   cluster_.cut("M", "B");
   start_replica("M", role::master);
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("M", phase::serving); }, seconds{10}));
-  // The real M would step down as soon as it met B, so a fake peer plays an M that has not heard of term 2. That peer
-  // does not get B's `describe`, whose round number the answer must repeat. So the peer tries many round numbers.
+  // The real M would step down as soon as it met B, so a fake peer plays an M that has not heard of term 2. B accepts
+  // a `description` only if it repeats the round number of B's `describe`. The fake peer never gets that `describe`, so
+  // it tries many round numbers.
   self_description old_master;
   old_master.name = "M";
   old_master.incarnation = uuid::random(random_);
@@ -252,10 +252,10 @@ TEST_F(refusals, a_slave_leaves_its_master_for_one_of_a_higher_term) {
 }
 
 TEST_F(refusals, of_a_slave_are_reported_once_not_at_every_attempt) {
-  history foreign = cluster_.at("M").replica->history();
-  foreign.database = uuid::random(random_);
+  history foreign_history = cluster_.at("M").replica->history();
+  foreign_history.database = uuid::random(random_);
   for (int i = 0; i < 5; ++i) {
-    (void)answer_to<refused>(open_request("Z", foreign));
+    (void)answer_to<refused>(open_request("Z", foreign_history));
   }
   const auto report_count = std::ranges::count_if(
       cluster_.at("M").events, [](const event& event) { return event.kind == event_kind::slave_refused; });

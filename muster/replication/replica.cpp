@@ -38,8 +38,8 @@ result<void> check_options(const options& options) {
 
 }  // namespace
 
-/// Connects the parts of a replica. It passes each input to the part that it concerns, and then begins all work that
-/// the input has made possible.
+/// Routes each input to the parts of a replica. `starter_` runs first, and then either `leader_` (on a master) or
+/// `follower_` (on a slave). `shipper_` sends changes and snapshots to other replicas.
 class replica::state {
  public:
   state(options options, durable_meta meta, change_log log, state_machine& machine, prng& random)
@@ -195,7 +195,7 @@ class replica::state {
     return follower_ ? follower_->master_peer() : std::nullopt;
   }
 
-  [[nodiscard]] const log_shipper& slaves() const noexcept { return shipper_; }
+  [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
 
   [[nodiscard]] bool has_queued_proposals() const noexcept { return leader_ && leader_->has_queued_proposals(); }
 
@@ -223,9 +223,9 @@ class replica::state {
   }
 
  private:
-  /// Most inputs call this first. A master that knows other replicas gets a tick at least twice per
-  /// `master_silence_timeout`. So if it gets no input for that whole timeout, its process was paused or had no
-  /// processor time, and another master may have taken over.
+  /// A master that knows other replicas asks for a tick at least twice per `master_silence_timeout` (see
+  /// `next_deadline`). So if that whole timeout passes without any input, the process must have been paused. Another
+  /// master may have taken over meanwhile.
   void detect_pause(instant now) {
     const bool was_paused = now - last_input_time_ > shared_.options.master_silence_timeout;
     if (was_paused && is_replaceable_master()) leader_->verify_still_master(now);
@@ -240,7 +240,7 @@ class replica::state {
   [[nodiscard]] bool is_halted() const noexcept {
     return is_stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
   }
-  /// The start is complete, and the leader or the follower exists.
+  /// `starter_` has finished, and `leader_` or `follower_` has taken over.
   [[nodiscard]] bool has_started() const noexcept { return leader_.has_value() || follower_.has_value(); }
 
   /// Why this replica accepts no proposals; nothing on a serving master.
@@ -251,7 +251,7 @@ class replica::state {
     if (shared_.is_master_now()) return std::nullopt;
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
-      // The message begins with the same words as icegridregistry's message, because users search for those words.
+      // The error begins with the same words as in IceGrid's own registry, because users search for those words.
       const auto master = current_master();
       const std::string last_master = follower_ ? follower_->last_master() : std::string{};
       return error{
@@ -332,7 +332,7 @@ class replica::state {
     if (follower_) follower_->observe(other, now);
   }
 
-  /// Begins all work that the last input has made possible: the next phase, and the next write to the store.
+  /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
   void proceed(instant now) {
     if (is_halted()) return;
     if (copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none) {
@@ -450,8 +450,8 @@ const std::vector<replica_info>& replica::known_replicas() const noexcept {
   return state_->shared().journal.meta().known_replicas;
 }
 std::optional<peer_id> replica::master_peer() const { return state_->master_peer(); }
-bool replica::is_active_slave(peer_id peer) const { return state_->slaves().is_active(peer); }
-std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->slaves().peer_of(name); }
+bool replica::is_active_slave(peer_id peer) const { return state_->shipper().is_active(peer); }
+std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->shipper().peer_of(name); }
 status replica::status() const { return state_->status(); }
 const std::string& replica::trouble() const noexcept { return state_->trouble(); }
 

@@ -19,18 +19,18 @@
 
 namespace muster::replication {
 
-/// The content of the store, as read by `store::load`, without the rows, which go to the state machine.
+/// The metadata and the log that `store::load` has read. The store's rows go to the state machine instead.
 struct stored_state {
   std::optional<bytes> meta;
   std::vector<log_entry> log;
 };
 
-/// The replication core of one replica process: a sans-IO object owned by one strand.
+/// The replication core of one replica process: a sans-IO object that only one thread uses.
 ///
-/// It decides whether a start is a fresh one, a restart or a promotion. As a master it orders the changes and decides
-/// when a caller may be answered; as a slave it follows the master. It owns no socket, file, clock or thread: inputs
-/// come through `handle_*`, and `poll_ready` returns the effects as data. After any number of inputs the driver runs
-/// this loop:
+/// It decides whether a starting master creates a database, resumes its own, or is a promoted slave. As a master it
+/// orders the changes and decides when a caller may be answered; as a slave it follows the master. It owns no socket,
+/// file, clock or thread: inputs come through `handle_*`, and `poll_ready` returns the effects as data. The code that
+/// owns the replica runs this loop after any number of inputs:
 ///
 ///     for (auto effects = replica.poll_ready(now()); !effects.empty(); effects = replica.poll_ready(now())) {
 ///       send(effects.messages); answer(effects.completions); log(effects.events); ...
@@ -43,14 +43,13 @@ struct stored_state {
 /// These rules always hold:
 /// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then
 ///   answers the caller. A slave acknowledges only durable changes.
-/// - A change that a completion reports as done is durable here and published on every slave that is *active* (caught
-///   up) at that time. The master waits for a slave only up to a time limit.
+/// - When a caller is told that its change succeeded, the change is durable here and published on every *active*
+///   (caught-up) slave. The master waits for a slave only up to a time limit.
 /// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
 ///   a change. Within a term, no serial is used twice.
 /// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
-///   changes that the new history lacks were saved to a file (a *diverged tail*), and all of them come after
-///   `history::replicated`, the last change that another replica is known to have stored. Third, the
-///   operator asked for `initdb_from_replica`.
+///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
+///   replica has saved them to a file. Third, the operator asked for `initdb_from_replica`.
 class replica {
  public:
   /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
@@ -64,9 +63,9 @@ class replica {
   /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
   /// calls.
   void handle_proposal(ticket id, bytes change, instant now);
-  /// Completes once every earlier proposal is either refused or held by every active slave. Wait for a barrier before
-  /// giving a client an answer that comes only from the published state, such as "it exists already". Otherwise the
-  /// answer could depend on a change that the slaves lack, and that the promotion of a slave would lose.
+  /// A *barrier* changes nothing, and completes once every earlier proposal is refused or held by every active slave.
+  /// Wait for one before you answer a client from the published state alone, e.g. with "it exists already". Otherwise
+  /// the answer could depend on a change that only the master has. That change is lost if a slave becomes master.
   void handle_barrier(ticket id, instant now);
 
   void handle_message(peer_id from, message received, instant now);
@@ -76,14 +75,14 @@ class replica {
   void handle_committed(const result<void>& outcome, instant now);
   /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
   void handle_tail_saved(const result<std::string>& outcome, instant now);
-  /// All replicas that were asked in `round` have answered or are unreachable.
+  /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
-  /// Proposals that are not yet committed fail with `unavailable`. Those that are committed but not yet acknowledged
-  /// fail with `outcome_unknown`. Later inputs have no effect.
+  /// Proposals that still wait for a commit to begin fail with `unavailable`, as do later ones. Other unanswered
+  /// proposals fail with `outcome_unknown`. Later messages and ticks are ignored.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
@@ -102,18 +101,18 @@ class replica {
   [[nodiscard]] bool has_queued_proposals() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.
   [[nodiscard]] std::optional<replica_info> current_master() const;
-  /// The other replicas of this database that this one has met, including those met before a restart. May contain this
-  /// replica under an earlier name.
+  /// The other replicas of this database that this replica has met, even before a restart. If this replica was renamed,
+  /// the list may contain its old name.
   [[nodiscard]] const std::vector<replica_info>& known_replicas() const noexcept;
-  /// The peer of this slave's session; nothing on a master, or without a session.
+  /// This slave's connection to its master; nothing on a master, or without a session.
   [[nodiscard]] std::optional<peer_id> master_peer() const;
-  /// On a master: whether this peer is an active slave. When a server registers its adapters or its process with a
-  /// slave, only an active slave may forward that to the master.
+  /// On a master: whether this peer is an active slave. Servers register their adapters and processes with any
+  /// replica, but only an active slave may forward such a registration to the master.
   [[nodiscard]] bool is_active_slave(peer_id peer) const;
-  /// On a master: the peer of the active slave with this name.
+  /// On a master: the connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
   [[nodiscard]] replication::status status() const;
-  /// The same as `status().trouble`, without the cost of a whole status.
+  /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.
   [[nodiscard]] const std::string& trouble() const noexcept;
 
  private:
