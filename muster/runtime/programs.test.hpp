@@ -57,7 +57,7 @@ class program {
     return false;
   }
 
-  tests::event_recorder log;  // before the system, which writes to it
+  tests::event_recorder log;  // declared first, so that it outlives `system`
   std::unique_ptr<actor_system> system;
   std::shared_ptr<cluster::node> node;
   std::unique_ptr<receptionist::handle> services;

@@ -48,7 +48,7 @@ void property_reader::flag(std::string_view short_name, std::optional<bool>& set
 }
 
 void property_reader::bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
-                            std::string_view allowed) {
+                            std::string_view range_text) {
   const auto* value = find(short_name);
   if (value == nullptr) return;
   std::size_t parsed = 0;
@@ -57,7 +57,7 @@ void property_reader::bytes(std::string_view short_name, std::size_t& setting, s
   if (parse_error == std::errc{} && parsed_end == end && parsed >= minimum && parsed <= maximum) {
     setting = parsed;
   } else {
-    reject(fmt::format("{}{}", prefix, short_name), *value, allowed);
+    reject(fmt::format("{}{}", prefix, short_name), *value, range_text);
   }
 }
 
@@ -84,8 +84,8 @@ const std::string* property_reader::find(std::string_view short_name) {
   return found == properties_.end() || found->second.empty() ? nullptr : &found->second;
 }
 
-void property_reader::reject(std::string_view name, std::string_view value, std::string_view allowed) {
-  if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; expected {}", name, value, allowed);
+void property_reader::reject(std::string_view name, std::string_view value, std::string_view expected) {
+  if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; expected {}", name, value, expected);
 }
 
 }  // namespace muster::cluster

@@ -18,16 +18,16 @@ class property_reader {
  public:
   explicit property_reader(const config::property_map& properties) : properties_{properties} {}
 
-  /// These functions leave the setting unchanged if the property is not set. `short_name` is the property's name
-  /// without the prefix `cluster.`.
+  /// Each of these functions parses the property `cluster.<short_name>` into `setting`. If the property is not set,
+  /// `setting` keeps its value.
   void text(std::string_view short_name, std::string& setting);
   void time(std::string_view short_name, duration& setting, duration minimum = std::chrono::milliseconds{1},
             std::chrono::hours maximum = std::chrono::hours{24});
   void flag(std::string_view short_name, bool& setting);
   void flag(std::string_view short_name, std::optional<bool>& setting);
-  /// `allowed` describes the range in the error message.
+  /// `range_text` describes the allowed range for the error message.
   void bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
-             std::string_view allowed);
+             std::string_view range_text);
 
   /// Rejects `cluster.*` properties that were never read, which are probably typos. Skips `cluster.receptionist.*`,
   /// because the receptionist checks those.
@@ -36,7 +36,7 @@ class property_reader {
 
  private:
   [[nodiscard]] const std::string* find(std::string_view short_name);
-  void reject(std::string_view name, std::string_view value, std::string_view allowed);
+  void reject(std::string_view name, std::string_view value, std::string_view expected);
 
   const config::property_map& properties_;
   std::set<std::string, std::less<>> known_names_;

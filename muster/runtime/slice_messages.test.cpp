@@ -22,7 +22,7 @@ struct visit {
 
 const service_key<visit> visit_key{"visits"};
 
-/// Calls the proxy, walks the instances, and reports the results.
+/// The actor calls the proxy in each `visit`, and answers with a description of the message's rooms.
 actor_ref<visit> spawn_visitor(actor_system& system) {
   return system.spawn<visit>("visitor", [](const visit& received) {
     std::string report;
@@ -61,7 +61,9 @@ class visits : public ::testing::Test {
     auto answer = b_.system->ask<std::string>(
         b_.services->lookup(visit_key).refs[0],
         [&](auto answer_to) {
-          return visit{{"door", gates_.proxy(), nullptr, {}, 1}, {2, hall, room, "street"}, answer_to};
+          return visit{{"door", gate_server_.proxy(), /*back=*/nullptr, /*others=*/{}, /*number=*/1},
+                       {/*number=*/2, hall, room, "street"},
+                       answer_to};
         },
         generous_timeout);
     auto reply = answer.get();
@@ -69,16 +71,16 @@ class visits : public ::testing::Test {
     return reply;
   }
 
-  tests::gate_server gates_;
+  tests::gate_server gate_server_;
   program a_{"a", {.properties = {{"Ice.AcceptClassCycles", "1"}}}};
   program b_{"b", {.seeds = {a_.node->address()}}};
 };
 
 TEST_F(visits, carry_a_callable_proxy_and_a_cyclic_graph_of_instances) {
   EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});
-  EXPECT_EQ(gates_.opened(), 1);
+  EXPECT_EQ(gate_server_.opened(), 1);
   EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});
-  EXPECT_EQ(gates_.opened(), 2);
+  EXPECT_EQ(gate_server_.opened(), 2);
 }
 
 }  // namespace

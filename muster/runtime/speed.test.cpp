@@ -48,7 +48,7 @@ double one_way_us() {
   tests::event_recorder log;
   const auto sender = std::make_shared<echo>();
   const auto reflector = std::make_shared<echo>();
-  std::string peer_address;  // of the side that started last; after the loop, the reflector's address
+  std::string peer_address;  // first the sender's address, then the reflector's
   for (const auto& side : {sender, reflector}) {
     side->own_transport = *ice::cluster_transport::make({.now = os::now}, log);
     const auto address = side->own_transport->start(side);
@@ -60,7 +60,7 @@ double one_way_us() {
       peer_address = *address;
     }
   }
-  const auto frame = std::make_shared<const bytes>(100);
+  const auto frame = std::make_shared<const bytes>(100);  // 100 bytes
   std::vector<duration> latencies;
   for (int i = 0; i < 3000; ++i) {
     const instant start_time = os::now();
@@ -105,7 +105,7 @@ double register_to_listing_us() {
   return median_us(latencies);
 }
 
-// ./dev bench measures the latency. This test checks only that no step waits for a timer.
+// Checks only that a registration waits for no timer. `./dev bench` measures the latency.
 TEST(speed, a_registration_is_in_the_listing_of_another_node_without_waiting_for_any_interval) {
   const double transport_us = one_way_us();
   const double listing_us = register_to_listing_us();

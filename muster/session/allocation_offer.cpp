@@ -1,4 +1,4 @@
-// The part of `allocation_table` that handles a new `offer`.
+// The part of `allocation_table` that handles a new `offer`, the list of allocatable objects.
 
 #include <algorithm>
 
@@ -20,7 +20,7 @@ void allocation_table::handle_offer(offer new_offer) {
     }
   }
   pending_queues pending;
-  for (const auto& [target, target_queue] : queues_) schedule(target_queue, pending);
+  for (const auto& [target, target_queue] : queues_) add_pending(target_queue, pending);
   serve(std::move(pending));
 }
 
@@ -40,10 +40,10 @@ void allocation_table::index_offer() {
   for (auto& [target, target_queue] : queues_) {
     if (std::holds_alternative<Ice::Identity>(target)) continue;
     const auto best_state = state_of(std::ranges::min(target_queue.candidates, {}, state_of));
-    const auto eligible_state = best_state == availability::unreachable ? best_state : availability::ready;
+    const auto required_state = best_state == availability::unreachable ? best_state : availability::ready;
     target_queue.is_enabled = best_state != availability::disabled;
     std::erase_if(target_queue.candidates,
-                  [&](const object_state* object) { return state_of(object) != eligible_state; });
+                  [&](const object_state* object) { return state_of(object) != required_state; });
   }
 }
 
@@ -55,7 +55,7 @@ void allocation_table::restore_holders() {
       if (const auto found = objects_.find(id); found != objects_.end()) hold(holder, found->second);
     }
   }
-  // `update_owner` may erase the entry, so copy the key and advance first.
+  // `update_owner` may erase the current entry of `owners_`, so copy the key and advance first.
   for (auto it = owners_.begin(); it != owners_.end();) update_owner(std::string{(it++)->first});
   for (const auto& server : offer_) update_owner(server.id);
 }

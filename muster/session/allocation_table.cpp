@@ -23,7 +23,7 @@ allocation_ticket allocation_table::handle_request(session_id requester, const a
   if (deadline != instant_never) deadlines_.emplace(deadline, ticket);
   enqueue(ticket, waiters_[ticket] = {requester, target, deadline});
   serve({{ticket, &queues_.at(target)}});
-  // The limits are checked last, so that a session gets a free object even if the queue is full.
+  // The limits are checked last, so that a session gets a free object even if too many requests are waiting.
   if (tickets.size() > limits_.waiting_per_session_max) {
     finish(ticket,
            fail(errc::limit_exceeded, "{} allocations of this session are already waiting", tickets.size() - 1));
@@ -83,28 +83,28 @@ std::optional<allocation_ticket> allocation_table::queue::first_ticket_of(sessio
   return first->second;
 }
 
-void allocation_table::schedule(const queue& target_queue, pending_queues& pending) {
+void allocation_table::add_pending(const queue& target_queue, pending_queues& pending) {
   if (!target_queue.tickets.empty()) pending.emplace(*target_queue.tickets.begin(), &target_queue);
 }
 
-// Grants the requests of the queues in `pending`, oldest first. Each queue is filed under the ticket of its oldest
-// request that may be grantable. If only a later request is grantable, the queue is filed again under the later ticket.
-// No request is missed in this way, because a grant never makes an older request grantable.
+// Grants requests from the queues in `pending`, oldest first. Suppose that in one queue ticket 3 is blocked and ticket
+// 7 is grantable. The queue goes back into `pending` with the key 7, so that older requests of other queues come first.
+// Ticket 3 needs no second look, because a grant never unblocks another request.
 void allocation_table::serve(pending_queues pending) {
   while (!pending.empty()) {
     const auto [ticket, target_queue] = *pending.begin();
     pending.erase(pending.begin());
-    const auto next_match = first_match(*target_queue);
+    const auto next_match = oldest_grantable(*target_queue);
     if (!next_match) continue;
     if (next_match->ticket == ticket) grant(*next_match);
     pending.emplace(next_match->ticket, target_queue);
   }
 }
 
-std::optional<allocation_table::match> allocation_table::first_match(const queue& target_queue) {
+std::optional<allocation_table::match> allocation_table::oldest_grantable(const queue& target_queue) {
   if (target_queue.tickets.empty()) return std::nullopt;
   std::optional<match> oldest;
-  std::uint64_t ties = 0;
+  std::uint64_t tied_objects = 0;
   for (auto* object : target_queue.candidates) {
     if (object->is_held) continue;
     const auto& holders = object->server->holders;
@@ -113,9 +113,9 @@ std::optional<allocation_table::match> allocation_table::first_match(const queue
     const auto ticket =
         is_reserved ? target_queue.first_ticket_of(holders.begin()->first) : *target_queue.tickets.begin();
     if (!ticket || (oldest && *ticket > oldest->ticket)) continue;
-    if (oldest && *ticket < oldest->ticket) ties = 0;
+    if (oldest && *ticket < oldest->ticket) tied_objects = 0;
     // Reservoir sampling: each object that the request could get is equally likely.
-    if (random_.chance(1, ++ties)) oldest = match{*ticket, object};
+    if (random_.chance(1, ++tied_objects)) oldest = match{*ticket, object};
   }
   return oldest;
 }
@@ -182,22 +182,22 @@ void allocation_table::handle_ended(session_id session) {
 }
 
 void allocation_table::release(session_id holder, object_state& object, pending_queues& pending) {
-  const auto schedule_queues_of = [&](const offered_object& freed) {
-    schedule(queues_.at(freed.id), pending);
-    schedule(queues_.at(freed.type), pending);
+  const auto add_queues_of = [&](const offered_object& freed) {
+    add_pending(queues_.at(freed.id), pending);
+    add_pending(queues_.at(freed.type), pending);
   };
   object.is_held = false;
   --held_count_;
   sessions_.at(holder).objects.erase(object.offered->id);
   effects_.changed_sessions.insert(holder);
-  schedule_queues_of(*object.offered);
+  add_queues_of(*object.offered);
 
   auto& server = *object.server;
   if (--server.holders.at(holder) != 0) return;
   server.holders.erase(holder);
   if (!server.is_exclusive) return;
   update_owner(server.offered->id);
-  for (const auto& sibling : server.offered->objects) schedule_queues_of(sibling);
+  for (const auto& sibling : server.offered->objects) add_queues_of(sibling);
 }
 
 // --- Effects and state ---

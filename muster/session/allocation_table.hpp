@@ -16,7 +16,7 @@
 
 namespace muster::session {
 
-/// One object, or any object of a type.
+/// A request asks for one object by identity, or for any object of a type.
 using allocation_target = std::variant<Ice::Identity, std::string>;
 
 /// Identifies a request. A later request has a greater ticket.
@@ -27,8 +27,8 @@ struct allocation_limits {
   std::size_t waiting_per_session_max{10'000};
 };
 
-/// The caller performs the effects in the order of this struct's members. So when a session allocates a server, the
-/// server is assigned to the session before the session gets its answer.
+/// The caller performs the effects in the order of this struct's members. So a session becomes a server's owner
+/// before the session gets its answer.
 struct allocation_effects {
   struct owner_change {
     std::string server;
@@ -37,8 +37,8 @@ struct allocation_effects {
   struct answer {
     allocation_ticket ticket;
     session_id requester;
-    /// `not_found`: the object does not exist. `timed_out`: the deadline has passed. For all other codes only the
-    /// message matters.
+    /// The granted object. The error is `not_found` if the object does not exist, and `timed_out` if the deadline has
+    /// passed. Callers need not tell other error codes apart.
     result<Ice::Identity> outcome;
   };
 
@@ -47,20 +47,20 @@ struct allocation_effects {
   std::vector<answer> answers;
 };
 
-/// Which session holds which object, and which requests wait. Sans-IO, owned by one strand.
+/// Tracks which session holds which object, and which requests wait. Does no I/O, and is not thread-safe.
 ///
 /// These rules hold after each call:
 /// - An object has at most one holder. The object stays held until the holder releases it, the session ends, or the
 ///   object is removed.
 /// - A request waits only if it cannot be granted. If several requests could get an object, by identity or by type, the
 ///   oldest one gets it.
-/// - Only one session at a time, the *owner*, may hold objects of an *exclusive* server. If an update makes a server
-///   exclusive while several sessions hold its objects, they keep them, but no more are granted until only one session
-///   is left. If an update makes a server non-exclusive, the server stays exclusive until its owner has released all
-///   objects of that server.
+/// - Only one session at a time, the *owner*, may hold objects of an *exclusive* server. A new offer may make a server
+///   exclusive while several sessions hold its objects. Those sessions keep their objects, but the server's free
+///   objects are not granted until at most one holder is left. A new offer that makes a server non-exclusive takes
+///   effect only when the server has no owner.
 ///
 /// Each request gets exactly one answer. A call costs O(log waiting requests) for each answer, plus a pass over the
-/// objects of the types concerned.
+/// objects that the affected requests could get.
 class allocation_table {
  public:
   explicit allocation_table(std::uint64_t seed, allocation_limits limits = {}) : limits_{limits}, random_{seed} {}
@@ -73,8 +73,8 @@ class allocation_table {
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
                                                  instant deadline);
-  /// Releases an object. Returns true if it was the last held object of its server, even if a waiting request then gets
-  /// one. `not_found`: no such object. `conflict`: the session does not hold it.
+  /// Releases an object. Returns true if this leaves its server without holders (before waiting requests are
+  /// granted). Fails with `not_found` for an unknown object, and with `conflict` if `holder` does not hold the object.
   [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
   void handle_ended(session_id session);
   void fail_all_requests(const error& cause);
@@ -94,7 +94,7 @@ class allocation_table {
  private:
   struct server_state {
     const offered_server* offered{nullptr};
-    bool is_exclusive{false};                     ///< the offer says so, or the server still has an owner
+    bool is_exclusive{false};                     ///< exclusive in the offer, or still has an owner
     std::map<session_id, std::size_t> holders{};  ///< the number of objects that each session holds
   };
   struct object_state {
@@ -124,8 +124,7 @@ class allocation_table {
     allocation_ticket ticket;
     object_state* object;
   };
-  /// The queues that `serve` has yet to check. The key is the ticket of the queue's oldest request that may be
-  /// grantable.
+  /// The queues that `serve` has yet to check. The key is the ticket of the queue's next request to check.
   using pending_queues = std::map<allocation_ticket, const queue*>;
 
   // Defined in allocation_offer.cpp.
@@ -136,9 +135,9 @@ class allocation_table {
   [[nodiscard]] static error unknown_target_error(const allocation_target& target);
   void enqueue(allocation_ticket ticket, const waiter& request);
   void finish(allocation_ticket ticket, result<Ice::Identity> outcome);
-  static void schedule(const queue& target_queue, pending_queues& pending);
+  static void add_pending(const queue& target_queue, pending_queues& pending);
   void serve(pending_queues pending);
-  [[nodiscard]] std::optional<match> first_match(const queue& target_queue);
+  [[nodiscard]] std::optional<match> oldest_grantable(const queue& target_queue);
   void grant(const match& next_match);
   void hold(session_id holder, object_state& object);
   void release(session_id holder, object_state& object, pending_queues& pending);
@@ -147,7 +146,7 @@ class allocation_table {
   const allocation_limits limits_;
   prng random_;
 
-  // The three indexes point into `offer_` and into each other. Each new offer rebuilds them.
+  // `servers_`, `objects_` and `queues_` point into `offer_` and into each other. Each new offer rebuilds them.
   offer offer_;
   std::map<std::string, server_state> servers_;
   std::map<Ice::Identity, object_state> objects_;

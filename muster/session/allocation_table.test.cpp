@@ -1,4 +1,4 @@
-// sim/allocations checks order, exclusion and updates against a model. These are the cases that it leaves out.
+// The order of grants, exclusivity and changing offers are tested in sim/allocations.
 
 #include "muster/session/allocation_table.hpp"
 
@@ -14,7 +14,7 @@ class allocating : public ::testing::Test {
                          {.id = "b", .objects = {{{"stool", ""}, "::Seat"}}}});
   }
 
-  /// Makes a request. Returns the name of the granted object, the error message, or "waits".
+  /// Requests `target` for session number `requester`. Returns the granted object's name, an error message, or "waits".
   std::string allocate(std::uint64_t requester, const allocation_target& target) {
     (void)table_.handle_request(session_id{requester}, target, instant_never);
     const auto effects = table_.poll_effects({});

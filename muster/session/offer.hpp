@@ -8,12 +8,12 @@
 
 namespace muster::session {
 
-/// Decides whether an allocation by type may choose a server's objects. An allocation by identity ignores it.
-/// Ordered from best to worst.
+/// Decides whether a request for any object of a type may get this server's objects. A request for one particular
+/// object ignores the availability. The values are ordered from best to worst.
 enum class availability : std::uint8_t {
   ready,
-  node_awaited,  ///< the server's node is expected to report its state soon, so allocation requests wait
-  unreachable,   ///< chosen only while no server of the type is `ready` or `node_awaited`
+  node_awaited,  ///< not chosen until the server's node reports its state, which is expected soon
+  unreachable,   ///< chosen only while no server with objects of that type is `ready` or `node_awaited`
   disabled,
 };
 

@@ -3,7 +3,7 @@
 namespace muster::session {
 
 std::vector<filter_call> router_filter::update(filter_entries allocated) {
-  constexpr std::size_t length_bytes = 10;  // the most that Ice needs for the lengths of two strings
+  constexpr std::size_t length_bytes = 10;  // Ice needs up to 5 bytes each for the lengths of name and category
   allocated.insert(permanent_.begin(), permanent_.end());
   const auto previous = std::exchange(current_, std::move(allocated));
 

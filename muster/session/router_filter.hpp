@@ -10,8 +10,8 @@
 
 namespace muster::session {
 
-/// For each session, a Glacier2 router keeps three sets of filter entries, one of each kind. It passes a request that
-/// matches any entry, and passes every request while all three sets are empty.
+/// For each session, a Glacier2 router keeps three sets of filter entries, one of each kind. The router forwards a
+/// request that matches any entry. While all three sets are empty, it forwards every request.
 enum class filter_kind : std::uint8_t { identity, adapter, category };
 
 struct filter_entry {
@@ -24,14 +24,14 @@ struct filter_entry {
 
 using filter_entries = std::set<filter_entry>;
 
-/// One call to one of the router's sets.
+/// A remote call that adds entries to one of the router's sets, or removes entries from it.
 struct filter_call {
   filter_kind kind{};
   bool is_add{false};
   std::vector<filter_entry> entries{};
 };
 
-/// Computes the calls that keep a router's filters equal to the entries that a session may use. Sans-IO.
+/// Computes the calls that keep a router's filters in step with the objects that a session may call. Does no I/O.
 class router_filter {
  public:
   /// `permanent` must not be empty. Its entries are never removed from the router, because empty filters would let

@@ -18,7 +18,7 @@ session_table::session_table(session_options options) : options_{options} {}
 
 instant session_table::deadline(const session_info& session) noexcept {
   if (session.timeout == duration::zero()) return instant_never;
-  // A timeout so long that the sum would overflow also means never.
+  // If adding the timeout would overflow, the session never expires.
   if (session.timeout > instant_never - session.last_keep_alive) return instant_never;
   return session.last_keep_alive + session.timeout;
 }
@@ -57,12 +57,12 @@ result<void> session_table::keep_alive(session_id id, instant now) {
   const instant new_deadline = deadline(session);
   if (new_deadline == old_deadline) return {};
 
-  // Reuses the set's node of the old deadline, so that a keep-alive allocates nothing.
-  auto node = deadlines_.extract({old_deadline, id});
-  MUSTER_INVARIANT(!node.empty(), "each session with a timeout has a deadline");
+  // Moves the existing element of `deadlines_`, so that a keep-alive allocates nothing.
+  auto element = deadlines_.extract({old_deadline, id});
+  MUSTER_INVARIANT(!element.empty(), "each session with a timeout has a deadline");
   if (new_deadline != instant_never) {
-    node.value().first = new_deadline;
-    deadlines_.insert(std::move(node));
+    element.value().first = new_deadline;
+    deadlines_.insert(std::move(element));
   }
   return {};
 }

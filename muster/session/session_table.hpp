@@ -17,11 +17,11 @@
 namespace muster::session {
 
 /// Identifies a session within this process. An id is never reused, so an id kept after its session has ended cannot
-/// reach another session. The id is internal and not a secret: clients reach their session through an object with a
-/// separate identity.
-using session_id = strong<struct admitted_session_tag, std::uint64_t>;
+/// reach another session. The id need not be secret: clients call their session through an Ice object with a separate
+/// identity.
+using session_id = strong<struct session_table_id_tag, std::uint64_t>;
 
-/// Each kind has a limit of its own, so that clients cannot lock administrators out.
+/// Each kind has its own limit on the number of sessions, so that clients cannot lock administrators out.
 enum class session_kind : std::uint8_t { client, admin };
 
 inline constexpr std::size_t session_kind_count = 2;
@@ -32,9 +32,9 @@ inline constexpr std::size_t session_kind_count = 2;
 struct session_info {
   session_id id;
   session_kind kind{};
-  /// The user that the permissions verifier accepted. Other administrators see it as the holder of the update lock.
+  /// The user that the permissions verifier accepted. If the session holds the `update_lock`, others see this name.
   std::string user;
-  /// How long the session lives without a keep-alive. Zero: no timeout; it lives as long as its connection.
+  /// How long the session lives without a keep-alive. With zero, it lives as long as the client's connection.
   duration timeout{};
   instant created_at{};
   instant last_keep_alive{};
@@ -56,15 +56,15 @@ class session_table {
  public:
   explicit session_table(session_options options = {});
 
-  /// Starts a session. `limit_exceeded`, without any effect, if this kind has reached its limit. A negative timeout
-  /// means the same as zero.
+  /// Starts a session. Fails with `limit_exceeded` if there are too many sessions of this kind. A timeout of zero or
+  /// less means that the session never expires.
   [[nodiscard]] result<session_id> create(session_kind kind, std::string user, duration timeout, instant now);
 
-  /// Restarts the session's timeout. `not_found` if the session has ended. That includes a session whose time has run
-  /// out but which `expire` has not removed yet: a late keep-alive does not revive it.
+  /// Restarts the session's timeout. Fails with `not_found` if the session has ended or its time has run out. A late
+  /// keep-alive does not revive a session, even if `expire` has not removed it yet.
   [[nodiscard]] result<void> keep_alive(session_id id, instant now);
 
-  /// Ends a session and returns its last state. `not_found` if it had already ended.
+  /// Ends a session and returns its last state. Fails with `not_found` if it had already ended.
   [[nodiscard]] result<session_info> destroy(session_id id);
 
   /// Ends every session whose time has run out, and returns them, the longest overdue first. If `is_spared` returns

@@ -135,22 +135,22 @@ TEST(session_table, an_id_is_never_reused) {
 
 TEST(session_table, a_hundred_thousand_ended_sessions_leave_no_memory_behind) {
   session_table table;
-  const auto run_cycles = [&table](int count, std::int64_t from) {
+  const auto run_sessions = [&table](int count, std::int64_t start_second) {
     for (int i = 0; i < count; ++i) {
       const auto id = table.create(i % 2 == 0 ? session_kind::client : session_kind::admin,
                                    "a user name that is too long for a small string " + std::to_string(i), seconds{30},
-                                   at(from + i));
+                                   at(start_second + i));
       ASSERT_TRUE(id);
-      ASSERT_TRUE(table.keep_alive(*id, at(from + i)));
+      ASSERT_TRUE(table.keep_alive(*id, at(start_second + i)));
       if (i % 3 == 0) {
         ASSERT_TRUE(table.destroy(*id));
       }
-      (void)table.expire(at(from + i));
+      (void)table.expire(at(start_second + i));
     }
   };
-  run_cycles(10'000, /*from=*/0);
+  run_sessions(10'000, /*start_second=*/0);
   const auto before = mallinfo2().uordblks;
-  run_cycles(100'000, /*from=*/10'000);
+  run_sessions(100'000, /*start_second=*/10'000);
   const auto after = mallinfo2().uordblks;
   EXPECT_LE(table.size(), 31U);
   EXPECT_LT(after, before + 64UL * 1024) << "bytes in use grew with the number of past sessions";

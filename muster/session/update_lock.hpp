@@ -13,7 +13,7 @@ namespace muster::session {
 
 /// Why a session may not take the lock, release it, or change applications.
 struct access_denied {
-  /// Another session holds the lock. If false, no session does.
+  /// True if another session holds the lock; false if the lock is free.
   bool is_held{};
   /// The user whose session holds the lock, for `IceGrid::AccessDeniedException`. A user's name may be empty.
   std::string holder;
@@ -24,8 +24,8 @@ struct access_denied {
   friend bool operator==(const access_denied&, const access_denied&) = default;
 };
 
-/// The exclusive lock of an administrative session on the deployed applications (`startUpdate` and `finishUpdate` of
-/// `IceGrid::AdminSession`).
+/// The lock with which one administrative session keeps all others from changing the deployed applications
+/// (`startUpdate` and `finishUpdate` of `IceGrid::AdminSession`).
 ///
 /// Owned by the strand that owns the sessions. The strand calls `session_ended` for every session that ends, for any
 /// reason. The lock is not replicated, because only the master accepts changes.
@@ -39,7 +39,7 @@ class update_lock {
   /// Releases the lock. Denied unless this session holds it; the error names the holder, if any.
   [[nodiscard]] outcome release(session_id session);
 
-  /// Whether a session may change applications: the lock is free, or this session holds it.
+  /// Succeeds if `session` may change applications: the lock is free, or `session` holds it.
   [[nodiscard]] outcome check(session_id session) const;
 
   /// Frees the lock if this session held it.
@@ -51,7 +51,7 @@ class update_lock {
  private:
   [[nodiscard]] tl::unexpected<access_denied> denied() const;
 
-  session_id session_{};  // zero: free; no session has this id
+  session_id session_{};  // zero if the lock is free; session ids start at 1
   std::string user_;
 };
 
