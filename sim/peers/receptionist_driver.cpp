@@ -46,7 +46,7 @@ void receptionist_driver::remove(const any_key& key, const gossip::entry& entry)
 }
 
 void receptionist_driver::handle_refusal(const step& step) {
-  // The registration may have been withdrawn, or registered again, since this step was passed to the node.
+  // The registration may have been withdrawn, or registered again, since this step was passed to the cluster node.
   if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
   checker_.on_local_change(any_key{step.registration.key}, step.registration.entry, /*is_withdrawn=*/true);
   (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);

@@ -23,14 +23,14 @@ class receptionist_driver {
   receptionist_driver(const scenario& settings, gossip::node_id own_node, sabotage defect, prng& random,
                       listing_checker& checker);
 
-  /// A change for the node to apply, in order.
+  /// A registration or deregistration for the cluster node, which applies the steps in order.
   struct step {
     gossip::registration registration;
     bool removes{false};
     std::uint64_t number{0};
   };
 
-  // --- callers ---
+  // --- calls from the application ---
 
   void add(const any_key& key, const gossip::entry& entry);
   void remove(const any_key& key, const gossip::entry& entry);
@@ -39,22 +39,22 @@ class receptionist_driver {
   void forget(subscriber_id subscriber);
   void find(const any_key& key);
 
-  // --- the node ---
+  // --- inputs from the cluster node ---
 
   void handle(const receptionist::directory_update& update);
-  /// The node has refused a registration because it would exceed a bound.
+  /// The cluster node has refused the registration in `step`, because a limit was reached.
   void handle_refusal(const step& step);
 
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
   [[nodiscard]] std::optional<actor_address> pick_reachable(const any_key& key, std::string_view name);
-  /// Returns one actor of each node that has newly appeared as reachable in the listings since the last call.
+  /// Finds the nodes that have appeared in the listings since the last call, and returns one reachable actor of each.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
-  /// Publishes the listings and notifies the subscribers. Returns the changes for the node.
+  /// Call after each input. Publishes the listings, notifies the subscribers, and returns the new steps.
   [[nodiscard]] std::vector<step> end_turn();
 
-  [[nodiscard]] const std::set<gossip::registration>& own() const noexcept { return own_; }
+  [[nodiscard]] const std::set<gossip::registration>& own_registrations() const noexcept { return own_; }
   [[nodiscard]] const receptionist::snapshot_table& published() const noexcept { return *published_; }
   [[nodiscard]] const std::set<std::pair<any_key, subscriber_id>>& subscriptions() const noexcept {
     return subscriptions_;
@@ -72,8 +72,8 @@ class receptionist_driver {
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
   std::vector<step> steps_;
   std::uint64_t last_step_number_{0};
-  std::set<gossip::origin_id> known_origins_;     ///< nodes already reported as newcomers
-  std::vector<gossip::change> remote_additions_;  ///< remote registrations added in this turn
+  std::set<gossip::origin_id> known_origins_;     ///< nodes that `take_newcomers` has already reported
+  std::vector<gossip::change> remote_additions_;  ///< new remote registrations, for `take_newcomers`
 };
 
 }  // namespace muster::sim::peers

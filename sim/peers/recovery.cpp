@@ -15,8 +15,8 @@ using std::chrono::seconds;
 
 namespace {
 
-/// Within this time the nodes can remove dead members (removal_timeout) and contact removed members a few at a time
-/// (heal_interval), and the removed members that still run can rejoin (join_retry_max).
+/// Long enough for three steps. The nodes remove dead members (`removal_timeout`). They contact the removed members, a
+/// few in each `heal_interval`. Removed members that still run then rejoin (`join_retry_max`).
 duration convergence_timeout(const scenario& settings) {
   return 2 * settings.node_options.membership.removal_timeout + settings.node_options.membership.majority_delay +
          minutes{2};
@@ -26,7 +26,7 @@ duration departure_timeout(const scenario& settings) {
   return settings.node_options.drain_timeout + settings.node_options.membership.leave_timeout + seconds{1};
 }
 
-/// If a limit has made a node skip some registrations, the node asks for them again once a minute.
+/// A node that had no room for some of its peers' registrations asks for them again once a minute.
 constexpr duration refill_timeout = minutes{2};
 constexpr duration quiet_period = seconds{15};
 constexpr duration restart_delay_max = seconds{3};
@@ -40,7 +40,7 @@ bool recovery::wait_until(Condition condition, duration timeout) {
   return step_until(run_, condition, timeout, milliseconds{100});
 }
 
-void recovery::heal() {
+void recovery::end_faults() {
   run_.net().all_links().set_quality({});
   run_.net().all_links().heal_all();
   if (run_.defect() == sabotage::stays_cut) {
@@ -92,21 +92,21 @@ bool recovery::listings_are_correct() {
   std::uint64_t expected_sum = 0;
   for (node_index i = 0; i < run_.size(); ++i) {
     const auto incarnation = gossip::incarnation{run_.at(i).core()->self().incarnation.value()};
-    for (const auto& registration : run_.at(i).driver()->own()) {
+    for (const auto& registration : run_.at(i).driver()->own_registrations()) {
       expected_sum +=
           hash_of_row(registration.key.view(), {{gossip::node_id{run_.at(i).name()}, incarnation}, registration.entry});
     }
   }
   for (node_index i = 0; i < run_.size(); ++i) {
-    // Compute the same checksum over the registrations that this node lists. Its own registrations count with its
-    // current incarnation.
+    // The hashes of the registrations that this node lists must add up to `expected_sum`. The rows of its own actors
+    // lack the node's incarnation, so take that from `self`.
     const auto& self = run_.at(i).core()->registrations().self();
     std::uint64_t listed_sum = 0;
     for (std::size_t k = 0; k < run_.settings().keys; ++k) {
       const auto rows = run_.at(i).driver()->published().find(any_key{key_of(k)});
       if (!rows) continue;
       rows->for_each([&](const receptionist::row& row) {
-        if (!rows->is_reachable(row)) listed_sum += 1;  // Spoils the sum: every row must be reachable.
+        if (!rows->is_reachable(row)) listed_sum += 1;  // An unreachable actor makes the comparison fail.
         listed_sum += hash_of_row(rows->key().view(),
                                   {row.origin->is_own ? self : row.origin->id, {row.path, row.incarnation, row.type}});
       });
@@ -136,10 +136,10 @@ std::string recovery::describe_nodes() {
 
 void recovery::run() {
   run_.log().line(run_.clock().now(), "sim", "** all faults end");
-  heal();
+  end_faults();
   const instant start_time = run_.clock().now();
   if (run_.settings().has_tight_bounds()) workload_.reduce_registrations();
-  // Let pending calls and leaves finish.
+  // Let pending calls and departures finish.
   static_cast<void>(wait_until([] { return false; }, departure_timeout(run_.settings())));
   const auto has_converged = [this] {
     restart_ended();
@@ -171,10 +171,10 @@ void recovery::run() {
 
 void recovery::send_during_leave() {
   run_.checks().messages().on_settled();
-  // First clear the gaps that lost messages have left in the sequence numbers. One message between each pair of nodes
-  // reveals a gap to its receiver, which skips it after `gap_timeout`.
+  // Messages lost during the faults have left gaps in the sequence numbers. Send one message between each pair of
+  // nodes, so that the receiver notices the gap now and stops waiting for the lost messages after `gap_timeout`.
   for (node_index to = 0; to < run_.size(); ++to) {
-    const auto registrations = run_.at(to).driver()->own();
+    const auto registrations = run_.at(to).driver()->own_registrations();
     for (node_index from = 0; from < run_.size() && !registrations.empty(); ++from) {
       if (from != to) run_.at(from).tell_by_listing(any_key{registrations.begin()->key}, run_.at(to).name());
     }
@@ -183,10 +183,10 @@ void recovery::send_during_leave() {
 
   const node_index leaver = run_.random().below(run_.size());
   if (run_.random().chance(1, 3)) {
-    workload_.withdraw_all(leaver);  // Covers leaving without registrations.
+    workload_.withdraw_all(leaver);  // Also test leaving without registrations.
     static_cast<void>(wait_until([] { return false; }, seconds{1}));
   }
-  const auto registrations = run_.at(leaver).driver()->own();
+  const auto registrations = run_.at(leaver).driver()->own_registrations();
   run_.log().line(run_.clock().now(), "sim", "** {} leaves while others send messages to it", run_.at(leaver).name());
   for (std::size_t k = 0; k < run_.settings().keys; ++k) run_.at(leaver).tell_by_listing(any_key{key_of(k)});
   // Before `leaver` leaves, let the messages that it has just sent pass through its receptionist and cluster node.

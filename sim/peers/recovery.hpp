@@ -8,9 +8,9 @@
 namespace muster::sim::peers {
 
 /// The last phase of a simulation run, which checks liveness. The faults and the workload's calls end, and stopped
-/// processes restart. Within a bound of virtual time the nodes must form one cluster, and every listing must be correct
-/// and then stay unchanged. Next the phase stops all watched actors, and checks that their watchers are notified.
-/// Finally one node leaves and returns, and no message to a listed actor may be lost.
+/// processes restart. Within a time limit the nodes must form one cluster, and their receptionists must list exactly
+/// the registered actors. Then no listing may change. Next, all watched actors stop, and their watchers must be
+/// notified. Finally one node leaves and returns, and no message to a listed actor may be lost.
 class recovery {
  public:
   recovery(run_state& simulation, workload& calls) : run_{simulation}, workload_{calls} {}
@@ -19,7 +19,7 @@ class recovery {
   void run();
 
  private:
-  void heal();
+  void end_faults();
   /// Runs events until `condition` returns true, for at most `timeout`.
   template <typename Condition>
   bool wait_until(Condition condition, duration timeout);

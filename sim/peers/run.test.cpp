@@ -45,7 +45,7 @@ TEST(simulation_of_peers, covers_every_situation) {
   }
 }
 
-/// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.
+/// The checker must find each deliberate defect within a limited number of seeds.
 class sabotaged_simulation_of_peers : public ::testing::TestWithParam<sabotage> {};
 
 TEST_P(sabotaged_simulation_of_peers, is_detected) {

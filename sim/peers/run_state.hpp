@@ -17,7 +17,7 @@
 namespace muster::sim::peers {
 
 /// The machines of one run, the network between them, and the checker. fault_injector.hpp causes the faults,
-/// workload.hpp makes the calls, and run.hpp controls the run.
+/// workload.hpp plays the applications, and run.hpp controls the run.
 class run_state final : private network::receiver {
  public:
   run_state(const scenario& settings, sabotage defect, prng& random, trace& log);
@@ -38,9 +38,9 @@ class run_state final : private network::receiver {
   /// The number of addresses on the network. `machine_at` returns the machine at an address, if there is one.
   [[nodiscard]] std::size_t hosts() const noexcept { return machines_by_host_.size(); }
   [[nodiscard]] std::optional<node_index> machine_at(node_index host) const { return machines_by_host_[host]; }
-  /// Moves a machine without a running process to a free address.
+  /// Moves a machine to a free address. Its process must be down.
   void move(node_index index, node_index to_host);
-  /// Swaps the addresses of two machines without running processes.
+  /// Swaps the addresses of two machines. Their processes must be down.
   void swap(node_index first, node_index second);
 
   /// The longest delay before an ended process restarts.

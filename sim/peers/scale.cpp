@@ -37,7 +37,7 @@ std::size_t heap_bytes_in_use() {
   return info.uordblks + info.hblkhd;
 }
 
-/// A cluster of many nodes that counts their events and traffic. It has no workload, clock drift or network faults.
+/// Simulates many nodes, and counts their membership events and traffic. The clocks and the network have no faults.
 class large_cluster final : private network::receiver {
  public:
   explicit large_cluster(const scale_options& settings)
@@ -57,9 +57,9 @@ class large_cluster final : private network::receiver {
   struct totals {
     std::uint64_t up{0};
     std::uint64_t departed{0};
-    std::uint64_t lost{0};  ///< dead nodes reported as unreachable
-    std::uint64_t false_alarms{0};
-    std::uint64_t additions{0};
+    std::uint64_t lost{0};          ///< reports that a dead node is unreachable
+    std::uint64_t false_alarms{0};  ///< reports that a running node is unreachable
+    std::uint64_t registrations_seen{0};
     std::uint64_t frames{0};
     std::uint64_t bytes{0};
   };
@@ -73,17 +73,17 @@ class large_cluster final : private network::receiver {
   }
   void leave(node_index index) {
     nodes_[index].core->handle_leave(clock_.now());
-    pump(index);
+    apply_effects(index);
   }
   void power_off(node_index index) {
     nodes_[index].core.reset();
     net_.process_ended(index, /*host_answers=*/false);
   }
   void add(node_index index, std::string_view key) {
-    const auto added =
-        nodes_[index].core->add(key, {gossip::shared_text{"/user/service"}, 1, gossip::shared_text{"sim.message"}});
+    const auto added = nodes_[index].core->add(
+        key, {gossip::shared_text{"/user/service"}, /*incarnation=*/1, gossip::shared_text{"sim.message"}});
     MUSTER_INVARIANT(added && *added, "a node has room for one registration");
-    pump(index);
+    apply_effects(index);
   }
   void reset_traffic() {
     for (machine& item : nodes_) item.bytes = 0;
@@ -117,18 +117,18 @@ class large_cluster final : private network::receiver {
     MUSTER_INVARIANT(core, "the options of the scale run are valid");
     host.core = *std::move(core);
     net_.process_started(index);
-    pump(index);
+    apply_effects(index);
   }
 
   void deliver(node_index index, const cluster::shared_frame& frame) override {
     if (!nodes_[index].core) return;
-    nodes_[index].core->handle_frame(*frame, {}, clock_.now());
-    pump(index);
+    nodes_[index].core->handle_frame(*frame, /*authenticated_name=*/{}, clock_.now());
+    apply_effects(index);
   }
   void connection_lost(node_index, node_index) override {}
   void connection_refused(node_index, node_index) override {}
 
-  void pump(node_index index) {
+  void apply_effects(node_index index) {
     machine& host = nodes_[index];
     const ready effects = host.core->poll_ready(clock_.now());
     for (const auto& frame : effects.frames) {
@@ -141,7 +141,7 @@ class large_cluster final : private network::receiver {
     if (host.core->phase() != cluster::phase::ended) {
       for (const auto& event : effects.events) count(event);
     }
-    for (const auto& change : effects.news.changes) counts_.additions += change.vanished ? 0 : 1;
+    for (const auto& change : effects.news.changes) counts_.registrations_seen += change.vanished ? 0 : 1;
     schedule_tick(index);
   }
 
@@ -168,7 +168,7 @@ class large_cluster final : private network::receiver {
       due_host.next_tick = instant_never;
       if (!due_host.core) return;
       due_host.core->handle_tick(clock_.now());
-      pump(index);
+      apply_effects(index);
     });
   }
 
@@ -255,8 +255,8 @@ scale_report run_scale(const scale_options& settings) {
     static_cast<void>(measure_idle(simulated, seconds{10}));
   };
   add_phase(
-      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::additions, nodes);
-  // The extra node has the index `nodes`. It sees every other node come up, and each of them sees it.
+      "one registers", [&] { simulated.add(nodes / 2, "one-service"); }, &totals::registrations_seen, nodes);
+  // The extra node has the index `nodes`. It reports each other node as up, and each of them reports it.
   add_phase(
       "one joins", [&] { simulated.start_later(nodes, duration{}); }, &totals::up, 2 * nodes);
   add_phase(

@@ -17,13 +17,13 @@ struct scale_options {
 /// How far a change had spread at some time.
 struct spread_point {
   double seconds{0};
-  double share{0};  ///< the fraction that knows the change, among the nodes that must learn it; 0 to 1
+  double share{0};  ///< the fraction of the nodes that have learned of the change; 0 to 1
 };
 
-/// One change, measured until all nodes know it.
+/// Measures an idle period, or how one change (such as a join) reaches all nodes.
 struct scale_phase {
   std::string label;
-  bool spreads{true};        ///< false for an idle period, which lasts `elapsed`
+  bool spreads{true};        ///< false for an idle period
   bool has_converged{true};  ///< whether all nodes learned of the change within the time limit
   duration elapsed{};
   std::uint64_t frames{0};  ///< sent by all nodes during the phase
@@ -37,8 +37,8 @@ struct scale_report {
   std::size_t nodes{0};
   duration round{};           ///< the interval of the membership gossip
   std::size_t heap_bytes{0};  ///< used by all nodes together, once all have joined
-  duration quiet_after{};     ///< when the gossip about the initial joins ended
-  std::uint64_t events{0};
+  duration quiet_after{};     ///< how long the gossip about the initial joins lasted
+  std::uint64_t events{0};    ///< run by the simulation's scheduler
   std::vector<scale_phase> phases;
 
   [[nodiscard]] double heap_per_node_pair() const noexcept {
@@ -47,7 +47,7 @@ struct scale_report {
 };
 
 /// Runs many nodes (`cluster::node_core`) on a lossless network, in virtual time. First all nodes join within one
-/// second. Then single changes are measured one by one. Finally a tenth of the nodes loses power.
+/// second. Then an actor registers, a node joins, and that node leaves. Finally a tenth of the nodes lose power.
 [[nodiscard]] scale_report run_scale(const scale_options& settings);
 
 /// A Markdown table with one row per phase.

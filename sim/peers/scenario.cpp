@@ -28,7 +28,7 @@ T one_of(prng& random, const std::array<T, N>& values) {
   return values[random.below(N)];
 }
 
-/// Usually a few nodes, but sometimes so many that gossip relays changes through peers and compares hashes by bucket.
+/// Usually a few nodes, but sometimes enough to exercise the parts of gossip that only large clusters use.
 std::size_t draw_nodes(prng& random) {
   const auto percentile = random.below(100);
   if (percentile < 80) return 3 + random.below(5);
@@ -64,7 +64,7 @@ void draw_node_options(prng& random, std::size_t nodes, cluster::options& out) {
   membership.chunk_bytes_max = one_of(random, std::array<std::size_t, 2>{2048, 16'384});
   membership.suspicion_confirmations = random.below(4);
 
-  // The bounds are small, so that a few hundred changes reach each of them within seconds.
+  // Many of these limits are low, so that a short run with a few hundred changes reaches them.
   auto& gossip = out.gossip;
   gossip.message_bytes_max = one_of(random, std::array<std::size_t, 2>{8192, 65'536});
   gossip.reply_bytes_max = gossip.message_bytes_max * one_of(random, std::array<std::size_t, 3>{1, 2, 64});
@@ -158,8 +158,8 @@ scenario scenario::from_seed(prng& random, bool is_long) {
                              .subscribers_total_max = 1 + random.below(12)};
   }
   if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
-  // Some runs omit the greeting to newly listed nodes. It tells the receiver that the sender exists, which could hide a
-  // defect of the membership protocol.
+  // A greeting tells the receiver that the sender exists, which could hide a defect of the membership protocol. So some
+  // runs send no greetings.
   out.greets_newcomers = random.chance(2, 3);
   return out;
 }

@@ -13,13 +13,13 @@
 
 namespace muster::sim::peers {
 
-/// A deliberate defect, to prove that the checker detects it. The simulation injects it without changing the code under
-/// test. See docs/simulation.md.
+/// A deliberate defect, to prove that the simulation's checks detect it. The code under test stays unchanged. See
+/// docs/simulation.md.
 enum class sabotage : std::uint8_t {
   none,
-  loses_changes,           ///< now and then a change never reaches the receptionist
-  raises_the_dead,         ///< a registration of a member that was removed is shown again
-  invents_registrations,   ///< a registration is shown that was never made
+  loses_changes,           ///< now and then a registration or deregistration never reaches the receptionist
+  raises_the_dead,         ///< a registration of a removed member is listed again
+  invents_registrations,   ///< a registration that nobody made is listed
   forgets_withdrawals,     ///< now and then a deregistration never reaches the cluster
   skips_versions,          ///< now and then a deregistration never reaches the receptionist
   repeats_listings,        ///< a subscriber gets the same listing twice
@@ -33,15 +33,15 @@ enum class sabotage : std::uint8_t {
   repeats_ends,            ///< the end of a watched actor is reported twice
   ends_the_unreachable,    ///< actors are reported as terminated because their node is unreachable
   forgets_unwatches,       ///< a cancelled watch stays active
-  swallows_confirmations,  ///< the network drops every `ended_heard`, which confirms a watched actor's end
+  swallows_confirmations,  ///< the network drops all acknowledgements of "the watched actor has ended"
   confuses_addresses,      ///< a member is reported with another member's address
-  ignores_newcomers,       ///< actor messages from an unknown or newly joined node are lost
+  ignores_newcomers,       ///< a node drops actor messages from nodes that are unknown or have just joined
   leaves_at_once,          ///< a leaving node does not wait for messages in flight
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 inline constexpr std::size_t sabotage_count = 21;
 
-/// The relative frequency of each kind of fault; 0 excludes it from this seed.
+/// The relative frequency of each kind of fault; 0 disables it.
 struct fault_weights {
   std::uint32_t kill{0};       ///< kill -9, then a restart at the same address after a random delay
   std::uint32_t lose_host{0};  ///< a power failure of one machine
@@ -50,7 +50,7 @@ struct fault_weights {
   std::uint32_t pause{0};       ///< SIGSTOP, and SIGCONT
   std::uint32_t suspend{0};     ///< the machine sleeps, so its steady clock stops too
   std::uint32_t partition{0};   ///< a cut between two groups or around one machine; may be one-way
-  std::uint32_t cut_link{0};    ///< between two machines
+  std::uint32_t cut_link{0};    ///< a cut between two machines
   std::uint32_t reset{0};       ///< a connection is reported broken or refused although both processes run
   std::uint32_t degrade{0};     ///< the network becomes worse, or better
   std::uint32_t clock_jump{0};  ///< the wall clock jumps
@@ -63,7 +63,7 @@ struct fault_weights {
   }
 };
 
-/// The relative frequency of each kind of call.
+/// The relative frequency of each kind of application call.
 struct call_weights {
   std::uint32_t add{4};
   std::uint32_t remove{3};
@@ -72,7 +72,7 @@ struct call_weights {
   std::uint32_t unsubscribe{1};
   std::uint32_t find{1};
   std::uint32_t tell{2};   ///< send a message to a remote actor, listed or not
-  std::uint32_t watch{2};  ///< watch a current or past remote actor
+  std::uint32_t watch{2};  ///< watch a remote actor, which may have ended already
   std::uint32_t unwatch{1};
   std::uint32_t stop_watched{1};  ///< stop an actor that may be watched
 
@@ -81,23 +81,23 @@ struct call_weights {
   }
 };
 
-/// Everything that a seed decides before the run. It selects a random subset of faults with random weights, so that
-/// rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
+/// The settings of one run, drawn from its random seed. Each run enables only some kinds of fault, with random weights.
+/// This makes rare combinations more likely (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{3};
-  std::size_t spare_addresses{0};  ///< addresses at which no machine starts; targets for `move`
-  std::size_t seeds{3};            ///< how many addresses, counted from the first, are the cluster's seeds
+  std::size_t spare_addresses{0};  ///< addresses that are free at first, for `fault_weights::move`
+  std::size_t seeds{3};            ///< nodes join the cluster through the first `seeds` addresses
   fault_weights faults;
   duration fault_interval{std::chrono::seconds{3}};  ///< on average
   duration fault_length_max{std::chrono::seconds{6}};
   duration restart_after_max{std::chrono::seconds{3}};
 
   link_quality quality;
-  bool keeps_order{false};
+  bool keeps_order{false};  ///< the network never reorders frames on a channel
   std::uint32_t disconnects_reported_percent{100};
 
-  duration turn_time_max{};  ///< the longest delay from an input until its effects are polled
-  duration hop_time_max{};   ///< the longest delay of a message between cluster node and receptionist in a process
+  duration turn_time_max{};  ///< the longest time that a cluster node takes to act on an input
+  duration hop_time_max{};   ///< the longest delay of a message between a cluster node and its own receptionist
   std::int32_t clock_drift_ppm_max{0};
 
   duration call_interval{std::chrono::milliseconds{100}};  ///< the average time between bursts of calls
@@ -105,18 +105,18 @@ struct scenario {
   std::size_t keys{6};
   std::size_t actors{8};       ///< on each machine
   std::size_t watchable{4};    ///< additional actors per machine that remote actors may watch
-  std::size_t path_bytes{10};  ///< the minimum path length; long paths fill messages and chunks
+  std::size_t path_bytes{10};  ///< actor paths are padded to this length, so that gossip reaches its size limits
   call_weights calls;
   bool greets_newcomers{true};  ///< a node sends a message to each node that newly appears in its listings
 
-  duration safety_duration{std::chrono::seconds{40}};
-  /// The options of every node. Each process sets the name, the cluster and the seeds itself.
+  duration safety_duration{std::chrono::seconds{40}};  ///< how long the run injects faults
+  /// The options of every node. Each process fills in `name`, `cluster` and `seeds` when it starts.
   cluster::options node_options;
   receptionist::listing_table::bounds subscriber_bounds;
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
   [[nodiscard]] std::string describe() const;
-  /// Whether the limits on registrations or keys are so low that nodes may show different registrations.
+  /// Whether the limits on registrations or keys are so low that nodes may list different registrations.
   [[nodiscard]] bool has_tight_bounds() const noexcept {
     return node_options.gossip.registrations_max < 10'000 || node_options.gossip.keys_max < keys;
   }
@@ -124,14 +124,14 @@ struct scenario {
   [[nodiscard]] bool has_low_watch_limit() const noexcept { return node_options.watches_per_node_max < 1000; }
 };
 
-/// The name of a key. Callers use the numbers from 0 to `scenario::keys` - 1.
+/// The name of a receptionist key. `number` is less than `scenario::keys`.
 [[nodiscard]] std::string key_of(std::size_t number);
 /// The name of a machine.
 [[nodiscard]] std::string name_of(node_index index);
 /// The inverse of `name_of`. Empty for other names.
 [[nodiscard]] std::optional<node_index> index_of_name(std::string_view name);
-/// A host's address, and its name in the trace. A *host* is a place in the network. A *machine* is a simulated node,
-/// which keeps its name when it moves to another host. Machine n starts on host n.
+/// These return a host's address and the host's name in the trace. A *host* is a place in the network. Machine n (a
+/// simulated node) starts on host n, and keeps its own name when it moves to another host.
 [[nodiscard]] std::string address_of(node_index host);
 [[nodiscard]] std::string host_name_of(node_index host);
 /// The inverse of `address_of`.

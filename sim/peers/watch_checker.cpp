@@ -5,8 +5,8 @@
 namespace muster::sim::peers {
 
 namespace {
-/// A timeout must last at least this percentage of its configured length. It can end early in virtual time, because a
-/// process's clock may run up to 5% fast.
+/// A process's clock may run up to 5% fast, so its timeouts may expire early. A timeout must still last
+/// this percentage of its configured length.
 constexpr int timeout_percent_min = 90;
 }  // namespace
 

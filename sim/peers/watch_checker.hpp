@@ -20,26 +20,27 @@ namespace muster::sim::peers {
 
 /// Checks every remote watch against the real state of its actor:
 ///
-/// 1. A watch yields `terminated` at most once. After `unwatch` it may do so only until the node's next `on_turn`.
+/// 1. A watch yields `terminated` at most once. A cancelled watch may still yield it until the next `on_turn`.
 /// 2. A watch on a running actor never yields `terminated` just because a node is unreachable. The allowed reasons are:
-///    - the actor's node has left, was removed or replaced, or stayed unknown for `unknown_node_timeout`;
-///    - the watching node has ended;
-///    - the scenario has a low `watches_per_node_max`, so watches may exceed it.
+///    - the actor's node has left, was removed, or was replaced by a new incarnation;
+///    - the actor's node stayed unknown to the watching node for `unknown_node_timeout`;
+///    - the watching node is no longer a member;
+///    - the scenario has a low `watches_per_node_max`, and a watch beyond that limit ends at once.
 /// 3. When the watching node is no longer a member, all its watches have ended.
-/// 4. Eventually every watch of an ended actor yields `terminated`, and no node keeps any state for it.
+/// 4. Eventually every watch of an ended actor yields `terminated`, and all nodes forget the watch.
 class watch_checker {
  public:
   /// The watching node's view of the watched actor's node.
   enum class node_state : std::uint8_t {
     member,  ///< reachable or not
-    gone,    ///< departed in this turn, or known to have departed
+    gone,    ///< has left, was removed, or was replaced
     unknown,
   };
   /// The reason for a `terminated`.
   enum class cause : std::uint8_t {
     stopped,
     node_gone,
-    given_up,  ///< the actor's node stayed unknown
+    given_up,  ///< `unknown_node_timeout` has passed
     other,     ///< possibly a low `watches_per_node_max`
   };
 
@@ -63,7 +64,7 @@ class watch_checker {
   /// Whether a node with the same name has had a higher incarnation than `node`.
   [[nodiscard]] bool has_later_incarnation(const actor_node& node) const;
 
-  /// Describes the first watch that still lacks its `terminated`; empty if there is none.
+  /// Describes the first watch whose actor has ended but which has not yielded `terminated`; empty if there is none.
   [[nodiscard]] std::string overdue() const;
   [[nodiscard]] std::uint64_t ends_reported() const noexcept { return ends_reported_; }
 
@@ -76,9 +77,9 @@ class watch_checker {
     std::uint64_t id{0};  ///< unique within a run
     actor_node self;
     std::map<watch_number, watch> watches;
-    std::set<watch_number> just_cancelled;        ///< in this turn
+    std::set<watch_number> just_cancelled;        ///< since the last `on_turn`
     std::map<actor_node, instant> watched_since;  ///< the time of the first watch on each node
-    std::set<actor_node> just_timed_out;          ///< the nodes that timed out in this turn
+    std::set<actor_node> just_timed_out;          ///< the nodes whose `unknown_node_timeout` passed in this turn
   };
 
   template <typename... Args>

@@ -32,7 +32,7 @@ gossip::entry workload::entry_of(std::uint64_t actor) {
   std::string path = fmt::format("/user/{}", actor);
   path.resize(std::max(path.size(), run_.settings().path_bytes), '-');
   // Vary the incarnation and the type, so that different entries can have the same path.
-  return {gossip::shared_text{path}, 1 + run_.random().below(2),
+  return {gossip::shared_text{path}, /*incarnation=*/1 + run_.random().below(2),
           gossip::shared_text{run_.random().chance(1, 8) ? "sim.other" : "sim.message"}};
 }
 
@@ -45,7 +45,7 @@ void workload::make_random_call(node_index index) {
   auto roll = random.below(weights.total());
   const auto is_drawn = [&](std::uint32_t call_weight) {
     const bool is_chosen = roll < call_weight;
-    roll -= call_weight;  // May wrap, but only after the choice is made.
+    roll -= call_weight;  // Underflows only if `is_chosen`, and then `roll` is not used again.
     return is_chosen;
   };
   if (is_drawn(weights.add)) {
@@ -75,7 +75,7 @@ void workload::stop_actor(node_index index, std::uint64_t actor) {
   const std::string path = fmt::format("/user/{}", actor);
   run_.at(index).call([path, subscriber = subscriber_id{1 + actor}](receptionist_driver& driver) {
     std::vector<gossip::registration> owned;
-    for (const auto& registration : driver.own()) {
+    for (const auto& registration : driver.own_registrations()) {
       const auto path_text = registration.entry.path.view();
       // `entry_of` may have padded the path with '-'.
       if (path_text.substr(0, path.size()) == path &&
@@ -116,7 +116,7 @@ void workload::stop_all_watchable() {
 
 void workload::withdraw_all(node_index index) {
   run_.at(index).call([](receptionist_driver& driver) {
-    const auto registrations = driver.own();
+    const auto registrations = driver.own_registrations();
     for (const auto& registration : registrations) driver.remove(any_key{registration.key}, registration.entry);
   });
 }
@@ -125,7 +125,8 @@ void workload::reduce_registrations() {
   for (node_index i = 0; i < run_.size(); ++i) {
     withdraw_all(i);
     run_.at(i).call([](receptionist_driver& driver) {
-      driver.add(any_key{key_of(0)}, {gossip::shared_text{"/user/0"}, 1, gossip::shared_text{"sim.message"}});
+      driver.add(any_key{key_of(0)},
+                 {gossip::shared_text{"/user/0"}, /*incarnation=*/1, gossip::shared_text{"sim.message"}});
     });
   }
 }

@@ -8,17 +8,17 @@
 namespace muster::sim::peers {
 
 /// Makes random calls on all machines: register, deregister, subscribe, unsubscribe, find, stop, tell and watch. It
-/// uses few keys and actors, so that calls collide.
+/// uses few keys and actors, so that calls often conflict.
 class workload {
  public:
   explicit workload(run_state& simulation) : run_{simulation} {}
 
   void begin();
   void end() noexcept { is_active_ = false; }
-  /// Replaces each machine's registrations with a single one, so that nodes with low limits on registrations or keys
-  /// can converge.
+  /// Replaces each machine's registrations with a single one. Then every node has room for all registrations of the
+  /// cluster, even in a run with low limits.
   void reduce_registrations();
-  /// Removes all registrations of this machine.
+  /// Removes all registrations of machine `index`.
   void withdraw_all(node_index index);
   void stop_all_watchable();
 
