@@ -38,10 +38,10 @@ class bare_endpoint : public endpoint {
 
 class watcher final : public bare_endpoint {
  public:
-  watcher(watch_number number, std::shared_ptr<std::vector<watch_number>> inbox)
+  watcher(watch_number number, std::shared_ptr<std::vector<watch_number>> terminated)
       : bare_endpoint{{{}, "/user/watcher", actor_incarnation{number}}},
         number_{number},
-        terminated_{std::move(inbox)} {}
+        terminated_{std::move(terminated)} {}
 
   void handle_terminated(const endpoint_ptr&) override { terminated_->push_back(number_); }
 

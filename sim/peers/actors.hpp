@@ -12,7 +12,7 @@
 
 namespace muster::sim::peers {
 
-/// Unique within a run.
+/// Unique within one simulation.
 using watch_number = std::uint64_t;
 
 /// The simulated actors of one process. Some exist to be watched: when one of these stops, a new actor takes its path.
@@ -29,11 +29,11 @@ class actors {
   /// Stops the actor and returns its key.
   cluster::actor_key stop(std::size_t index);
 
-  /// Starts or stops a watch that this process's cluster node keeps on a local actor. Returns true if the watch starts
-  /// on an actor that has ended.
+  /// Starts or stops watching a local actor for the cluster node. Returns true if the request starts a watch and the
+  /// actor has already stopped.
   [[nodiscard]] bool set_watch(const cluster::local_watch& request);
   [[nodiscard]] bool is_watched(const cluster::actor_key& key) const { return watched_.contains(key); }
-  /// Returns whether the node still watches this ended actor, and removes the watch.
+  /// Removes the cluster node's watch on this actor. Returns false if there was no such watch.
   [[nodiscard]] bool take_watch(const cluster::actor_key& key) { return watched_.erase(key) != 0; }
 
   // --- watchers ---
@@ -41,7 +41,7 @@ class actors {
   [[nodiscard]] death_watch begin_watch(watch_number number, const actor_address& target);
   void forget(watch_number number) { watches_.erase(number); }
   [[nodiscard]] const std::map<watch_number, death_watch>& watches() const noexcept { return watches_; }
-  /// The watches that got `terminated` since the last call, once for each such message.
+  /// The watches that got `terminated` since the last call. A watch that got it twice appears twice.
   [[nodiscard]] std::vector<watch_number> take_terminated();
 
  private:

@@ -28,7 +28,7 @@ std::string_view kind_name(const std::array<std::string_view, N>& names, byte_vi
 
 }  // namespace
 
-std::string brief(const bytes& frame) {
+std::string describe_frame(const bytes& frame) {
   const auto decoded = cluster::decode_frame(frame);
   if (!decoded) return fmt::format("{} bytes that are not a valid frame", frame.size());
   std::string_view text = "?";

@@ -66,8 +66,9 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   view& state = views_[index];
   state.just_gone.clear();
   state.just_up.clear();
-  report_verdicts(index, core, effects);
-  // A rejoin comes after the deliveries of its turn, so they are checked while `state.self` is the old incarnation.
+  report_declared_down(index, core, effects);
+  // If the node rejoined in this turn, the deliveries were for its old incarnation. Check them before
+  // `check_incarnation` updates `state.self`.
   check_deliveries(state, effects);
   check_incarnation(state, core, effects);
   if (effects.renamed) {  // the node has its first or a new incarnation
@@ -97,13 +98,13 @@ void checker::on_terminated(node_index index, const cluster::node_core& core, wa
   const actor_node& node = watches_.node_of(index, number);
   const auto found = state.members.find(node.name);
   const bool is_member = found != state.members.end() && found->second.incarnation == node.incarnation.value();
-  const auto earlier = state.before_rejoin.find(node.name);
+  const auto at_rejoin = state.members_at_rejoin.find(node.name);
   const bool is_from_before_rejoin =
-      earlier != state.before_rejoin.end() && earlier->second == node.incarnation.value();
+      at_rejoin != state.members_at_rejoin.end() && at_rejoin->second == node.incarnation.value();
   node_state target_state = is_member ? node_state::member : node_state::unknown;
   if (state.just_up.contains(node)) target_state = node_state::unknown;
-  // A peer may have told the watching node that the watched actor's node is gone. That can happen before the two nodes
-  // have ever met, or after the watching node has rejoined.
+  // The watching node can learn from a peer that `node` is gone, without any member event. That happens if it has
+  // never met `node`, or has itself rejoined since they met.
   if (state.just_gone.contains(node) || core.phase() == phase::ended ||
       ((!is_member || is_from_before_rejoin) &&
        (watches_.has_later_incarnation(node) || ledger_.gone_since(to_origin(node)) ||
@@ -128,7 +129,7 @@ std::uint64_t checker::on_tell(const cluster::node_core& from, const actor_node&
 void checker::on_tell_by_listing(node_index index, std::uint64_t number, const actor_address& to) {
   const view& state = views_[index];
   const auto found = state.members.find(to.node.name);
-  // The receptionist may lag behind its node.
+  // The listing may be stale: the sending node may already know that the receiver is gone or unreachable.
   if (found == state.members.end() || found->second.incarnation != to.node.incarnation.value()) return;
   if (!found->second.is_reachable) return;
   if (messages_.on_sent(index, state.self, number, to, found->second.since)) record(situation::told_by_listing);
@@ -137,7 +138,7 @@ void checker::on_tell_by_listing(node_index index, std::uint64_t number, const a
 void checker::on_ended(node_index index) {
   messages_.on_ended(index);
   watches_.on_ended(index);
-  if (views_[index].listings) listings_sent_by_ended_ += views_[index].listings->listings_sent();
+  if (views_[index].listings) past_listings_sent_ += views_[index].listings->listings_sent();
   views_[index].listings.reset();
 }
 
@@ -146,7 +147,7 @@ void checker::on_violation(node_index index, std::string text) {
 }
 
 std::uint64_t checker::listings_sent() const noexcept {
-  std::uint64_t out = listings_sent_by_ended_;
+  std::uint64_t out = past_listings_sent_;
   for (const view& state : views_) out += state.listings ? state.listings->listings_sent() : 0;
   return out;
 }
@@ -162,7 +163,7 @@ void checker::check_incarnation(view& state, const cluster::node_core& core, con
           state.self.incarnation);
   record(situation::came_back);
   state.self = core.self();
-  // The new incarnation registers everything again, in this order.
+  // The new incarnation adds the registrations again, in the order of this loop.
   std::uint64_t number = 0;
   const auto& self = core.registrations().self();
   core.registrations().for_each_registration(
@@ -215,9 +216,9 @@ void checker::apply_event(view& state, const cluster::member_event& event) {
               to_string(event.kind));
       if (is_member) state.members.erase(found);
       state.just_gone.insert(event.node);
-      if (const auto earlier = state.before_rejoin.find(event.node.name);
-          earlier != state.before_rejoin.end() && earlier->second == incarnation) {
-        state.before_rejoin.erase(earlier);
+      if (const auto at_rejoin = state.members_at_rejoin.find(event.node.name);
+          at_rejoin != state.members_at_rejoin.end() && at_rejoin->second == incarnation) {
+        state.members_at_rejoin.erase(at_rejoin);
       } else {
         state.gone[event.node.name].insert(incarnation);
       }
@@ -233,8 +234,8 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
   if (effects.renamed) {
     // This turn's member events happened before the rejoin, so `state.members` now holds the members at the rejoin.
     state.gone.clear();
-    state.before_rejoin.clear();
-    for (const auto& [name, member] : state.members) state.before_rejoin[name] = member.incarnation;
+    state.members_at_rejoin.clear();
+    for (const auto& [name, member] : state.members) state.members_at_rejoin[name] = member.incarnation;
   }
   require(effects.events.empty() || effects.members_changed, state,
           "it reports member events without setting members_changed");
@@ -267,9 +268,9 @@ void checker::check_members(view& state, const cluster::node_core& core, const r
   require(state.phase != phase::ended || state.members.empty(), state, "it has ended but still has members");
 }
 
-void checker::report_verdicts(node_index index, const cluster::node_core& core, const ready& effects) {
+void checker::report_declared_down(node_index index, const cluster::node_core& core, const ready& effects) {
   const view& state = views_[index];
-  // A rejoin under a new incarnation counts as a verdict against this node itself.
+  // A node that rejoins under a new incarnation counts as having declared itself down.
   if (core.self() != state.self) messages_.on_declared_down(index, index);
   if (core.phase() == phase::ended) {
     if (state.phase == phase::ended) return;
@@ -288,7 +289,7 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
   for (const auto& node_entry : news.nodes) {
     last_reach[fmt::format("{}#{}", node_entry.node.name, node_entry.node.incarnation)] = node_entry.state;
   }
-  // A member may depart and return in one turn, as during a rejoin. It then counts as reachable.
+  // A member may depart and return in one turn, as during a rejoin. It is then reachable, even if `news` says gone.
   std::set<std::string> came_up;
   for (const auto& event : effects.events) {
     const std::string name = fmt::format("{}#{}", event.node.name, event.node.incarnation);
@@ -309,8 +310,8 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
   for (const auto& [name, member] : state.members) {
     const bool is_reported_unreachable =
         core.reported_unreachable().contains({name, node_incarnation{member.incarnation}});
-    // With keep_majority, the listings show an unreachable member as reachable until it has certainly stopped serving.
-    // A node that does not serve lists all other members as unreachable.
+    // With `keep_majority`, a node that cannot be sure of a majority stops serving, and lists all other members as
+    // unreachable. Those members keep listing it as reachable until it has certainly stopped serving.
     require(is_reported_unreachable
                 ? !core.serves() || !member.is_reachable
                 : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),
@@ -415,16 +416,16 @@ void checker::check_reappearances(view& state, const registration_news& news) {
     const auto origin = state.origins.find(change.origin);
     if (origin == state.origins.end()) continue;
     auto& [version, sum, visible, vanished] = origin->second;
-    const auto last_visible = vanished.find(registration);
-    if (last_visible == vanished.end()) continue;
+    const auto vanished_at = vanished.find(registration);
+    if (vanished_at == vanished.end()) continue;
     if (!visible.contains(registration)) {
-      last_visible->second = version;  // It was visible until now.
+      vanished_at->second = version;  // The registration vanished in this turn.
       continue;
     }
-    require(ledger_.added_between(change.origin, registration, last_visible->second, version), state,
+    require(ledger_.added_between(change.origin, registration, vanished_at->second, version), state,
             "{} of {} under '{}' has vanished at version {} and is back at {} without having been registered again",
-            change.entry.path, change.origin, change.key, last_visible->second, version);
-    vanished.erase(last_visible);
+            change.entry.path, change.origin, change.key, vanished_at->second, version);
+    vanished.erase(vanished_at);
   }
 }
 

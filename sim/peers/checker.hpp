@@ -21,11 +21,11 @@
 namespace muster::sim::peers {
 
 /// Checks each node's state and effects after every *turn*, in which the node handles one batch of inputs. An *origin*
-/// is a node incarnation that has registrations. A node reports which version of each origin it has; the checker takes
-/// only that on trust, and verifies these rules:
+/// is a node incarnation that has registrations. An origin's version counts its additions and removals. The checker
+/// trusts a node to report which version of each origin it has, and verifies these rules:
 ///
-/// 1. The visible registrations of an origin are exactly those that it had at that version (a subset if a bound is
-///    exceeded). Versions never decrease, and never exceed the origin's latest version.
+/// 1. A node shows exactly the registrations that the origin had at the reported version, or a subset if they exceed a
+///    size limit. The reported version never decreases, and never exceeds the origin's latest version.
 /// 2. Only members have visible registrations. When an incarnation departs or is replaced, its registrations vanish in
 ///    the same turn. Neither the registrations nor the incarnation return within half of `removed_horizon`.
 /// 3. A vanished registration returns only if its origin registers it again.
@@ -36,7 +36,7 @@ namespace muster::sim::peers {
 /// 7. Listings are correct: listing_checker.hpp.
 /// 8. Watches are correct: watch_checker.hpp.
 /// 9. Each incarnation is reported with its real address.
-/// 10. Messages to listed actors arrive: message_checker.hpp.
+/// 10. Messages arrive if a listing shows their receiver as reachable: message_checker.hpp.
 class checker {
  public:
   checker(const scenario& settings, const scheduler& clock)
@@ -60,7 +60,7 @@ class checker {
   void on_ended(node_index index);
   /// Records that `from` sends its next message to an actor of `to`. Returns the number for that message.
   [[nodiscard]] std::uint64_t on_tell(const cluster::node_core& from, const actor_node& to);
-  /// Tracks a message that travels over lossless links to an actor which the sender's receptionist lists as reachable.
+  /// The sender's receptionist lists `to` as reachable, and the link loses nothing. So message `number` should arrive.
   void on_tell_by_listing(node_index index, std::uint64_t number, const actor_address& to);
   void on_violation(node_index index, std::string text);
 
@@ -73,10 +73,10 @@ class checker {
   [[nodiscard]] const std::string& address_of(const actor_node& node) const { return addresses_.at(node); }
   [[nodiscard]] watch_checker& watches() noexcept { return watches_; }
   [[nodiscard]] message_checker& messages() noexcept { return messages_; }
-  /// The number of occurrences of each `situation`.
+  /// How often each `situation` occurred.
   [[nodiscard]] const std::vector<std::uint64_t>& coverage() const noexcept { return coverage_; }
 
-  /// Each of these situations must occur with some random seed. Otherwise some rules would never be tested.
+  /// Each situation must occur in at least one simulated run. Otherwise some rules go untested.
   enum class situation : std::uint8_t {
     up,
     unreachable,
@@ -88,7 +88,7 @@ class checker {
     whole_installed,  ///< a node installed all registrations of an origin in one step
     in_chunks,        ///< a node sent a gossip `chunk`
     gap,              ///< a node saw a gap in an origin's versions
-    left_out,         ///< registrations were omitted because of a bound
+    left_out,         ///< a node omitted registrations because of a size limit
     message_delivered,
     told_by_listing,  ///< a message was sent to an actor listed as reachable, so it must arrive
     actor_ended,      ///< a watched actor has stopped
@@ -106,9 +106,9 @@ class checker {
   };
   struct origin_view {
     gossip::version version;
-    std::uint64_t sum{0};  ///< of the hashes of `visible`
+    std::uint64_t sum{0};  ///< the sum of the hashes of `visible`
     std::set<gossip::registration> visible;
-    std::map<gossip::registration, gossip::version> vanished;  ///< with the version at which each vanished
+    std::map<gossip::registration, gossip::version> vanished;  ///< the origin's version when each vanished
   };
   /// The state of one process, derived from its effects.
   struct view {
@@ -118,16 +118,16 @@ class checker {
     std::map<std::string, member_view> members;
     /// The incarnations that have departed since this node's last rejoin.
     std::map<std::string, std::set<std::uint64_t>> gone;
-    /// The members that this node had when it last rejoined. Despite rule 2, each of them may be dropped once and then
-    /// return.
-    std::map<std::string, std::uint64_t> before_rejoin;
+    /// The members that this node had when it last rejoined. As an exception to rule 2, each of them may depart
+    /// once and then return with the same incarnation.
+    std::map<std::string, std::uint64_t> members_at_rejoin;
     std::set<actor_node> just_gone;  ///< the members that departed in this turn
     /// The members that came up in this turn. A watch on an actor of such a member may have timed out earlier in the
     /// turn, while the member was still unknown.
     std::set<actor_node> just_up;
     std::map<gossip::origin_id, origin_view> origins;
     std::uint64_t root_hash{0};
-    std::uint64_t remote_sum{0};                    ///< of `hash_of_row` over the visible remote registrations
+    std::uint64_t remote_sum{0};                    ///< the sum of `hash_of_row` for visible remote registrations
     std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
     gossip::counters counters;
     std::unique_ptr<listing_checker> listings;
@@ -143,9 +143,9 @@ class checker {
   void check_incarnation(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_members(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void apply_event(view& state, const cluster::member_event& event);
-  /// Tells `message_checker` which nodes were declared unreachable or removed. If the run has had a fault, the messages
-  /// of these nodes may then be lost without a violation.
-  void report_verdicts(node_index index, const cluster::node_core& core, const cluster::ready& effects);
+  /// Tells `message_checker` which nodes were declared unreachable or removed. After a fault, `message_checker` allows
+  /// such nodes to lose messages.
+  void report_declared_down(node_index index, const cluster::node_core& core, const cluster::ready& effects);
   void check_reachability(view& state, const cluster::node_core& core, const cluster::ready& effects);
   void check_changes(view& state, const cluster::node_core& core, const cluster::registration_news& news);
   void apply_change(view& state, const gossip::change& change);
@@ -156,7 +156,7 @@ class checker {
   void check_deliveries(view& state, const cluster::ready& effects);
   void check_bounds(view& state, const cluster::node_core& core);
   void record_coverage(view& state, const cluster::node_core& core, const cluster::ready& effects);
-  /// Whether a higher incarnation has used the address of this node, and therefore counts as its successor.
+  /// Whether any node with a higher incarnation has used the address of `node`, and has thus replaced `node`.
   [[nodiscard]] bool has_successor_at_address(const actor_node& node) const;
   /// Whether this incarnation departed so long ago that it may return.
   [[nodiscard]] bool is_past_horizon(const std::string& name, std::uint64_t incarnation) const;
@@ -166,11 +166,11 @@ class checker {
   watch_checker watches_;
   message_checker messages_;
   ledger ledger_;
-  std::map<actor_node, std::string> addresses_;  ///< of all incarnations so far
+  std::map<actor_node, std::string> addresses_;  ///< the address of every incarnation so far
   std::vector<view> views_;
   /// For each sender, the intended receiver of each of its messages. Message 1 is at index 0.
   std::map<actor_node, std::vector<actor_node>> receivers_;
-  std::uint64_t listings_sent_by_ended_{0};
+  std::uint64_t past_listings_sent_{0};  ///< by processes that have ended
   std::vector<std::uint64_t> coverage_ = std::vector<std::uint64_t>(situation_count);
   std::string violation_;
 };

@@ -32,7 +32,7 @@ TEST(checker_of_peers, counts_only_the_registrations_of_an_unknown_origin_when_r
     ASSERT_TRUE(cores.back()->add(api.key, api.entry));
     checks.on_operation(index, *cores.back(), api, /*removes=*/false);
   }
-  // Node a shows its own registration, and also that of node b, which it has never met.
+  // Forge the effects of node a: it shows a registration of node b without having met node b.
   cluster::ready effects = cores[0]->poll_ready(clock.now());
   effects.news.changes.push_back({api.key, cores[1]->registrations().self(), api.entry, /*vanished=*/false});
   checks.on_turn(0, *cores[0], effects);
@@ -51,7 +51,7 @@ TEST(checker_of_peers, does_not_overlook_a_message_that_is_delivered_to_the_wron
   ASSERT_TRUE(new_core) << new_core.error().message;
   cluster::node_core& core = **new_core;
   const actor_node self = core.self();
-  // The checker does not mind that the node is also the sender.
+  // Node a sends a message to `intended`, but the forged effects deliver it to node a itself.
   const auto violation_if_sent_to = [&](const actor_node& intended) {
     checker checks{settings, clock};
     checks.on_started(0, core);

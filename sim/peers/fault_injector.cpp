@@ -90,7 +90,9 @@ void fault_injector::partition_network() {
   run_.checks().messages().on_fault_everywhere();
   for (node_index from = 0; from < run_.hosts(); ++from) {
     for (node_index to = 0; to < run_.hosts(); ++to) {
-      if (sides[from] != sides[to] && (sides[from] || !is_one_way)) run_.net().all_links().set_cut(from, to, true);
+      if (sides[from] != sides[to] && (sides[from] || !is_one_way)) {
+        run_.net().all_links().set_cut(from, to, /*cut=*/true);
+      }
     }
   }
   run_.clock().after(random_length(), [this] {
@@ -109,12 +111,12 @@ void fault_injector::cut_link() {
   excuse_losses(first, second);
   log_fault("net",
             fmt::format("is cut from {} to {}{}", host_name_of(from), host_name_of(to), is_one_way ? "" : " and back"));
-  run_.net().all_links().set_cut(from, to, true);
-  if (!is_one_way) run_.net().all_links().set_cut(to, from, true);
+  run_.net().all_links().set_cut(from, to, /*cut=*/true);
+  if (!is_one_way) run_.net().all_links().set_cut(to, from, /*cut=*/true);
   run_.clock().after(random_length(), [this, first, second, from, to] {
     if (is_active_) excuse_losses(first, second);
-    run_.net().all_links().set_cut(from, to, false);
-    run_.net().all_links().set_cut(to, from, false);
+    run_.net().all_links().set_cut(from, to, /*cut=*/false);
+    run_.net().all_links().set_cut(to, from, /*cut=*/false);
   });
 }
 
@@ -167,7 +169,7 @@ void fault_injector::move_one() {
       other_seed_stays |= run_.machine_at(host).has_value();
     }
   }
-  // Like a real operator, never move the last node that is at a seed address.
+  // At least one node must stay at a seed address.
   if (free_hosts.empty() || (run_.at(index).host() < run_.settings().seeds && !other_seed_stays)) return;
   const node_index to = free_hosts[run_.random().below(free_hosts.size())];
   run_.at(index).kill(/*host_goes_down=*/run_.random().chance(1, 2));

@@ -6,7 +6,7 @@
 
 namespace muster::sim::peers {
 
-/// Causes the faults of the scenario. Each fault schedules its own end.
+/// Injects random faults. A lasting fault, such as a partition, ends after a random time.
 class fault_injector {
  public:
   explicit fault_injector(run_state& simulation) : run_{simulation} {}
@@ -34,7 +34,7 @@ class fault_injector {
 
   [[nodiscard]] node_index random_node() { return run_.random().below(run_.size()); }
   [[nodiscard]] duration random_length();
-  /// Informs the checker that both nodes may lose messages.
+  /// Tells the checker that messages to or from these two nodes may be lost.
   void excuse_losses(node_index first, node_index second);
   void log_fault(std::string_view source, std::string_view text);
 

@@ -11,16 +11,16 @@
 
 namespace muster::sim::peers {
 
-/// The hash of one registration. Sets are compared by the sum of their hashes, which is independent of order.
+/// To compare two sets of registrations, compare the sums of their hashes.
 [[nodiscard]] std::uint64_t hash_of_registration(const gossip::registration& registration);
 
-/// The true registrations of every *origin* (one incarnation of a node) at every version, that is, after each of its
-/// operations. An operation is recorded when the origin performs it, never from another node's copy. The checker
-/// compares the view of every node with this record.
+/// The true history of the registrations of every *origin* (one incarnation of a node). Each time an origin adds or
+/// removes a registration, its version rises by one and the ledger records the operation. The checker compares the view
+/// of every node with the ledger.
 class ledger {
  public:
   struct summary {
-    std::uint64_t sum{0};  ///< of `hash_of_registration`
+    std::uint64_t sum{0};  ///< the sum of the registrations' hashes
     std::uint64_t count{0};
   };
 
@@ -31,14 +31,14 @@ class ledger {
 
   /// The origin's highest version, or 0 if it has never registered anything.
   [[nodiscard]] gossip::version latest(const gossip::origin_id& origin) const;
-  /// The origin's registrations at this version, which must exist.
+  /// Summarizes the origin's registrations at version `number`, which must not exceed `latest`.
   [[nodiscard]] summary at(const gossip::origin_id& origin, gossip::version number) const;
   [[nodiscard]] bool ever_registered(const gossip::origin_id& origin, const gossip::registration& registration) const;
   /// Whether the registration was added at a version in (`after`, `until`].
   [[nodiscard]] bool added_between(const gossip::origin_id& origin, const gossip::registration& registration,
                                    gossip::version after, gossip::version until) const;
 
-  /// Records the first time that any node saw this incarnation depart.
+  /// Records that a node saw this origin leave or be removed. Only the earliest time is kept.
   void record_gone(const gossip::origin_id& origin, instant now) { gone_since_.try_emplace(origin, now); }
   [[nodiscard]] std::optional<instant> gone_since(const gossip::origin_id& origin) const;
 

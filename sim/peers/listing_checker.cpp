@@ -21,8 +21,8 @@ std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& i
 
 namespace {
 
-/// Returns what a row adds to the checksum of a listing. That is the row's hash, altered if the row's node is
-/// unreachable.
+/// A *row* is one registration in a listing. Returns what the row adds to the listing's checksum. The arbitrary factor
+/// makes the checksum depend on reachability.
 std::uint64_t row_checksum(std::uint64_t hash, bool is_reachable) { return is_reachable ? hash : hash * 3; }
 
 }  // namespace
@@ -45,7 +45,7 @@ void listing_checker::apply_change(const any_key& key, const row_id& id, bool va
   auto& count = row_counts_[id.first];
   count += vanished ? 0 - std::size_t{1} : 1;
   if (count == 0) row_counts_.erase(id.first);
-  if (id.first != own_) remote_sum_ += vanished ? 0 - hash : hash;
+  if (id.first != own_origin_) remote_sum_ += vanished ? 0 - hash : hash;
   changed_keys_.insert(key);
 }
 
@@ -61,12 +61,12 @@ void listing_checker::set_reachability(const reachability& reach) {
 }
 
 void listing_checker::on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn) {
-  apply_change(key, {own_, entry}, is_withdrawn);
+  apply_change(key, {own_origin_, entry}, is_withdrawn);
 }
 
 void listing_checker::on_directory_update(const receptionist::directory_update& update) {
   for (const gossip::change& item : update.changes) {
-    if (item.origin.node != own_.node) apply_change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
+    if (item.origin.node != own_origin_.node) apply_change(any_key{item.key}, {item.origin, item.entry}, item.vanished);
   }
   for (const reachability& reach : update.reachability_changes) {
     set_reachability(reach);
@@ -82,14 +82,14 @@ void listing_checker::on_directory_update(const receptionist::directory_update& 
 
 // --- outputs ---
 
-std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
+std::uint64_t listing_checker::checksum_of(const snapshot_ptr& rows) {
   if (!rows) return 0;
   if (rows == cached_rows_) return cached_sum_;
   std::uint64_t sum = 0;
   std::size_t count = 0;
   const row* previous = nullptr;
   rows->for_each([&](const row& row) {
-    const row_id id{row.origin->is_own ? own_ : row.origin->id, {row.path, row.incarnation, row.type}};
+    const row_id id{row.origin->is_own ? own_origin_ : row.origin->id, {row.path, row.incarnation, row.type}};
     sum += row_checksum(hash_of_row(rows->key().view(), id), rows->is_reachable(row));
     require(previous == nullptr || *previous < row, "the listing of '{}' is not in order", rows->key());
     previous = &row;
@@ -102,7 +102,7 @@ std::uint64_t listing_checker::sum_of(const snapshot_ptr& rows) {
   return sum;
 }
 
-std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
+std::uint64_t listing_checker::expected_checksum_of(const any_key& key) {
   const auto found = listings_.find(key);
   if (found == listings_.end()) return 0;
   auto& [rows, sum] = found->second;
@@ -114,7 +114,8 @@ std::uint64_t listing_checker::expected_sum_of(const any_key& key) {
 }
 
 void listing_checker::on_find(const any_key& key, const snapshot_ptr& rows) {
-  require(sum_of(rows) == expected_sum_of(key), "the result of finding '{}' differs from the registrations", key);
+  require(checksum_of(rows) == expected_checksum_of(key), "the result of finding '{}' differs from the registrations",
+          key);
 }
 
 void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber,
@@ -139,7 +140,7 @@ void listing_checker::on_subscribed(const any_key& key, subscriber_id subscriber
   }
   subscriptions_ += outcome.status == listing_table::outcome::subscribed ? 1 : 0;
   on_find(key, outcome.rows);
-  subscribers[subscriber] = sum_of(outcome.rows);
+  subscribers[subscriber] = checksum_of(outcome.rows);
   ++listings_sent_;
 }
 
@@ -153,8 +154,8 @@ void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscrib
     on_violation_(fmt::format("{} got a listing of '{}' without subscribing to it", subscriber, key));
     return;
   }
-  const std::uint64_t sum = sum_of(rows);
-  require(sum == expected_sum_of(key), "subscriber {} of '{}' got a listing that differs from the registrations",
+  const std::uint64_t sum = checksum_of(rows);
+  require(sum == expected_checksum_of(key), "subscriber {} of '{}' got a listing that differs from the registrations",
           subscriber, key);
   require(sum != subscription->second, "subscriber {} of '{}' got the same listing twice", subscriber, key);
   subscription->second = sum;
@@ -163,8 +164,8 @@ void listing_checker::on_listing_sent(const any_key& key, subscriber_id subscrib
 
 void listing_checker::on_turn(const receptionist::snapshot_table& published) {
   for (const any_key& key : std::exchange(changed_keys_, {})) {
-    const std::uint64_t sum = sum_of(published.find(key));
-    require(sum == expected_sum_of(key), "the published listing of '{}' differs from the registrations", key);
+    const std::uint64_t sum = checksum_of(published.find(key));
+    require(sum == expected_checksum_of(key), "the published listing of '{}' differs from the registrations", key);
     for (const auto& [subscriber, last_hash] : last_listings_[key]) {
       require(last_hash == sum, "subscriber {} of '{}' has a listing that differs from the published one", subscriber,
               key);

@@ -20,23 +20,23 @@ using receptionist::subscriber_id;
 
 /// Checks one receptionist against a model that uses plain sets:
 ///
-/// 1. Its listings contain exactly the remote registrations that its node has reported and those that local callers
-///    have made, with the reachability that its node reported.
+/// 1. The listings contain exactly the local registrations and the remote ones that the cluster node has reported. They
+///    also show the reported reachability.
 /// 2. A subscriber gets a listing when it subscribes and whenever the listing changes, and at no other time.
 /// 3. No registration of a departed node is listed.
-/// 4. Subscriptions stay within their bounds, and are rejected only at a bound.
+/// 4. The number of subscriptions stays within its limits. A subscription is rejected only if it would exceed one.
 class listing_checker {
  public:
-  /// A *row* is one registration in a listing. In the rows of this node, the node's incarnation is 0.
+  /// A *row* is one registration in a listing. For a local registration, the `origin_id` has incarnation 0.
   using row_id = std::pair<gossip::origin_id, gossip::entry>;
 
   listing_checker(const scenario& settings, gossip::node_id own_node, std::function<void(std::string)> on_violation)
       : settings_{settings},
-        own_{std::move(own_node), gossip::incarnation{0}},
+        own_origin_{std::move(own_node), gossip::incarnation{0}},
         on_violation_{std::move(on_violation)} {}
 
-  /// Queues the expected sum of the hashes of all remote rows. Each call of `on_directory_update` checks the oldest
-  /// queued sum.
+  /// The cluster node has produced an update for the receptionist. After that update, the hashes of all remote rows
+  /// must add up to `sum`. The matching call of `on_directory_update` checks this.
   void expect_remote_sum(std::uint64_t sum) { expected_sums_.push_back(sum); }
 
   void on_local_change(const any_key& key, const gossip::entry& entry, bool is_withdrawn);
@@ -60,18 +60,18 @@ class listing_checker {
   }
   void apply_change(const any_key& key, const row_id& id, bool vanished);
   void set_reachability(const receptionist::reachability& reach);
-  /// The hash of a listing's rows and their reachability.
-  [[nodiscard]] std::uint64_t sum_of(const receptionist::snapshot_ptr& rows);
-  [[nodiscard]] std::uint64_t expected_sum_of(const any_key& key);
+  /// Covers the rows and their reachability.
+  [[nodiscard]] std::uint64_t checksum_of(const receptionist::snapshot_ptr& rows);
+  [[nodiscard]] std::uint64_t expected_checksum_of(const any_key& key);
 
   const scenario& settings_;
-  const gossip::origin_id own_;
+  const gossip::origin_id own_origin_;
   std::function<void(std::string)> on_violation_;
 
   /// The expected rows of a key, each with its hash.
   struct expected_listing {
     std::map<row_id, std::uint64_t> rows;
-    std::optional<std::uint64_t> sum;  ///< of all rows; computed on demand
+    std::optional<std::uint64_t> sum;  ///< the checksum of the listing; computed on demand
   };
   std::map<any_key, expected_listing> listings_;
   receptionist::snapshot_ptr cached_rows_;
@@ -81,13 +81,13 @@ class listing_checker {
   std::uint64_t remote_sum_{0};
   std::deque<std::uint64_t> expected_sums_;
   std::set<any_key> changed_keys_;
-  /// The hash of each subscriber's last listing.
+  /// The checksum of each subscriber's last listing.
   std::map<any_key, std::map<subscriber_id, std::uint64_t>> last_listings_;
   std::size_t subscriptions_{0};
   std::uint64_t listings_sent_{0};
 };
 
-/// A row's hash. The checker compares the sums of the hashes of all remote rows.
+/// To compare two sets of rows, compare the sums of their hashes.
 [[nodiscard]] std::uint64_t hash_of_row(std::string_view key, const listing_checker::row_id& id);
 
 }  // namespace muster::sim::peers

@@ -19,8 +19,8 @@ namespace muster::sim::peers {
 
 /// Checks that an actor can receive messages as soon as a listing shows it as reachable.
 ///
-/// 1. A message to an actor listed as reachable arrives within `delivery_timeout`, unless a fault has affected either
-///    node since the sending node last marked the receiving node as reachable.
+/// 1. A message to such an actor arrives within `delivery_timeout`. A fault of either node excuses a loss, but only if
+///    it occurred after the sending node last marked the receiving node as reachable.
 /// 2. After `on_settled`, no message to or from a node that leaves gracefully may be lost. Before that, a leave counts
 ///    as a fault, because the other nodes may hear of it only after the node has stopped serving.
 class message_checker {
@@ -31,13 +31,13 @@ class message_checker {
 
   // --- faults ---
 
-  /// A fault that may lose this node's messages begins or ends.
+  /// Called at the start and end of a fault during which this node's messages may be lost.
   void on_fault(node_index index);
   void on_fault_everywhere();
   void on_paused(node_index index);
   void on_resumed(node_index index);
-  /// One node declares another unreachable or removed. After a fault anywhere, this can happen even to a healthy node,
-  /// so the declaration then counts as a fault of both nodes.
+  /// `accuser` declares `subject` unreachable or removed. Once any node has had a fault, even a healthy node can be
+  /// accused. From then on, the declaration counts as a fault of both nodes.
   void on_declared_down(node_index accuser, node_index subject);
   /// The node has left gracefully.
   void on_left(node_index index);
@@ -55,8 +55,8 @@ class message_checker {
   /// Reports the messages that are overdue.
   void check();
 
-  /// Covers two delays at the receiving node: it holds a frame for up to 2 s if it does not know the sender yet, and
-  /// for up to 200 ms if earlier frames are missing.
+  /// The receiving node may hold a frame for up to 2 s if it does not know the sender yet, and for up to 200 ms if
+  /// earlier frames are missing. This timeout exceeds the sum of the two.
   static constexpr duration delivery_timeout = std::chrono::seconds{3};
 
  private:

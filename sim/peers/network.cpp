@@ -44,7 +44,7 @@ void network::arrive(node_index from, node_index to, std::uint64_t process_id, c
     return;
   }
   if (process_id != 0 && process_id != target.process_id) {
-    return;  // The frame was lost with the connection to the previous process.
+    return;  // The receiver has restarted since the frame was sent.
   }
   if (options_.disconnects_reported_percent > 0 && hosts_[from].process_id != 0) target.connected.insert(from);
   receiver_.deliver(to, frame);

@@ -13,8 +13,8 @@
 
 namespace muster::sim::peers {
 
-/// The cluster's network, with the guarantees of `cluster::transport`. Frames are delayed, lost, duplicated and
-/// reordered. Broken and refused connections are reported late or never.
+/// A simulated network that is as unreliable as `cluster::transport` allows. It delays, loses, duplicates and reorders
+/// frames, and it reports broken and refused connections late or never.
 class network {
  public:
   /// Receives the frames and connection events that arrive at running processes.
@@ -60,7 +60,7 @@ class network {
     std::set<node_index> connected;  ///< the peers whose frames have reached this process
   };
 
-  /// Only the process `process_id` may receive the frame; 0 means any.
+  /// Only the process `process_id` may receive the frame. If that id is 0, any process on host `to` may.
   void arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame);
   void report_lost(node_index observer, node_index peer);
   void report_refused(node_index observer, node_index peer);

@@ -62,7 +62,7 @@ TEST(frames, keep_their_order_only_with_the_keeps_order_option) {
 TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
   for (const bool keeps_order : {true, false}) {
     network_fixture fixture{keeps_order, widely_varying_delay};
-    fixture.send(0, 1, 1);
+    fixture.send(0, 1, /*content=*/1);
     fixture.net.process_ended(1, /*host_answers=*/true);
     fixture.net.process_started(1);
     fixture.run();
@@ -72,16 +72,16 @@ TEST(frames, reach_a_restarted_process_only_without_keeps_order) {
 
 TEST(frames, do_not_cross_a_cut_link) {
   network_fixture fixture{/*keeps_order=*/false};
-  fixture.net.all_links().set_cut(0, 1, true);
-  fixture.send(0, 1, 1);
-  fixture.send(1, 0, 2);
+  fixture.net.all_links().set_cut(0, 1, /*cut=*/true);
+  fixture.send(0, 1, /*content=*/1);
+  fixture.send(1, 0, /*content=*/2);
   fixture.run();
   EXPECT_EQ(fixture.events.arrived, (std::vector<std::pair<node_index, std::uint8_t>>{{0, 2}}));
 }
 
 TEST(frames, the_end_of_a_process_is_reported_to_its_connected_peers) {
   network_fixture fixture{/*keeps_order=*/false};
-  fixture.send(0, 1, 1);
+  fixture.send(0, 1, /*content=*/1);
   fixture.run();
   fixture.net.process_ended(1, /*host_answers=*/true);
   fixture.run();
@@ -92,7 +92,7 @@ TEST(frames, to_a_dead_process_are_refused_unless_the_host_is_down_too) {
   for (const bool host_answers : {true, false}) {
     network_fixture fixture{/*keeps_order=*/false};
     fixture.net.process_ended(1, host_answers);
-    fixture.send(0, 1, 1);
+    fixture.send(0, 1, /*content=*/1);
     fixture.run();
     EXPECT_EQ(fixture.events.refused.size(), host_answers ? 1U : 0U);
   }

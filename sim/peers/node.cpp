@@ -18,7 +18,7 @@ using std::chrono::milliseconds;
 
 namespace {
 
-// The start of 2026. The value is arbitrary.
+// Arbitrary: the start of 2026.
 constexpr std::uint64_t wall_clock_start_ms = 1'767'225'600'000;
 
 std::string text_of(const event& event) {
@@ -195,7 +195,7 @@ void node::resume() {
 
 void node::deliver(const cluster::shared_frame& frame) {
   if (!process_) return;
-  env_.log.line(env_.clock.now(), name_, "<- {}", brief(*frame));
+  env_.log.line(env_.clock.now(), name_, "<- {}", describe_frame(*frame));
   if (sabotaged(sabotage::ignores_newcomers) && is_from_newcomer(*frame)) return;
   feed_core([this, frame](process& proc) { proc.core->handle_frame(*frame, {}, local_now()); });
 }
@@ -286,7 +286,7 @@ void node::turn() {
   }
   const std::uint64_t process_id = proc.id;
   const bool is_ended = proc.core->phase() == phase::ended;
-  if (effects.is_quiet && !is_ended) {  // the drain is over
+  if (effects.is_quiet && !is_ended) {  // the wait for the last actor messages is over
     post_to_node([this](process& process) { process.core->handle_leave(local_now()); });
   }
   apply_effects(effects);
@@ -303,7 +303,7 @@ void node::turn() {
 void node::apply_effects(const ready& effects) {
   for (const auto& frame : effects.frames) {
     const node_index to = index_of_address(frame.address);
-    env_.log.line(env_.clock.now(), name_, "-> {} {}", host_name_of(to), brief(*frame.content));
+    env_.log.line(env_.clock.now(), name_, "-> {} {}", host_name_of(to), describe_frame(*frame.content));
     if (should_drop(frame)) continue;
     env_.net.send(host_, to, frame.channel, frame.content);
   }
@@ -391,7 +391,7 @@ void node::schedule_tick() {
   process& proc = *process_;
   const instant due = proc.core->next_deadline();
   if (due == instant_never) return;
-  // Allow for drift, so that the tick is never early on the process's own clock.
+  // If the process's clock runs slow, wait longer, so that the tick is never early on that clock.
   const duration remaining = std::max(due - local_now(), duration{0});
   const instant tick_time = env_.clock.now() + remaining +
                             remaining / 1'000'000 * std::max<std::int64_t>(-proc.drift_ppm, 0) * 2 +
@@ -433,7 +433,9 @@ void node::apply_step(const receptionist_driver::step& step) {
   process& proc = *process_;
   const auto& [key, entry] = step.registration;
   if (step.removes) {
-    if (proc.core->remove(key.view(), entry)) env_.checks.on_operation(index_, *proc.core, step.registration, true);
+    if (proc.core->remove(key.view(), entry)) {
+      env_.checks.on_operation(index_, *proc.core, step.registration, /*removes=*/true);
+    }
     return;
   }
   const auto added = proc.core->add(key.view(), entry);
@@ -492,7 +494,7 @@ void node::watch(const actor_address& target) {
     const death_watch new_watch = proc.local_actors.begin_watch(number, target);
     const std::size_t count_before = proc.core->actors().watch_count();
     proc.core->handle_watch(new_watch, local_now());
-    // Repeating an open watch must have no effect.
+    // Requesting the same watch again must have no effect.
     if (proc.core->actors().watch_count() > count_before && env_.random.chance(1, 8)) {
       proc.core->handle_watch(new_watch, local_now());
     }
@@ -523,10 +525,10 @@ void node::stop_watchable(std::size_t index) {
   const cluster::actor_key stopped = process_->local_actors.stop(index);
   env_.log.line(env_.clock.now(), name_, "stops its actor {}#{}", stopped.path, stopped.incarnation);
   env_.checks.watches().on_actor_stopped(index_, stopped);
-  if (process_->local_actors.is_watched(stopped)) report_end(stopped);
+  if (process_->local_actors.is_watched(stopped)) report_actor_end(stopped);
 }
 
-void node::report_end(const cluster::actor_key& key) {
+void node::report_actor_end(const cluster::actor_key& key) {
   post_to_node([this, key](process& proc) {
     if (proc.local_actors.take_watch(key)) proc.core->handle_local_ended(key, local_now());
   });
@@ -535,7 +537,7 @@ void node::report_end(const cluster::actor_key& key) {
 void node::apply_watch_effects(const ready& effects) {
   process& proc = *process_;
   for (const auto& watch : effects.watches) {
-    if (proc.local_actors.set_watch(watch)) report_end(watch.target);
+    if (proc.local_actors.set_watch(watch)) report_actor_end(watch.target);
   }
   for (const auto& watcher : effects.terminated) {
     env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());

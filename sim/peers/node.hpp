@@ -18,7 +18,7 @@
 
 namespace muster::sim::peers {
 
-/// The parts of a run that all machines share.
+/// The parts of a simulation that all machines share.
 struct environment {
   const scenario& settings;
   sabotage defect;
@@ -31,9 +31,9 @@ struct environment {
   std::function<void(node_index)> on_ended;
 };
 
-/// One machine and its process, which has a cluster node and a receptionist. Like the real actors, the two exchange
-/// messages with a small delay. The process's steady clock starts at a random time and drifts; the machine's wall clock
-/// can be set.
+/// One simulated machine and its process. The process contains a cluster node and a receptionist, which exchange
+/// messages with a small delay. Each of the two works in *turns*: it handles a batch of inputs, then emits the effects.
+/// The process's steady clock starts at a random time and drifts; the machine's wall clock can be set.
 class node {
  public:
   node(node_index index, environment& env);
@@ -58,7 +58,7 @@ class node {
   void start();
   /// Simulates kill -9, or a power failure if `host_goes_down` is true.
   void kill(bool host_goes_down = false);
-  /// Leaves gracefully: withdraws the registrations, drains, and then leaves.
+  /// Leaves gracefully: withdraws the registrations, waits for the last actor messages, and then leaves the cluster.
   void leave();
   void pause(bool stops_clock = false);
   void resume();
@@ -68,8 +68,7 @@ class node {
   void connection_lost(node_index to_host);
   void connection_refused(node_index to_host);
 
-  /// Runs a function on the receptionist's strand, as if the receptionist handled a message. Does nothing if no process
-  /// runs.
+  /// Runs a function as if it were a message to the receptionist. Does nothing if no process runs.
   void call(std::function<void(receptionist_driver&)> callback);
   /// Sends a message to an actor on the node that `node` identifies by name and incarnation.
   void tell(const actor_node& node);
@@ -80,7 +79,7 @@ class node {
   void watch(const actor_address& target);
   /// Cancels a random watch.
   void unwatch();
-  /// The address of a watchable actor. A process must be running.
+  /// The address of one of the actors that exist for other nodes to watch. A process must be running.
   [[nodiscard]] actor_address watchable(std::size_t index) const;
   void stop_watchable(std::size_t index);
 
@@ -89,10 +88,10 @@ class node {
 
   [[nodiscard]] instant local_now() const;
   [[nodiscard]] std::uint64_t wall_clock_ms() const;
-  /// Runs a function that gives the core an input, then schedules a turn. Deferred while the process is paused.
+  /// Runs a function that gives the core an input, then schedules a turn. Both wait while the process is paused.
   void feed_core(std::function<void(process&)> callback);
-  /// These run a function on the receptionist's strand or on the cluster node's strand, after a short delay and in call
-  /// order. The function waits while the process is paused, and is dropped if the process ends.
+  /// These simulate a message to the receptionist or to the cluster node. Each receiver runs its callbacks in order,
+  /// after a short delay. A callback waits while the process is paused, and is dropped if the process ends.
   void post_to_receptionist(std::function<void(process&)> callback);
   void post_to_node(std::function<void(process&)> callback);
   void post(instant& last_due, std::function<void(process&)> callback);
@@ -101,12 +100,12 @@ class node {
   void schedule_tick();
   void apply_effects(const cluster::ready& effects);
   void apply_watch_effects(const cluster::ready& effects);
-  void report_end(const cluster::actor_key& key);
-  /// Injects the run's `sabotage` into the effects.
+  void report_actor_end(const cluster::actor_key& key);
+  /// Corrupts the effects if `env_.defect` asks for it, to prove that the checker notices.
   void tamper(cluster::ready& effects);
   void tamper_with_watches(cluster::ready& effects);
   [[nodiscard]] bool should_drop(const cluster::outgoing& frame) const;
-  /// Whether this is an actor message from a sender that has just become a member, or is not one yet.
+  /// Whether the frame is an actor message from a non-member or a very new member.
   [[nodiscard]] bool is_from_newcomer(const bytes& frame) const;
   void end_receptionist_turn();
   /// Sends a message to `target`, like a caller that has just found `target` in a listing of the receptionist.
@@ -133,6 +132,6 @@ class node {
 };
 
 /// Describes a frame in one line, for the trace.
-[[nodiscard]] std::string brief(const bytes& frame);
+[[nodiscard]] std::string describe_frame(const bytes& frame);
 
 }  // namespace muster::sim::peers
