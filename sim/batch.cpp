@@ -28,7 +28,7 @@ constexpr std::size_t violation_bytes_max = 2000;
 constexpr std::size_t stored_failures_max = 256;
 constexpr unsigned jobs_max = 256;
 
-/// Lives in shared memory, so it holds only plain values and atomics.
+/// Shared between processes, so it holds only plain values and atomics.
 struct shared_results {
   struct failure {
     std::atomic<bool> is_complete;
@@ -67,7 +67,7 @@ void add_failure(shared_results& shared, std::uint64_t seed, std::string_view te
   failure.is_complete.store(true);
 }
 
-void work(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
+void run_worker(shared_results& shared, shared_results::worker& worker, const batch_options& options) {
   const std::uint64_t end = options.first + options.seeds;
   while (shared.failure_count.load() < options.failures_max) {
     const std::uint64_t seed = shared.next_seed.fetch_add(1);
@@ -97,8 +97,8 @@ pid_t start_worker(shared_results& shared, unsigned index, const batch_options& 
   const pid_t child = fork();
   MUSTER_INVARIANT(child >= 0, "fork() succeeds for each job");
   if (child == 0) {
-    prctl(PR_SET_PDEATHSIG, SIGKILL);  // Ends the worker with its parent.
-    work(shared, shared.workers[index], options);
+    prctl(PR_SET_PDEATHSIG, SIGKILL);  // Kills the worker if its parent dies.
+    run_worker(shared, shared.workers[index], options);
     // exit() would flush the parent's buffers and run its exit handlers.
     _exit(0);
   }

@@ -11,7 +11,7 @@
 namespace muster::sim {
 
 struct batch_options {
-  std::uint64_t first{1};
+  std::uint64_t first{1};       ///< the first seed
   std::uint64_t seeds{10'000};  ///< how many seeds to run
   unsigned jobs{1};
   std::size_t failures_max{1};  ///< stop after this many failures
@@ -27,15 +27,15 @@ struct batch_failure {
 struct batch_outcome {
   std::uint64_t seeds_run{0};
   std::uint64_t events{0};
-  std::uint64_t work_done{0};
+  std::uint64_t work_done{0};  ///< the sum of `run_outcome::work_done`
   double virtual_seconds{0};
-  double cpu_seconds_max{0};  ///< of the slowest seed
+  double cpu_seconds_max{0};  ///< the CPU time of the slowest seed
   std::uint64_t slowest_seed{0};
   std::vector<batch_failure> failures;  ///< sorted by seed
 };
 
-/// Runs the seeds first, first + 1, ... in `jobs` child processes. A broken invariant aborts only one child: the seed
-/// that the child was running counts as a failure, and the batch continues unless it has reached `failures_max`.
+/// Runs a simulation once per seed, in `jobs` child processes. If a child crashes, the seed that it was
+/// running counts as a failure, and a new child continues with the remaining seeds.
 [[nodiscard]] batch_outcome run_batch(const batch_options& options);
 
 }  // namespace muster::sim

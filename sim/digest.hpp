@@ -45,8 +45,8 @@ class digest {
   return hasher.value();
 }
 
-/// The hash of one row. The digest of a set of rows is the sum of their hashes, so a write updates it in constant time,
-/// and the order of the writes does not matter.
+/// The hash of one database row. Callers add up these hashes to get the digest of a whole database. A write updates
+/// that sum in constant time, and the order of the writes does not matter.
 [[nodiscard]] inline std::uint64_t digest_of_row(std::uint8_t table, std::uint64_t key, byte_view value) noexcept {
   digest hasher;
   hasher.add(table);

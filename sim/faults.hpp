@@ -5,7 +5,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/prng.hpp"
 
-/// Fault injection shared by the *worlds*, the kinds of simulated system (worlds.hpp).
+/// Fault injection shared by the simulations.
 namespace muster::sim {
 
 /// The length of a fault: 20 ms plus a random time of up to `extra_max`.
@@ -20,7 +20,7 @@ namespace muster::sim {
   return duration{static_cast<duration::rep>(mean_ticks / 4 + random.below(mean_ticks * 3 / 2))};
 }
 
-/// Picks an action by weight and calls `action(injector)`. `choices` are (weight, action) pairs whose weights add up to
+/// Picks a random action and calls `action(injector)`. `choices` are (weight, action) pairs whose weights add up to
 /// `total`.
 template <typename Choices, typename Injector>
 void run_random_action(const Choices& choices, std::uint64_t total, prng& random, Injector& injector) {
@@ -34,10 +34,10 @@ void run_random_action(const Choices& choices, std::uint64_t total, prng& random
   }
 }
 
-/// Runs a world until the condition holds, checking every `interval`. Returns false if `timeout` passes first, or
-/// if the world's checker finds a violation.
-template <typename World, typename Condition>
-[[nodiscard]] bool step_until(World& simulation, const Condition& condition, duration timeout, duration interval) {
+/// Runs the simulation until `condition` holds, testing it every `interval`. Returns false if `timeout` passes first,
+/// or if `simulation.step()` fails because a guarantee was violated or no event is left.
+template <typename Simulation, typename Condition>
+[[nodiscard]] bool step_until(Simulation& simulation, const Condition& condition, duration timeout, duration interval) {
   const instant end = simulation.clock().now() + timeout;
   instant next_check = simulation.clock().now();
   while (simulation.clock().now() < end) {

@@ -22,8 +22,8 @@ struct link_quality {
   std::uint32_t duplicated_per_thousand{0};
 };
 
-/// The links between machines: cuts in either direction, and random delay, loss and duplication. Each simulation builds
-/// its network on this.
+/// The links between machines. Each direction of a link can be cut separately. A simulated network asks this class how
+/// long to delay a message, and whether to drop or duplicate it.
 class links {
  public:
   links(std::size_t nodes, prng& random) : nodes_{nodes}, random_{random}, cuts_(nodes * nodes, false) {}

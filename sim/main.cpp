@@ -1,5 +1,5 @@
-// muster-sim runs Muster's protocol logic on a simulated network, disk and clock with seeded faults. See
-// docs/simulation.md.
+// muster-sim runs Muster's protocol logic on a simulated network, disk and clock with random faults. A *world*
+// simulates one part of Muster. See docs/simulation.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -62,7 +62,7 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& args)
                                            .failures_max = args.failures_max,
                                            .shows_progress = !args.quiet,
                                            .run = [&](std::uint64_t seed) {
-                                             return simulated.run(seed, {defect, args.is_long, nullptr});
+                                             return simulated.run(seed, {defect, args.is_long, /*trace=*/nullptr});
                                            }});
   fmt::print("{}: {} seeds, {} events, {} {}, {:.0f} s of virtual time, slowest seed {} with {:.2f} s\n",
              simulated.name, out.seeds_run, out.events, out.work_done, simulated.work_unit, out.virtual_seconds,
@@ -74,8 +74,8 @@ bool run_many(const world& simulated, std::size_t defect, const arguments& args)
   return out.failures.empty();
 }
 
-/// The index of the defect that `--sabotage` names, in `simulated.sabotages`. Nothing if this world has no defect of
-/// that name.
+/// `--sabotage` names a deliberate defect to inject. Returns its index in `simulated.sabotages`, or nothing if this
+/// world has no defect of that name.
 std::optional<std::size_t> find_defect(const world& simulated, const arguments& args) {
   const auto found = std::ranges::find(simulated.sabotages, std::string_view{args.sabotage_name});
   if (found == simulated.sabotages.end()) return std::nullopt;
@@ -104,8 +104,7 @@ std::string processor_time_and_memory() {
                      usage.ru_utime.tv_sec + usage.ru_stime.tv_sec, kilobytes / 1000);
 }
 
-/// Runs large clusters one after another, and prints a table for each.
-bool run_scales(const arguments& args) {
+bool measure_large_clusters(const arguments& args) {
   std::vector<muster::sim::peers::scale_report> reports;
   bool all_converged = true;
   for (const std::size_t nodes : args.cluster_sizes) {
@@ -160,7 +159,7 @@ int main(int argc, char** argv) {
   app.add_option("--plot", args.plot, "Write a picture of the scale run (SVG) to this file")->needs(scale_option);
   CLI11_PARSE(app, argc, argv);
 
-  if (!args.cluster_sizes.empty()) return run_scales(args) ? 0 : 1;
+  if (!args.cluster_sizes.empty()) return measure_large_clusters(args) ? 0 : 1;
   std::vector<const world*> selected;
   for (const world& simulated : muster::sim::worlds()) {
     if (args.world_name == "all" || args.world_name == simulated.name) selected.push_back(&simulated);

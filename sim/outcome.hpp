@@ -17,12 +17,12 @@ struct run_outcome {
   std::string scenario;   ///< a description of the seed's scenario
   std::uint64_t trace_hash{0};
   std::uint64_t events{0};
-  std::uint64_t work_done{0};  ///< the amount of useful work, such as changes answered or listings sent
+  std::uint64_t work_done{0};  ///< counts useful work, such as requests answered
   duration virtual_time{};
-  std::vector<std::uint64_t> events_of_kind;  ///< how often each kind of event occurred in this run
+  std::vector<std::uint64_t> events_of_kind;  ///< indexed by kind; tests check that every kind of event occurs
 };
 
-/// Completes the outcome at the end of a run.
+/// Fills in `out` from the other arguments when a run ends.
 void finish_outcome(run_outcome& out, const std::string& violation, const scheduler& clock, trace& log);
 
 }  // namespace muster::sim

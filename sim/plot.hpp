@@ -19,8 +19,8 @@ struct plot_frame {
   double y_max{100};
 };
 
-/// Draws a plot as SVG, with both axes starting at 0. It is readable on both light and dark backgrounds. The output is
-/// deterministic.
+/// Draws a plot as SVG, with both axes starting at 0. The output is deterministic, and suits both light and dark
+/// backgrounds.
 [[nodiscard]] std::string to_svg(const plot_frame& frame, const std::vector<plot_line>& lines);
 
 }  // namespace muster::sim

@@ -16,11 +16,11 @@ class scheduler {
   [[nodiscard]] std::uint64_t events_run() const noexcept { return events_run_; }
   [[nodiscard]] bool empty() const noexcept { return queue_.empty(); }
 
-  /// An instant in the past means now. An event cannot be cancelled, so it must check whether it is still wanted.
+  /// Schedules `action` for `due`, or for now if `due` has passed. A scheduled action cannot be cancelled.
   void at(instant due, task action);
   void after(duration delay, task action) { at(now_ + delay, std::move(action)); }
 
-  /// Runs the earliest event; false if there is none.
+  /// Runs the earliest event. Returns false if there is none.
   bool run_one();
 
  private:
@@ -38,7 +38,7 @@ class scheduler {
   instant now_{};
   std::uint64_t next_order_{0};
   std::uint64_t events_run_{0};
-  std::vector<entry> queue_;  // a heap by `runs_later`
+  std::vector<entry> queue_;  // a heap with the earliest event on top
 };
 
 }  // namespace muster::sim

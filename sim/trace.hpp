@@ -11,8 +11,8 @@
 
 namespace muster::sim {
 
-/// The log of a run, one line per event: virtual milliseconds, source, text. Every line is hashed, even if it is not
-/// printed, so equal hashes mean equal runs.
+/// The log of a simulation run. Each line has the virtual time in milliseconds, a source such as a node, and a text.
+/// `hash()` covers all lines, printed or not, so tests can compare runs by their hashes.
 class trace {
  public:
   /// Prints the lines to `out`, unless it is null.

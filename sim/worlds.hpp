@@ -13,15 +13,15 @@ namespace muster::sim {
 /// The options for running one seed in any world.
 struct seed_options {
   std::size_t defect{0};      ///< the deliberate defect to inject, as an index into `world::sabotages`
-  bool is_long{false};        ///< the fault phase lasts six times as long
-  std::FILE* trace{nullptr};  ///< where the trace goes; nowhere if null
+  bool is_long{false};        ///< inject faults for six times as long as usual
+  std::FILE* trace{nullptr};  ///< receives the log of the run; may be null
 };
 
-/// A kind of simulated system.
+/// A simulation of one part of Muster, such as the replicas of a registry.
 struct world {
   std::string_view name;
   std::string_view work_unit;               ///< the unit of `run_outcome::work_done`, in the plural
-  std::vector<std::string_view> sabotages;  ///< the names of its deliberate defects; the first is "none"
+  std::vector<std::string_view> sabotages;  ///< the defects that a run can inject; the first is "none"
   run_outcome (*run)(std::uint64_t seed, const seed_options& options){nullptr};
 };
 

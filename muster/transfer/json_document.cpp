@@ -25,7 +25,8 @@ result<void> check_unique_names(std::string_view text) {
     } else if (text[i] == '}') {
       open_objects.pop_back();
     } else if (text[i] == ':' && !open_objects.back().insert(last_string).second) {
-      return fail(errc::invalid_argument, "line {}: \"{}\" appears twice in one object", line_at(text, i), last_string);
+      return fail(errc::invalid_argument, "line {}: \"{}\" appears twice in one object", line_number_at(text, i),
+                  last_string);
     }
   }
   return {};
@@ -62,7 +63,7 @@ void append_indented(std::string& out, const boost::json::value& value, const st
 
 }  // namespace
 
-std::size_t line_at(std::string_view text, std::size_t offset) {
+std::size_t line_number_at(std::string_view text, std::size_t offset) {
   return 1 + static_cast<std::size_t>(std::ranges::count(text.substr(0, offset), '\n'));
 }
 
@@ -78,7 +79,7 @@ result<boost::json::value> parse_document(std::string_view text) {
   const std::size_t end = parser.write(text.data(), text.size(), parse_error);
   if (parse_error) {
     return fail(errc::invalid_argument, "line {}: {}; expected one JSON document, as muster db export writes it",
-                line_at(text, end), parse_error.message());
+                line_number_at(text, end), parse_error.message());
   }
   if (auto checked = check_unique_names(text); !checked) return fail(checked.error());
   return parser.release();

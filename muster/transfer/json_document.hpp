@@ -9,14 +9,14 @@
 
 namespace muster::transfer {
 
-/// Parses JSON, and skips a leading byte order mark. Strings may hold any bytes. `invalid_argument` names the line of a
-/// syntax error, or of a name that appears twice in one object.
+/// Parses JSON, and skips a leading byte order mark. Strings may hold any bytes. Fails with `invalid_argument` on a
+/// syntax error, or if an object has two members with the same name. The message gives the line number.
 [[nodiscard]] result<boost::json::value> parse_document(std::string_view text);
 
-/// Writes indented JSON that is easy to read and to compare with `diff`. A list element without nested parts is written
-/// on one line.
+/// Writes indented JSON that is easy to read and to compare with `diff`. In a list, an object that holds only scalars
+/// is written on one line.
 [[nodiscard]] std::string write_document(const boost::json::value& document);
 
-[[nodiscard]] std::size_t line_at(std::string_view text, std::size_t offset);
+[[nodiscard]] std::size_t line_number_at(std::string_view text, std::size_t offset);
 
 }  // namespace muster::transfer

@@ -8,8 +8,9 @@
 
 namespace muster::transfer {
 
-// The records of the text format. `members_of` returns the members of a record, and `names_of` returns their names in
-// the same order. The names are part of the format. Descriptors use the member names of IceGrid's Slice definitions.
+// In an export of the registry, each struct below is a JSON object. `members_of` returns a struct's members, and
+// `names_of` returns their JSON names in the same order. For IceGrid's types, these are the names in the Slice files.
+// Changing a name changes the file format.
 
 template <typename Record>
 auto members_of(const Record& record) -> decltype(record.ice_tuple()) {
@@ -80,8 +81,8 @@ inline name_list names_of(const object_data&) { return {"proxy", "type"}; }
 inline name_list names_of(const adapter_data&) { return {"id", "replicaGroupId", "proxy"}; }
 inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters"}; }
 
-/// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. The
-/// argument is a null pointer whose type names the class.
+/// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. For a
+/// class `C`, `visit` receives a null `C*`.
 template <typename Base, typename Visit>
 bool find_class(const Visit& visit) {
   using classes = std::tuple<IceGrid::IceBoxDescriptor*, IceGrid::ServerDescriptor*, IceGrid::ServiceDescriptor*,

@@ -18,19 +18,19 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     out.skipped.push_back(fmt::format("application '{}': its name is empty or appears twice", info.descriptor.name));
     return true;
   });
-  const auto is_invalid = [&](const IceGrid::ApplicationInfo& info) {
+  const auto report_if_invalid = [&](const IceGrid::ApplicationInfo& info) {
     const auto& problems = out.state.find_application(info.descriptor.name)->owned->problems;
     if (problems.empty()) return false;
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));
     return true;
   };
   // Drop invalid applications until none is left. One pass is not enough: a dropped application may have defined a
-  // replica group that another one needs.
+  // replica group that another application needs.
   do {
     auto loaded = build_catalog(applications);
     if (!loaded) return fail(loaded.error());
     out.state = *std::move(loaded);
-  } while (std::erase_if(applications, is_invalid) != 0);
+  } while (std::erase_if(applications, report_if_invalid) != 0);
   out.last_row_key = applications.size();
   return {};
 }
@@ -63,8 +63,8 @@ result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>
   std::uint64_t row_key = 0;
   for (const auto& application : applications) {
     const auto info = std::make_shared<const IceGrid::ApplicationInfo>(application);
-    const auto row =
-        catalog::row_of(catalog::application{catalog::interned::make(info->descriptor.name), info, nullptr, ++row_key});
+    const auto row = catalog::row_of(
+        catalog::application{catalog::interned::make(info->descriptor.name), info, /*in_expanded=*/nullptr, ++row_key});
     if (const auto added = loader.add(row.table, row.key, row.value.value_or(bytes{})); !added) {
       return fail(added.error());
     }

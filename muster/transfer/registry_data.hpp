@@ -24,7 +24,8 @@ struct adapter_data {
   std::string proxy;
 };
 
-/// The content of an export. `objects` and `adapters` hold only the entries that are not part of an application.
+/// The data that `muster db export` writes. `objects` and `adapters` hold only those registered directly, not
+/// those that an application defines.
 struct registry_data {
   std::vector<IceGrid::ApplicationInfo> applications;
   std::vector<object_data> objects;
@@ -38,7 +39,7 @@ struct proxy_text_codec {
   std::function<result<catalog::encoded_proxy>(const std::string&)> read;
 };
 
-/// The lists are sorted, so equal catalogs give equal data.
+/// Sorts the three lists of the result, so that equal states give equal results.
 [[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec);
 
 /// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so
@@ -48,11 +49,11 @@ struct proxy_text_codec {
 struct validated_data {
   catalog::state state;
   std::uint64_t last_row_key{};
-  std::vector<std::string> skipped;  ///< a message for each invalid entry
+  std::vector<std::string> skipped;  ///< why each invalid item was skipped
 };
 
-/// Builds a catalog of the entries that a master would accept. An application may refer to one that comes later in the
-/// list. If an object or adapter conflicts with an application, the application wins.
+/// Builds a catalog from `data`, skipping invalid applications, objects and adapters. An application may use a replica
+/// group that a later application defines. An object or adapter that conflicts with an application is skipped.
 [[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
 
 }  // namespace muster::transfer

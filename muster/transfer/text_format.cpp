@@ -22,7 +22,7 @@ constexpr std::int64_t text_format_version = 1;
 class json_writer {
  public:
   template <typename Record>
-  static json::object record(const Record& value, json::object out) {
+  static json::object write_record(const Record& value, json::object out) {
     const name_list names = names_of(value);
     std::size_t index = 0;
     std::apply([&](const auto&... members) { (add_unless_empty(out, names.at(index++), write(members)), ...); },
@@ -43,7 +43,7 @@ class json_writer {
     if constexpr (std::integral<Value>) {
       return value;
     } else {
-      return record(value, json::object());
+      return write_record(value, json::object());
     }
   }
 
@@ -66,19 +66,19 @@ class json_writer {
     json::value out;
     find_class<Base>([&]<typename Class>(Class*) {
       const auto* derived = dynamic_cast<const Class*>(instance.get());
-      if (derived != nullptr) out = record(*derived, json::object{{"class", Class::ice_staticId()}});
+      if (derived != nullptr) out = write_record(*derived, json::object{{"class", Class::ice_staticId()}});
       return derived != nullptr;
     });
     return out;
   }
 };
 
-/// Reads records from JSON, and keeps the first error. `path` says where a value is, in the notation of jq.
+/// Reads structs from JSON, and keeps the first error. `path` locates a value, for example `.objects[2].type`.
 class json_reader {
  public:
-  /// `extra`: the names of further allowed members, which the caller reads itself.
+  /// `from` may also have the members that `extra` names. The caller reads those itself.
   template <typename Record>
-  void record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
+  void read_record(const json::value& from, Record& to, const std::string& path, const name_list& extra) {
     if (!from.is_object()) return refuse(path, "expected an object");
     const name_list names = concat_names(names_of(to), extra);
     check_names(from.get_object(), names, path);
@@ -135,7 +135,7 @@ class json_reader {
       }
       to = static_cast<Value>(from.get_int64());
     } else {
-      record(from, to, path, /*extra=*/{});
+      read_record(from, to, path, /*extra=*/{});
     }
   }
 
@@ -164,7 +164,7 @@ class json_reader {
       allowed_classes.push_back(Class::ice_staticId());
       if (class_name == nullptr || *class_name != Class::ice_staticId().c_str()) return false;
       auto instance = std::make_shared<Class>();
-      this->record(from, *instance, path, {"class"});
+      this->read_record(from, *instance, path, {"class"});
       to = std::move(instance);
       return true;
     });
@@ -176,7 +176,7 @@ class json_reader {
   result<void> outcome_;
 };
 
-bool has_member(const json::value& document, std::string_view name, const json::value& expected) {
+bool member_equals(const json::value& document, std::string_view name, const json::value& expected) {
   const auto* value = document.is_object() ? document.get_object().if_contains(name) : nullptr;
   return value != nullptr && *value == expected;
 }
@@ -185,11 +185,11 @@ bool has_member(const json::value& document, std::string_view name, const json::
 
 std::string to_text(const registry_data& data) {
   json::value document =
-      json_writer::record(data, json::object{{"format", format_name}, {"version", text_format_version}});
+      json_writer::write_record(data, json::object{{"format", format_name}, {"version", text_format_version}});
   std::string text = write_document(document);
   if (utf8_prefix_length(text) == text.size()) return text;
-  // Ice for C++ accepts any bytes in a string, so the data may not be valid UTF-8. Mark the export, so that the import
-  // accepts it.
+  // Ice for C++ accepts any bytes in a string, so the data can contain invalid UTF-8. `from_text` accepts such a
+  // document only if "rawBytes" is true.
   document.get_object()["rawBytes"] = true;
   return write_document(document);
 }
@@ -197,19 +197,20 @@ std::string to_text(const registry_data& data) {
 result<registry_data> from_text(std::string_view text) {
   const auto document = parse_document(text);
   if (!document) return fail(document.error());
-  if (!has_member(*document, "format", format_name)) {
+  if (!member_equals(*document, "format", format_name)) {
     return fail(errc::invalid_argument, R"(it is not a muster export, which must have "format": "{}")", format_name);
   }
-  if (!has_member(*document, "version", text_format_version)) {
+  if (!member_equals(*document, "version", text_format_version)) {
     return fail(errc::incompatible, ".version: this program reads only version {} of the format", text_format_version);
   }
   if (const auto valid_bytes = utf8_prefix_length(text);
-      valid_bytes != text.size() && !has_member(*document, "rawBytes", true)) {
-    return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8", line_at(text, valid_bytes));
+      valid_bytes != text.size() && !member_equals(*document, "rawBytes", /*expected=*/true)) {
+    return fail(errc::invalid_argument, "line {} is not in UTF-8; save the file as UTF-8",
+                line_number_at(text, valid_bytes));
   }
   registry_data out;
   json_reader reader;
-  reader.record(*document, out, "", {"format", "version", "rawBytes"});
+  reader.read_record(*document, out, "", {"format", "version", "rawBytes"});
   if (!reader.outcome()) return fail(reader.outcome().error());
   return out;
 }
