@@ -14,15 +14,15 @@ constexpr duration delivery_timeout = std::chrono::milliseconds{500};
 
 }  // namespace
 
-void checker::handle_start(const process& started, bool has_role) {
+void checker::record_start(const process& started, bool has_role) {
   programs_[&started] = {run_.clock.now(), has_role};
 }
 
 receiver& checker::add_receiver(const process& host, bool is_worker) {
-  return receivers_.emplace_back(receiver{.host = &host, .is_worker = is_worker, .since = run_.clock.now()});
+  return receivers_.emplace_back(receiver{.host = &host, .is_worker = is_worker, .started_at = run_.clock.now()});
 }
 
-std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) {
+std::uint64_t checker::record_job(const process& sender, const any_ref& routee) {
   const std::uint64_t number = messages_.size();
   messages_.push_back({&sender});
   const instant sent_at = run_.clock.now();
@@ -35,7 +35,7 @@ std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) 
            (worker != nullptr ? worker->host->system->dead_letters().count() : 0);
   };
   run_.clock.at(sent_at + delivery_timeout, [=, this, dead_letters_before = count_dead_letters()] {
-    if (!run_.violation.empty()) return;  // the run is over, and the systems may be gone
+    if (!run_.violation.empty()) return;  // the run is over, and the actor systems may be destroyed
     if (!messages_[number].handled_by.empty() || !run_.is_fault_free(sent_at, run_.clock.now())) return;
     if (worker != nullptr && worker->is_retired && count_dead_letters() > dead_letters_before) return;
     run_.report_violation("job {} is lost without a fault", number);
@@ -43,7 +43,7 @@ std::uint64_t checker::handle_job(const process& sender, const any_ref& routee) 
   return number;
 }
 
-std::uint64_t checker::handle_publication(const process& sender) {
+std::uint64_t checker::record_publication(const process& sender) {
   const std::uint64_t number = messages_.size();
   messages_.push_back({&sender});
   const instant sent_at = run_.clock.now();
@@ -59,7 +59,7 @@ std::uint64_t checker::handle_publication(const process& sender) {
   return number;
 }
 
-void checker::handle_receipt(receiver& target, std::uint64_t number) {
+void checker::record_receipt(receiver& target, std::uint64_t number) {
   if (target.host->state == process::lifecycle::killed) return;
   run_.log.line(run_.clock.now(), target.host->name, "{} handles {}", target.ref, number);
   ++run_.work_done;
@@ -99,7 +99,7 @@ void checker::check_when_settled(const process& host, std::size_t routee_count, 
 
 bool checker::is_established(const receiver& target, const process& sender, instant sent_at) const {
   return should_get_messages(target) &&
-         std::max(target.since, programs_.at(&sender).since) + discovery_timeout <= sent_at &&
+         std::max(target.started_at, programs_.at(&sender).started_at) + discovery_timeout <= sent_at &&
          run_.is_fault_free(sent_at, run_.clock.now());
 }
 

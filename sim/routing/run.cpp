@@ -18,15 +18,15 @@ class routing_workload final : public programs::workload {
   routing_workload(programs::run_state& run, sabotage defect) : run_{run}, defect_{defect}, checker_{run} {}
 
   [[nodiscard]] std::vector<std::string> roles_of(const process& joining) const override {
-    return {has_role(joining) ? "worker" : "client"};
+    return {has_worker_role(joining) ? "worker" : "client"};
   }
 
   void start(process& started) override {
-    checker_.handle_start(started, has_role(started));
+    checker_.record_start(started, has_worker_role(started));
     const well_known_path<std::uint64_t> path{"/user/worker"};
-    programs_.emplace(&started, program{.workers = {*started.system, started.node, path,
-                                                    defect_ == sabotage::ignores_role ? "" : "worker"},
-                                        .publications = {receptionist::start(*started.system, started.node), "news"}});
+    programs_.emplace(&started, program{.worker_router = {*started.system, started.node, path,
+                                                          defect_ == sabotage::ignores_role ? "" : "worker"},
+                                        .news_topic = {receptionist::start(*started.system, started.node), "news"}});
     for (std::size_t slot = 0; slot < slot_count; ++slot) {
       if (run_.random.chance(2, 3)) toggle(started, slot);
     }
@@ -39,25 +39,25 @@ class routing_workload final : public programs::workload {
 
   void probe(process& from) override {
     const program& app = programs_.at(&from);
-    checker_.check_when_settled(from, app.workers.routees().view().size(), app.publications.node_count());
+    checker_.check_when_settled(from, app.worker_router.routees().view().size(), app.news_topic.node_count());
     for (std::size_t i = 0; i < run_.node_count; ++i) send_job(from);
     publish(from);
   }
 
-  void check_at_end() override {}  // each message has a check of its own
+  void check_at_end() override {}  // the checker already schedules a check for each message
 
  private:
   static constexpr std::size_t slot_count = 3;
   struct program {
-    path_router<std::uint64_t> workers;
-    topic<std::uint64_t> publications;
-    std::array<receiver*, slot_count> slots{};  ///< the worker, then subscribers
+    path_router<std::uint64_t> worker_router;
+    topic<std::uint64_t> news_topic;
+    std::array<receiver*, slot_count> slots{};  ///< slot 0 holds the worker, the others hold subscribers
   };
 
-  static bool has_role(const process& host) { return host.name != "C"; }
+  static bool has_worker_role(const process& host) { return host.name != "C"; }
 
-  /// Starts an actor in `slots[slot]` (the worker or a subscriber). If there is one already, stops or unsubscribes it
-  /// instead.
+  /// If `slots[slot]` is empty, starts a worker or a subscriber there. Otherwise stops or unsubscribes the actor in
+  /// that slot.
   void toggle(process& host, std::size_t slot) {
     program& app = programs_.at(&host);
     const bool is_worker = slot == 0;
@@ -65,33 +65,34 @@ class routing_workload final : public programs::workload {
       run_.log.line(run_.clock.now(), host.name, "retires {}", retired->ref);
       retired->is_retired = true;
       if (is_worker || run_.random.chance(1, 2)) return host.system->stop(retired->ref);
-      if (defect_ != sabotage::stays_subscribed) app.publications.unsubscribe(retired->ref);
+      if (defect_ != sabotage::stays_subscribed) app.news_topic.unsubscribe(retired->ref);
       return;
     }
-    if (is_worker && host.system->find("/user/worker")) return;  // its predecessor is still stopping
+    if (is_worker && host.system->find("/user/worker")) return;  // the previous worker is still stopping
     receiver& added = checker_.add_receiver(host, is_worker);
     const auto ref = host.system->spawn<std::uint64_t>(
         is_worker && defect_ != sabotage::misnames_worker ? "worker" : "",
-        [this, &added](std::uint64_t number) { checker_.handle_receipt(added, number); });
+        [this, &added](std::uint64_t number) { checker_.record_receipt(added, number); });
     added.ref = ref;
     app.slots.at(slot) = &added;
     run_.log.line(run_.clock.now(), host.name, "starts {}", ref);
-    if (!is_worker && !app.publications.subscribe(ref)) run_.report_violation("{} cannot subscribe", ref.address());
+    if (!is_worker && !app.news_topic.subscribe(ref)) run_.report_violation("{} cannot subscribe", ref.address());
   }
 
   void send_job(const process& sender) {
-    const auto& workers = programs_.at(&sender).workers;
-    const auto routees = workers.routees().refs;
+    const auto& worker_router = programs_.at(&sender).worker_router;
+    const auto routees = worker_router.routees().refs;
     checker_.check_routees(sender, std::vector<any_ref>{routees->begin(), routees->end()});
-    const auto routee = workers.pick(0);  // `pick` needs the job, but the job has no number yet
+    const auto routee = worker_router.pick(0);  // 0 is a dummy message, which round robin ignores
     if (!routee) return;
-    const std::uint64_t number = checker_.handle_job(sender, routee);
+    const std::uint64_t number = checker_.record_job(sender, routee);
     if (defect_ != sabotage::drops_jobs) routee.tell(number);
   }
 
   void publish(const process& sender) {
-    const auto send = [&publications = programs_.at(&sender).publications,
-                       number = checker_.handle_publication(sender)] { publications.publish(number); };
+    const auto send = [&news_topic = programs_.at(&sender).news_topic, number = checker_.record_publication(sender)] {
+      news_topic.publish(number);
+    };
     if (defect_ == sabotage::delays_news && run_.random.chance(1, 2)) {
       return run_.clock.at(run_.clock.now() + std::chrono::milliseconds{200}, send);
     }

@@ -8,7 +8,7 @@
 
 namespace muster::sim::routing {
 
-/// Deliberate defects of the simulated programs. They show that each rule of the checker can detect a violation.
+/// Deliberate defects of the simulated programs. Tests inject them to prove that the checks find violations.
 enum class sabotage : std::uint8_t {
   none,
   ignores_role,

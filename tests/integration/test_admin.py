@@ -1,4 +1,4 @@
-"""The stock icegridadmin with a master and a slave."""
+"""Runs Ice's own icegridadmin against a Muster master and slave."""
 
 import os
 import subprocess

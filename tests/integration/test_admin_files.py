@@ -36,7 +36,7 @@ class FileTest(NodeTest):
     def open_log(self, last_lines: int = -1) -> IceGrid.FileIteratorPrx:
         return self.session.openServerLog("a", str(self.file), last_lines)
 
-    def refusal(self, call: Callable[..., object], *arguments: object) -> str:
+    def refusal_reason(self, call: Callable[..., object], *arguments: object) -> str:
         with self.assertRaises(IceGrid.FileNotAvailableException) as raised:
             call(*arguments)
         return raised.exception.reason
@@ -52,7 +52,7 @@ class FileTest(NodeTest):
         self.assertEqual(read_rest(log, 10), "4\na line of some length\n")
         self.file.write_text("5\n")
         self.node.kill()
-        self.assertIn("node1", self.refusal(log.read, 100))
+        self.assertIn("node1", self.refusal_reason(log.read, 100))
         self.node.start()
         self.assertEqual(read_rest(log), "5\n")
 
@@ -73,20 +73,20 @@ class FileTest(NodeTest):
 
     def test_only_regular_files_that_the_descriptor_names_can_be_read(self) -> None:
         self.assertEqual(read_rest(self.session.openServerStdOut("a", 1)), "3\n")
-        self.assertIn("Ice.StdErr", self.refusal(self.session.openServerStdErr, "a", 1))
+        self.assertIn("Ice.StdErr", self.refusal_reason(self.session.openServerStdErr, "a", 1))
         for path in self.node.configuration_file, f"{self.file}/../../node1/node.conf", f"{self.file}\0", "":
-            self.assertIn("<log>", self.refusal(self.session.openServerLog, "a", path, 1))
+            self.assertIn("<log>", self.refusal_reason(self.session.openServerLog, "a", path, 1))
         self.file.unlink()
-        self.assertIn("No such file", self.refusal(self.open_log))
+        self.assertIn("No such file", self.refusal_reason(self.open_log))
         os.mkfifo(self.file)
-        self.assertIn("not a regular file", self.refusal(self.open_log))
+        self.assertIn("not a regular file", self.refusal_reason(self.open_log))
 
     def test_a_symlink_exposes_no_file_that_the_server_cannot_read(self) -> None:
         private_file = self.file.rename(self.grid.scratch / "private")
         self.file.symlink_to(private_file)
         self.assertEqual(read_rest(self.open_log(1)), "3\n")
         private_file.chmod(0o640 if IS_ROOT else 0)
-        self.assertIn("Permission denied", self.refusal(self.open_log))
+        self.assertIn("Permission denied", self.refusal_reason(self.open_log))
 
     def test_a_user_without_a_mapped_account_gets_no_file(self) -> None:
         accounts = self.grid.scratch / "accounts"
@@ -94,19 +94,19 @@ class FileTest(NodeTest):
         self.node.stop()
         self.sync(server("a", logs=[str(self.file)], user="nobody"))
         self.node.start(IceGrid__Node__UserAccounts=accounts)
-        self.assertIn("not installed", self.refusal(self.open_log))
+        self.assertIn("not installed", self.refusal_reason(self.open_log))
 
     def test_iterators_are_limited_and_belong_to_their_session(self) -> None:
         logs = [self.open_log() for _ in range(256)]
-        self.assertIn("256", self.refusal(self.open_log))
+        self.assertIn("256", self.refusal_reason(self.open_log))
         logs[0].destroy()
         self.assertRaises(Ice.ObjectNotExistException, logs[0].read, 100)
         log = self.open_log()
-        self.assertIn("at least 10", self.refusal(log.read, -1))
+        self.assertIn("at least 10", self.refusal_reason(log.read, -1))
         self.assertRaises(Ice.ObjectNotExistException, log.ice_connectionId("another").read, 100)
         self.node.suspend()
         pending_read = log.readAsync(100)
-        self.assertIn("still reading", self.refusal(log.read, 100))
+        self.assertIn("still reading", self.refusal_reason(log.read, 100))
         self.node.resume()
         self.assertTrue(pending_read.result()[0])
         self.session.destroy()

@@ -25,36 +25,37 @@ def logger(admin: Ice.ObjectPrx) -> Ice.LoggerAdminPrx:
     return Ice.LoggerAdminPrx.uncheckedCast(admin, "Logger")
 
 
-class Follower(Ice.RemoteLogger):
-    """Collects the log messages that it is sent. While `keeps_up` is cleared, it blocks on each message."""
+class LogFollower(Ice.RemoteLogger):
+    """Collects the log messages that it receives. A test clears `is_unblocked` to make it hang on each message."""
 
     def __init__(self) -> None:
         self.messages: queue.Queue[str] = queue.Queue()
-        self.keeps_up = threading.Event()
-        self.keeps_up.set()
+        self.is_unblocked = threading.Event()
+        self.is_unblocked.set()
 
     def init(self, *_: object) -> None:
         pass
 
     def log(self, message: Ice.LogMessage, _: Ice.Current) -> None:
-        self.keeps_up.wait(PATIENCE_S)
+        self.is_unblocked.wait(PATIENCE_S)
         self.messages.put(message.message)
 
 
 class FacetTest(NodeTest):
-    def all_admins(self, admin: IceGrid.AdminPrx) -> list[Ice.ObjectPrx]:
+    def admin_objects(self, admin: IceGrid.AdminPrx) -> list[Ice.ObjectPrx]:
         return [admin.getServerAdmin("a"), admin.getNodeAdmin("node1"), admin.getRegistryAdmin("slave1"),
                 admin.getRegistryAdmin("Master")]
 
-    def callback(self, session: IceGrid.AdminSessionPrx, follower: Follower) -> Ice.RemoteLoggerPrx:
+    def add_callback(self, session: IceGrid.AdminSessionPrx, follower: LogFollower) -> Ice.RemoteLoggerPrx:
         template = session.getAdminCallbackTemplate()
         adapter = session.ice_getCommunicator().createObjectAdapter("")
         adapter.add(follower, template.ice_getIdentity())
         session.ice_getConnection().setAdapter(adapter)
         return Ice.RemoteLoggerPrx.uncheckedCast(template)
 
-    def check_following(self, admin: IceGrid.AdminPrx, follower: Follower, callback: Ice.RemoteLoggerPrx) -> None:
-        for target in self.all_admins(admin):
+    def check_log_following(self, admin: IceGrid.AdminPrx, follower: LogFollower,
+                            callback: Ice.RemoteLoggerPrx) -> None:
+        for target in self.admin_objects(admin):
             logger(target).attachRemoteLogger(callback, [Ice.LogMessageType.TraceMessage], ["Admin.Properties"], 0)
             for number in range(10):
                 properties(target).setProperties({f"Number{number}": "set"})
@@ -72,7 +73,7 @@ class AdminObjectTest(FacetTest):
         self.wait_registered("a")
 
     def test_each_process_has_its_own_properties_and_metrics_and_can_be_shut_down(self) -> None:
-        admins = self.all_admins(self.admin)
+        admins = self.admin_objects(self.admin)
         for admin, directory in zip(admins, ("servers/a", "node1", "slave1", "Master")):
             self.assertIn(f"/{directory}/", properties(admin).getProperty("Ice.Config"))
             metrics = IceMX.MetricsAdminPrx.checkedCast(admin, "Metrics")
@@ -89,9 +90,9 @@ class AdminObjectTest(FacetTest):
             self.assertEqual(member.wait_end(), 0)
 
     def test_logs_are_followed_in_order_over_the_connection_of_the_session_until_it_ends(self) -> None:
-        session, follower = self.grid.session(self.master), Follower()
-        callback = self.callback(session, follower)
-        self.check_following(session.getAdmin(), follower, callback)
+        session, follower = self.grid.session(self.master), LogFollower()
+        callback = self.add_callback(session, follower)
+        self.check_log_following(session.getAdmin(), follower, callback)
         session.destroy()
         self.assertRaises(Ice.ObjectNotExistException, callback.ice_collocationOptimized(False).ice_ping)
         self.assertEqual([member.stop() for member in (self.node, self.slave, self.master)], [0, 0, 0])
@@ -102,19 +103,19 @@ class AdminObjectTest(FacetTest):
                 communicator(Ice__Default__Router=router.proxy) as client:
             router_prx = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             session = IceGrid.AdminSessionPrx.uncheckedCast(router_prx.createSession("alice", "any"))
-            adapter, follower = client.createObjectAdapterWithRouter("", router_prx), Follower()
+            adapter, follower = client.createObjectAdapterWithRouter("", router_prx), LogFollower()
             callback = adapter.add(follower, Ice.Identity("follower", router_prx.getCategoryForClient()))
-            self.check_following(session.getAdmin(), follower, Ice.RemoteLoggerPrx.uncheckedCast(callback))
+            self.check_log_following(session.getAdmin(), follower, Ice.RemoteLoggerPrx.uncheckedCast(callback))
             Ice.ProcessPrx.uncheckedCast(session.getAdmin().getNodeAdmin("node1"), "Process").writeMessage("hello", 1)
             self.assertEqual(session.openNodeStdOut("node1", 1).read(100), (True, ["hello", ""]))
             sessionless = self.admin.getNodeAdmin("node1").ice_connectionId("another")
             self.assertRaises(Ice.ObjectNotExistException, properties(sessionless).ice_ping)
 
     def test_a_slow_log_follower_is_refused_further_messages_and_does_not_block_shutdown(self) -> None:
-        follower = Follower()
-        callback = self.callback(self.grid.session(self.slave), follower)
-        follower.keeps_up.clear()
-        self.addCleanup(follower.keeps_up.set)
+        follower = LogFollower()
+        callback = self.add_callback(self.grid.session(self.slave), follower)
+        follower.is_unblocked.clear()
+        self.addCleanup(follower.is_unblocked.set)
         sender = Ice.RemoteLoggerPrx.uncheckedCast(self.grid.client().stringToProxy(str(callback)))
         calls = [sender.logAsync(Ice.LogMessage(message="x" * 1_000_000)) for _ in range(20)]
         self.assertRaises(Ice.ObjectNotExistException, calls[-1].result)
@@ -122,8 +123,8 @@ class AdminObjectTest(FacetTest):
             self.assertEqual(self.slave.stop(), 0)
 
     def test_a_node_shuts_down_although_the_replica_that_follows_its_log_is_suspended(self) -> None:
-        session, follower = self.grid.session(self.master), Follower()
-        self.check_following(session.getAdmin(), follower, self.callback(session, follower))
+        session, follower = self.grid.session(self.master), LogFollower()
+        self.check_log_following(session.getAdmin(), follower, self.add_callback(session, follower))
         self.admin.stopServer("a")
         self.master.suspend()
         with self.takes(at_most_s=30):
@@ -131,7 +132,7 @@ class AdminObjectTest(FacetTest):
 
     def test_only_a_connection_with_an_administrative_session_is_answered(self) -> None:
         session = self.grid.session(self.master)
-        admins = self.all_admins(session.getAdmin())
+        admins = self.admin_objects(session.getAdmin())
         session.destroy()
         registry = session.ice_identity(Ice.Identity("Registry", self.grid.instance))
         IceGrid.RegistryPrx.uncheckedCast(registry).createSession("client", "any")
@@ -139,16 +140,17 @@ class AdminObjectTest(FacetTest):
             self.assertRaises(Ice.ObjectNotExistException, properties(admin).ice_ping)
 
     def test_a_slave_reaches_every_process_except_its_master_and_only_the_master_may_inspect_a_slave(self) -> None:
-        *reachable, master = self.all_admins(self.grid.admin(self.slave))
+        *reachable, master = self.admin_objects(self.grid.admin(self.slave))
         self.assertRaises(Ice.ObjectNotExistException, properties(master).ice_ping)
         self.master.kill()
         for admin in reachable:
             properties(admin).ice_ping()
         internal = self.grid.client().stringToProxy(
             f"{self.grid.instance}/MusterReplica:{self.slave.endpoint(self.slave.internal_port)}")
-        read_of_standard_output = bytes.fromhex("0d000000 0101 06 010000000000")
+        # The argument of `inspect`: an Ice encapsulation that holds a `node_protocol::file_read`.
+        encoded_stdout_request = bytes.fromhex("0d000000 0101 06 010000000000")
         self.assertIn(b"answers only its master",
-                      internal.ice_invoke("inspect", Ice.OperationMode.Normal, read_of_standard_output)[1])
+                      internal.ice_invoke("inspect", Ice.OperationMode.Normal, encoded_stdout_request)[1])
 
     def test_calls_to_a_suspended_server_are_limited_and_delay_no_other_calls(self) -> None:
         self.check_suspended_server(self.grid.session(self.master).getAdmin(), self.admin)
@@ -196,8 +198,8 @@ class TlsFacetTest(FacetTest):
         self.start_grid(has_slave=True, **certificate, **TRACING)
         self.deploy(server("a", certificate | TRACING))
         self.admin.startServer("a")
-        session, follower = self.grid.session(self.master), Follower()
-        self.check_following(session.getAdmin(), follower, self.callback(session, follower))
+        session, follower = self.grid.session(self.master), LogFollower()
+        self.check_log_following(session.getAdmin(), follower, self.add_callback(session, follower))
         self.assertEqual([member.stop() for member in (self.node, self.slave, self.master)], [0, 0, 0])
 
 

@@ -1,6 +1,6 @@
 """Client sessions allocate objects and servers.
 
-`LikeStockTest` also passes with the stock IceGrid daemons, which MUSTER_TEST_STOCK=1 selects.
+`LikeStockTest` also passes with IceGrid's own ("stock") daemons. Set MUSTER_TEST_STOCK=1 to run it against them.
 """
 
 import unittest
@@ -57,7 +57,7 @@ class LikeStockTest(AllocationTest):
         self.deploy(server_with("a", SEAT, DESK, allocatable=True))
         self.ann.allocateObjectById(SEAT)
         eve_request, bob_request = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
-        self.sync(server_with("a", SEAT, DESK))  # An update does not take the server from its owner.
+        self.sync(server_with("a", SEAT, DESK))  # Ann keeps the server, although it is no longer allocatable.
         self.eve.destroy()
         self.assert_refused(eve_request, "session destroyed")
         self.ann.allocateObjectById(DESK)
@@ -109,8 +109,8 @@ class ChangeTest(AllocationTest):
 
 
 class SessionActivationTest(AllocationTest):
-    def allocate(self, has_slave: bool = False) -> None:
-        """Ann allocates the server (its process id is `self.pid`), and `self.bob_request` waits for its release."""
+    def start_and_allocate(self, has_slave: bool = False) -> None:
+        """Starts a grid. Ann allocates server "a" (process `self.pid`), and Bob waits for it (`self.bob_request`)."""
         self.start_grid(has_slave)
         self.deploy(SESSION_SERVER)
         self.ann, self.bob = self.sessions("ann", "bob")
@@ -124,7 +124,7 @@ class SessionActivationTest(AllocationTest):
         wait_until(lambda: not is_alive(self.pid), "the server of the ended session has stopped")
 
     def test_each_allocation_gets_a_process_of_its_own(self) -> None:
-        self.allocate(has_slave=True)
+        self.start_and_allocate(has_slave=True)
         self.wait_state("a", State.Active, self.slave)
         self.assertEqual(self.ask("a.Hello", self.slave, property_name="Owner"), "ann")
         self.assertEqual(self.admin.getServerInfo("a").sessionId, "ann")
@@ -141,7 +141,7 @@ class SessionActivationTest(AllocationTest):
         self.assertIn("no session owns", self.start_failure("a"))
 
     def test_the_owner_keeps_its_server_through_an_update_a_stop_and_a_restart_of_the_node(self) -> None:
-        self.allocate()
+        self.start_and_allocate()
         self.ann.allocateObjectById(DESK)
         self.ann.releaseObject(DESK)
         self.sync(server_with("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
@@ -154,7 +154,7 @@ class SessionActivationTest(AllocationTest):
         self.bob.destroy()
 
     def test_the_next_session_never_gets_the_previous_process_from_a_suspended_node(self) -> None:
-        self.allocate()
+        self.start_and_allocate()
         self.node.suspend()
         self.ann.destroy()
         self.assert_refused(self.bob_request, "may still run for another session")
@@ -163,7 +163,7 @@ class SessionActivationTest(AllocationTest):
         self.wait_stopped()
 
     def test_a_restart_of_the_master_frees_everything(self) -> None:
-        self.allocate()
+        self.start_and_allocate()
         self.assertEqual(self.master.stop(), 0)
         self.assert_refused(self.bob_request, "shutting down")
         self.master.start()
@@ -171,7 +171,7 @@ class SessionActivationTest(AllocationTest):
         self.assertEqual(owner_of(self.sessions("eve")[0].allocateObjectByType(TYPE)), "eve")
 
     def test_the_same_user_gets_a_new_process_after_the_master_was_killed(self) -> None:
-        self.allocate()
+        self.start_and_allocate()
         self.master.kill()
         self.master.start()
         self.assertEqual(owner_of(self.sessions("ann")[0].allocateObjectById(SEAT)), "ann")
@@ -202,7 +202,7 @@ class SessionActivationTest(AllocationTest):
         self.assertIn("another master has taken over", raised.exception.reason)
 
     def test_a_promotion_frees_everything_and_the_old_master_ends_its_sessions(self) -> None:
-        self.allocate(has_slave=True)
+        self.start_and_allocate(has_slave=True)
         self.promote_slave()
         self.wait_stopped()
         self.assertEqual(owner_of(self.registry(self.slave).createSession("eve", "").allocateObjectById(SEAT)), "eve")

@@ -11,7 +11,7 @@ from support.grid import suspend
 from support.ice_client import IceGrid
 from support.node_test import IS_SANITIZED
 
-# A client that allocates `desk`, and then waits for `lamp`.
+# A client that allocates the object "desk", and then waits for "lamp". The test suspends it, and later kills it.
 VANISHING_CLIENT = """
 import sys, Ice
 from support.ice_client import IceGrid, communicator
@@ -41,7 +41,7 @@ class ScaleTest(AllocationTest):
         calls = [session.allocateObjectByIdAsync(SEAT) if number % 3 else session.allocateObjectByTypeAsync(TYPE)
                  for number, session in enumerate(sessions)]
         self.wait_metric("muster_allocations_waiting", 10000)
-        # A release fails unless its session holds the object, so this loop checks the order.
+        # A release fails unless its session holds the object, so this loop checks that the sessions get it in order.
         for release in [session.releaseObjectAsync(SEAT) for session in sessions]:
             release.result()
         self.assertEqual({granted(call).name for call in calls}, {"seat"})
@@ -58,7 +58,7 @@ class ScaleTest(AllocationTest):
         suspend(client)
         sessions[0].releaseObject(LAMP)
         for session in sessions:
-            with self.takes():  # at most IMMEDIATE_S
+            with self.takes():  # fails if the block takes more than a few seconds
                 session.releaseObject(session.allocateObjectByType(TYPE).ice_getIdentity())
         self.wait_metric('muster_sessions{kind="client"}', 1000)
         waiters = [self.waiting(sessions[1], identity) for identity in (DESK, LAMP)]
@@ -77,8 +77,8 @@ class ScaleTest(AllocationTest):
                     call.result()
 
         run_cycles(5000)
-        # A sanitizer keeps freed memory, so the size of the process proves nothing. The sanitizer itself reports leaks
-        # at exit.
+        # A sanitizer holds on to freed memory, so the master's size says nothing about leaks. In such a build, the
+        # sanitizer reports leaks when the master exits.
         if not IS_SANITIZED:
             before = self.master.anonymous_kb()
             run_cycles(100000)

@@ -1,4 +1,4 @@
-"""`muster app`, against a registry of muster and against icegridregistry."""
+"""Runs `muster app` against Muster's registry and against the stock one (Ice's own icegridregistry)."""
 
 import json
 import os
@@ -22,7 +22,7 @@ def server(name: str, exe: str = "run", colour: str = "red", content: str = "") 
 
 
 def to_comparable(value: Any) -> Any:
-    """Converts a descriptor to lists and dictionaries. Ice compares class instances by identity, not by value."""
+    """Converts a descriptor to lists and dictionaries, because `==` does not compare Ice class instances by value."""
     if isinstance(value, list):
         return [to_comparable(element) for element in value]
     if isinstance(value, dict):
@@ -39,7 +39,7 @@ class AppTest(unittest.TestCase):
             NodeGrid(self.is_stock, properties={"IceGrid.Registry.DefaultTemplates": DEFAULTS}))
 
     def write(self, name: str, *servers: str, head: str = "") -> str:
-        """Writes an application with one node, and returns the file's name. `head` is XML that precedes the node."""
+        """Writes an application with one node, and returns the file's name. `head` is XML to put before <node>."""
         Path(self.grid.directory, f"{name}.xml").write_text(
             f'<icegrid><application name="{name}">{head}<node name="n">\n{"".join(servers)}</node></application>'
             "</icegrid>")

@@ -1,4 +1,4 @@
-"""A `cluster_key` compiles only for messages that can be sent to other nodes. The compiler's errors say why."""
+"""A `cluster_key` compiles only for messages that can be sent to other nodes. Otherwise the error says why not."""
 
 import os
 import pathlib

@@ -14,7 +14,7 @@ from support.ice_client import IceGrid, communicator
 from support.objects import wait_active_slaves
 from support.ports import free_port
 
-STOCK = "icegridregistry"
+STOCK_REGISTRY = "icegridregistry"
 
 
 def run(*arguments, program=(MUSTER, "registry"), cwd=None):
@@ -54,7 +54,7 @@ class DirectoryTest(unittest.TestCase):
         return os.path.join(self.directory, name)
 
     def settings(self, **overrides):
-        """The properties of a master as arguments. The value None leaves a property out."""
+        """Command-line arguments that configure a master. In `overrides`, "__" means ".", and None omits a property."""
         properties = {
             "IceGrid.InstanceName": "ConfigGrid",
             "IceGrid.Registry.Client.Endpoints": f"tcp -h 127.0.0.1 -p {free_port()}",
@@ -67,7 +67,7 @@ class DirectoryTest(unittest.TestCase):
         return [f"--{name}={value}" for name, value in properties.items() if value is not None]
 
     def assert_refused(self, result, *parts):
-        """Expects exit code 1, no output, and one line on standard error that contains all parts."""
+        """Expects exit code 1, nothing on stdout, and one line on stderr that contains all `parts`."""
         self.assertEqual(result.returncode, 1, result.stderr)
         self.assertEqual(result.stdout, "")
         self.assertEqual(len(result.stderr.splitlines()), 1, result.stderr)
@@ -166,9 +166,9 @@ class BadValuesTest(DirectoryTest):
         encrypted_key = os.path.basename(Authority.encrypt(tls["IceSSL.KeyFile"], "right"))
         folder = os.path.dirname(tls["IceSSL.KeyFile"])
         tls.update({"IceSSL.KeyFile": encrypted_key, "IceSSL.DefaultDir": folder})
-        ping = ["--locator", "X/Locator:ssl -h 127.0.0.1 -p 1"]
+        ping_options = ["--locator", "X/Locator:ssl -h 127.0.0.1 -p 1"]
         for verb, arguments in (("registry", self.settings(**tls)),
-                                ("ping", [*ping, *(f"--{name}={value}" for name, value in tls.items())])):
+                                ("ping", [*ping_options, *(f"--{name}={value}" for name, value in tls.items())])):
             # A process in a new session has no terminal.
             result = subprocess.run([MUSTER, verb, *arguments], capture_output=True, text=True, timeout=PATIENCE_S,
                                     check=False, start_new_session=True, stdin=subprocess.DEVNULL)
@@ -238,7 +238,7 @@ IceGrid.Registry.ReplicaName=Replica1
 
 
 class SampleConfigurationTest(DirectoryTest):
-    """The two sample configurations of Ice's manual on replication, with free ports."""
+    """Runs the sample master and slave configurations from Ice's manual, with the ports replaced by free ones."""
 
     def start(self, name, text, *options):
         path = write(self.path(name), text)
@@ -251,7 +251,7 @@ class SampleConfigurationTest(DirectoryTest):
             registry.ice_ping()
             return IceGrid.RegistryPrx.checkedCast(registry)
 
-    def check_both(self, master_text, slave_text, *options):
+    def check_master_and_slave(self, master_text, slave_text, *options):
         ports = {"12000": str(free_port()), "12001": str(free_port())}
         for sample_port, port in ports.items():
             master_text = master_text.replace(f"-p {sample_port}", f"-p {port}")
@@ -272,10 +272,10 @@ class SampleConfigurationTest(DirectoryTest):
             wait_until(has_all_endpoints, "the slave's locator has the endpoints of both replicas")
 
     def test_both_work_with_endpoints_without_a_host(self):
-        self.check_both(MASTER_SAMPLE, SLAVE_SAMPLE)
+        self.check_master_and_slave(MASTER_SAMPLE, SLAVE_SAMPLE)
 
     def test_both_work_on_loopback(self):
-        self.check_both(MASTER_SAMPLE, SLAVE_SAMPLE, "--Ice.Default.Host=127.0.0.1")
+        self.check_master_and_slave(MASTER_SAMPLE, SLAVE_SAMPLE, "--Ice.Default.Host=127.0.0.1")
 
 
 class UserAccountsTest(DirectoryTest):
@@ -333,7 +333,7 @@ class CommandLineTest(DirectoryTest):
             self.assertIn(verb, result.stdout)
 
     def test_a_link_named_icegridregistry_is_the_registry(self):
-        link = self.path(STOCK)
+        link = self.path(STOCK_REGISTRY)
         os.symlink(MUSTER, link)
         self.assertEqual(run("--version", program=(link,)).stdout, run("--version").stdout)
         self.assert_refused(run(program=(link,)), "IceGrid.Registry.Client.Endpoints")
@@ -397,7 +397,7 @@ class CommandLineTest(DirectoryTest):
 
 
 class ExitStatusTest(DirectoryTest):
-    """The exit status is 0 for success, 1 for a failure and 2 for wrong usage. Failures print one line."""
+    """The exit status is 0 for success, 1 for a failure and 2 for wrong usage. Each error is one line on stderr."""
 
     def assert_exit(self, status, *arguments, error_text=""):
         with self.subTest(" ".join(arguments)):
@@ -474,7 +474,7 @@ class StockDatabaseTest(DirectoryTest):
         port = free_port()
         arguments = self.settings(IceGrid__Registry__LMDB__Path=self.path("stock"),
                                   IceGrid__Registry__Client__Endpoints=f"tcp -h 127.0.0.1 -p {port}")
-        with RunningRegistry(*arguments, program=(STOCK,), cwd=self.directory), \
+        with RunningRegistry(*arguments, program=(STOCK_REGISTRY,), cwd=self.directory), \
                 communicator(f"ConfigGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
             wait_until(lambda: client.getDefaultLocator().ice_ids(), "the stock registry answers")
         with open(os.path.join(self.path("stock"), "data.mdb"), "rb") as file:

@@ -29,10 +29,10 @@ def writing_to_pipe(path: Path, text: str) -> Iterator[None]:
 class DaemonCases:
     """The tests that run against both the registry and the node."""
 
-    verb: str
+    verb: str  # the subcommand of `muster`
     endpoints_property: str
-    data_property: str  # names the data directory
-    member: Member
+    data_property: str  # the property that sets the data directory
+    member: Member  # the daemon under test
 
     def setUp(self) -> None:
         self.grid = self.enterContext(NodeGrid())
@@ -48,9 +48,9 @@ class DaemonCases:
                 os.kill(pid, signal.SIGKILL)
 
     def command(self, *lines: str) -> list[str]:
-        """Writes these lines to a second configuration file, as Windows would (byte order mark, CRLF).
+        """Writes `lines` to the extra configuration file `self.file`, in Windows style (byte order mark, CRLF).
 
-        Returns the arguments of `muster` that start `self.member` with both files.
+        Returns the arguments of `muster` that start `self.member` with its usual configuration file and this one.
         """
         self.file.write_text("\r\n".join(lines), encoding="utf-8-sig")
         return [self.verb, f"--Ice.Config={self.member.write_configuration(self.member.configuration())},{self.file}"]
@@ -87,7 +87,8 @@ class DaemonCases:
                     if "level=info" not in line and "warning: numeric property" not in line]
         self.assertEqual(len(warnings), len(lines), warnings)
         for number, cause in enumerate(lines.values(), 1):
-            places = [f"{self.file} line {number}{end}" for end in ":)"]  # the number ends at ":" or ")"
+            # Match "line 1:" and "line 1)", but not "line 10".
+            places = [f"{self.file} line {number}{end}" for end in ":)"]
             self.assertIn(cause, "".join(line for line in warnings if any(place in line for place in places)))
         self.assertNotIn("secret", self.errors.read_text())
 
