@@ -33,11 +33,11 @@ def dev(*arguments, **environment):
 
 
 class Run(Program):
-    """`./dev run` with these options, in a terminal of its own."""
+    """A running `./dev run`, in a terminal of its own."""
 
     def __init__(self, *options):
         keyboard, terminal = pty.openpty()
-        # If this test runs in the background, it inherits an ignored SIGINT. A shell cannot reset that, but `env` can.
+        # If this test runs in the background, SIGINT is ignored. A script cannot re-enable the signal, but `env` can.
         super().__init__("env", "--default-signal=INT", os.path.join(SOURCES, "dev"), "run", *options, stdin=terminal,
                          start_new_session=True, env=ENVIRONMENT)
         os.close(terminal)
@@ -51,10 +51,10 @@ class Run(Program):
         super().__exit__(*exception)
 
     def wait_ready(self):
-        self.wait_line(r"^  3\. ")  # the last suggestion
+        self.wait_line(r"^  3\. ")  # Once ready, ./dev prints three numbered suggestions of what to try.
         return self
 
-    def suggestions(self):
+    def suggestion_numbers(self):
         return [match[1] for line in self.lines if (match := re.match(r"  (\d)\. ", line))]
 
     def run_suggestion(self, number: int) -> str:
@@ -85,11 +85,11 @@ class DevTest(unittest.TestCase):
 
 
 class RunTest(DevTest):
-    def add(self, locator, name):
+    def add_object(self, locator, name):
         with communicator(locator) as client, admin_session(client, "MusterGrid") as admin:
             admin.addObjectWithType(client.stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Test::Object")
 
-    def find(self, port, name):
+    def find_object(self, port, name):
         with communicator(f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
@@ -100,10 +100,10 @@ class RunTest(DevTest):
         with Run(*options) as run:
             run.wait_ready()
             self.assertEqual(run.locators(), [locator])
-            self.assertEqual(run.suggestions(), ["1", "2", "3"])
-            self.add(locator, "kept")
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
+            self.add_object(locator, "kept")
             for port in (first_port, first_port + 1):
-                self.assertIsNotNone(self.find(port, "kept"))
+                self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
         for port, name in ((first_port, "master"), (first_port + 1, "slave-1")):
             self.assertFalse(is_listening(port))
@@ -111,21 +111,21 @@ class RunTest(DevTest):
         with Run(*options) as run:
             run.wait_ready()
             for port in (first_port, first_port + 1):
-                self.assertIsNotNone(self.find(port, "kept"))
+                self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
 
     def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
         first_port = free_ports(2)
         with Run("--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
-            self.add(run.locators()[0], "kept")
+            self.add_object(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
             old_pid = re.fullmatch(greeting + r"active \(pid = \1, enabled\)\n", run.run_suggestion(1))[1]
             new_pid = re.fullmatch(greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
-            self.assertIsNotNone(self.find(first_port + 1, "kept"))
+            self.assertIsNotNone(self.find_object(first_port + 1, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_alive(int(new_pid)))
 
@@ -134,7 +134,7 @@ class RunTest(DevTest):
         with Run("--replicas", "1", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}"])
-            self.assertEqual(run.suggestions(), ["1", "2", "3"])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
             self.assertFalse([line for line in run.lines if "slave" in line or "kill" in line])
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_listening(first_port))
@@ -145,7 +145,7 @@ class ClusterTest(DevTest):
         first_port = free_ports(3)
         with Run("--cluster", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
-            self.assertEqual(run.suggestions(), ["1", "2", "3"])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
             for node in "abc":
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* b/user/till-b\S* c/user/till-c\S*\] ")
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* c/user/till-c\S*\] ")
@@ -163,7 +163,7 @@ class ClusterTest(DevTest):
 
 
 class RefusalTest(DevTest):
-    def assert_one_line(self, result, code, *words):
+    def assert_refused(self, result, code, *words):
         self.assertEqual((result.returncode, result.stdout), (code, ""), result.stderr)
         self.assertEqual(len(result.stderr.splitlines()), 1, result.stderr)
         for word in words:
@@ -176,7 +176,7 @@ class RefusalTest(DevTest):
                         ["--cluster", "--nodes", "1"], ["--cluster", "--replicas", "2"], ["--wrong"]):
             with self.subTest(options=options):
                 bad_option = options[-2] if len(options) > 1 and not options[-1].startswith("--") else options[-1]
-                self.assert_one_line(dev("run", "--data", self.data, *options), 2, bad_option, "./dev run --help")
+                self.assert_refused(dev("run", "--data", self.data, *options), 2, bad_option, "./dev run --help")
 
     def test_a_port_in_use_is_named_before_anything_starts(self):
         for options in ([], ["--cluster"]):
@@ -184,20 +184,20 @@ class RefusalTest(DevTest):
                 first_port = free_ports(2)
                 listener.bind(("127.0.0.1", first_port + 1))
                 listener.listen()
-                self.assert_one_line(dev("run", *options, "--data", self.data, "--port", str(first_port)), 1,
-                                     f"port {first_port + 1} on 127.0.0.1 is in use", "--port P")
+                self.assert_refused(dev("run", *options, "--data", self.data, "--port", str(first_port)), 1,
+                                    f"port {first_port + 1} on 127.0.0.1 is in use", "--port P")
 
     def test_a_folder_without_the_programs_is_named(self):
         first_port = str(free_ports(3))
         for options in ([], ["--cluster"]):
             result = dev("run", *options, "--data", self.data, "--port", first_port, MUSTER_BIN=self.data)
-            self.assert_one_line(result, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
+            self.assert_refused(result, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
 
 
 class ListsTest(unittest.TestCase):
-    """./dev lists the examples to build and the scripts to check, and these lists must be complete.
+    """./dev has a list of examples to build and a list of scripts for shellcheck. Both must be complete.
 
-    The tests read ./dev, because running it would build the project.
+    The tests read the source of ./dev, because running it would build the project.
     """
 
     sources = pathlib.Path(SOURCES)

@@ -1,4 +1,4 @@
-"""Clients and slaves without a configured locator. They find the locator with the stock plug-in IceLocatorDiscovery, or
+"""Clients and slaves without a configured locator. They find the locator with Ice's plug-in IceLocatorDiscovery, or
 by asking `Ice/LocatorFinder` at the address of any replica."""
 
 import os
@@ -26,7 +26,7 @@ class DiscoveryTest(unittest.TestCase):
         }))
 
     def plug_in_properties(self, **overrides):
-        """The properties of a process that searches for its locator, only on loopback and at this test's port."""
+        """Properties that make a process search for its locator by multicast, on loopback and at this test's port."""
         return {
             "Ice.Plugin.IceLocatorDiscovery": "1",
             "IceLocatorDiscovery.Address": ADDRESS,
@@ -64,7 +64,7 @@ class DiscoveryTest(unittest.TestCase):
 
     def test_icegridadmin_finds_the_grid(self):
         add(self.grid.add("Master").start(), "found")
-        # icegridadmin contains the plug-in, but uses other names for the plug-in's properties.
+        # icegridadmin has IceLocatorDiscovery built in, and configures it from IceGridAdmin.Discovery.*.
         result = subprocess.run(
             ["icegridadmin", f"--IceGridAdmin.Discovery.Address={ADDRESS}",
              f"--IceGridAdmin.Discovery.Port={self.port}", "--IceGridAdmin.Discovery.Interface=127.0.0.1",
@@ -114,7 +114,7 @@ class DiscoveryTest(unittest.TestCase):
         wait_active_slaves(master, 1)
         master.kill()
         slave.wait_phase("searching")
-        # The slave's plug-in finds only the slave itself. The slave learns the new ports when the master contacts it.
+        # Discovery leads the slave only to itself. It learns the new ports when the restarted master contacts it.
         master.client_port = free_port()
         master.start()
         wait_active_slaves(master, 1)
@@ -135,12 +135,12 @@ class FinderTest(unittest.TestCase):
                 finder = Ice.LocatorFinderPrx.uncheckedCast(
                     client.stringToProxy(f"Ice/LocatorFinder:{replica.client_endpoint}"))
 
-                def complete_locator(finder=finder):
+                def locator_if_complete(finder=finder):
                     locator = finder.getLocator()
                     return len(locator.ice_getEndpoints()) == 2 and locator
-                locator = wait_until(complete_locator, "the locator has both replicas")
+                locator = wait_until(locator_if_complete, "the locator has both replicas")
                 self.assertEqual(locator.ice_getIdentity(), Ice.stringToIdentity(f"{INSTANCE}/Locator"))
-                # The replica that answers comes first.
+                # Each replica puts its own endpoint first.
                 self.assertEqual(locator.ice_getEndpoints()[0].getInfo().port, replica.client_port)
 
     def test_icegridadmin_needs_only_host_and_port(self):

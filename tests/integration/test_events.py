@@ -1,4 +1,4 @@
-"""The event log, and `muster events`."""
+"""A replica's event log, which records who changed what, and the command `muster events`, which prints it."""
 
 import json
 import subprocess
@@ -150,18 +150,18 @@ class EventLogTest(NodeTest):
         file = Path(master.database, "events-3.log")
         file.touch()
         with Program(MUSTER, "events", master.database, "--follow", "--json") as follower:
-            def record(name: str) -> None:
+            def add_and_await_event(name: str) -> None:
                 self.add_object(name)
                 wait_until(lambda: json.loads(follower.lines[-1])["subject"] == name, f"the follower shows {name}")
 
-            record("long" * 20)
+            add_and_await_event("long" * 20)
             file.write_text("")
-            record("truncated")
+            add_and_await_event("truncated")
             for name in ("deleted", "again"):
                 master.stop()
                 next(Path(master.database).glob("events-*")).unlink()
                 master.start()
-                record(name)
+                add_and_await_event(name)
             self.assertEqual((len(follower.lines), follower.errors), (4, []))
 
     def test_since_selects_by_time_and_an_incomplete_line_damages_no_other(self) -> None:

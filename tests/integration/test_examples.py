@@ -15,7 +15,7 @@ PROGRAMS = os.environ["MUSTER_CLIENTS"]
 
 class ExampleTest(unittest.TestCase):
     def start(self, example, *arguments, name, seed=None):
-        """Starts a node and waits until it listens. The result's attribute `address` is the node's endpoint."""
+        """Starts an example and waits until it listens. Returns the program, with its endpoint in `address`."""
         command = [os.path.join(PROGRAMS, f"example-{example}"), *arguments, "--name", name]
         program = self.enterContext(Program(*command, *(["--seed", seed] if seed else [])))
         program.address = program.wait_line(f"^{name} listens: (.+)$")[1]
@@ -52,8 +52,9 @@ class CachesTest(ExampleTest):
         anna = self.start("caches", "serve", name="anna")
         bert = self.start("caches", "serve", name="bert", seed=anna.address)
         carl, dora = clients = [self.start("caches", "use", name=name, seed=anna.address) for name in ("carl", "dora")]
-        # "?" counts the caches, and "!" clears them. `write_line` returns None, so each poll asks and then checks.
+        # On the input "?" a client prints the number of caches, and on "!" it clears them.
         for client in clients:
+            # `write_line` returns None, so `or` always evaluates its right side.
             wait_until(lambda: client.write_line("?") or "2 caches, 2 subscribed" in client.lines,
                        "both caches are found")
         carl.write_line("apple")
@@ -83,7 +84,7 @@ class WorkersTest(ExampleTest):
     def test_the_jobs_of_a_lost_worker_are_done_by_others(self):
         anna = self.start("workers", "work", name="anna")
         bert = self.start("workers", "work", name="bert", seed=anna.address)
-        # There are so many jobs that the worker is killed before all are done.
+        # With 5000 jobs, some are still unfinished when the test kills bert.
         boss = self.start("workers", "boss", "2", "5000", name="carl", seed=anna.address)
         boss.wait_line(" by bert$")
         bert.kill()
@@ -152,7 +153,7 @@ class CartsTest(ExampleTest):
 
 
 class OperatorTest(ExampleTest):
-    """An operator inspects the examples' cluster with the console, which does not know their message types."""
+    """The console, `muster receptionist`, inspects an example without knowing the example's message types."""
 
     def test_a_console_shows_the_services_of_programs_and_when_they_end(self):
         anna = self.start("hello", "offer", name="anna")

@@ -1,4 +1,4 @@
-"""A stock grid and a Muster grid expand one application to the same descriptors and configuration files."""
+"""Stock IceGrid and Muster expand an application's templates and variables to the same descriptors and files."""
 
 import re
 import unittest
@@ -66,7 +66,7 @@ APPLICATION = r"""<icegrid><application name="app">
 
 
 def expansion(is_stock: bool) -> dict[str, str]:
-    """Descriptors, proxies and configuration files as text, without the grid's own paths and ports."""
+    """Deploys APPLICATION. Returns its descriptors, proxies and configuration files, with paths and ports masked."""
     with NodeGrid(is_stock) as grid:
         grid.add("Master").start()
         node = grid.add_node("node1").start()

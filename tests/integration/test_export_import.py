@@ -1,4 +1,4 @@
-"""`muster db export` and `muster db import`: moving data as text, and from and to the stock IceGrid registry."""
+"""`muster db export` and `muster db import`: transfers as JSON text, and transfers to and from stock IceGrid."""
 
 import json
 import unittest
@@ -48,8 +48,8 @@ class StockTest(TransferTest):
         self.stock = self.stock_grid.add("Master").start(**{"IceGrid.Registry.DefaultTemplates": DEFAULTS})
         self.stock_grid.icegridadmin(f"application add -n {EVERYTHING_XML}")
         client, admin = self.stock_grid.client(), self.stock_grid.admin()
-        # An export is sorted by name, so an import meets application "a", which uses a replica group, before "z", which
-        # defines that group.
+        # Application "a" uses a replica group that "z" defines. An export is sorted by name, so an import reads "a"
+        # before the group is defined.
         admin.addApplication(descriptors.application("z", [descriptors.group()]))
         admin.addApplication(descriptors.application("a", node=[descriptors.member("moved")]))
         for proxy in ('"é/a b" -f x -o -e 1.0:udp -h "::1" -p 1', "b@single", "c:opaque -t 99 -v AAAA",
@@ -85,7 +85,8 @@ class StockTest(TransferTest):
         muster("db", "export", "--icegriddb", self.master.database, self.file)
         self.stock.database = str(self.stock_grid.scratch)
         run("icegriddb", "--import", self.file, "--dbpath", self.stock.database).check_returncode()
-        # icegriddb builds no index of replica groups. The stock master gets it by copying a slave's database.
+        # `icegriddb --import` leaves out the index of replica groups, but a stock slave builds that index. So start a
+        # slave, and let the stock master copy the slave's database.
         self.stock.start()
         slave = self.stock_grid.add("slave").start()
         self.assertEqual(content(slave), before)
@@ -178,7 +179,7 @@ class TextTest(TransferTest):
         header = b"\x07IceGrid" + (30708).to_bytes(4, "little")  # Ice 3.7.8
         self.file.write_bytes(header + bytes(5) + b"more")
         self.assertIn("is damaged", muster("db", "import", self.file, self.master.database, status=1))
-        # The next case makes a memory allocation fail, and a sanitizer would then end the process.
+        # The next file announces a list of 2**30 entries. Allocating it fails, which is fatal under a sanitizer.
         if not IS_SANITIZED:
             self.file.write_bytes(header + b"\x00\xff" + (2**30).to_bytes(4, "little"))
             result = run("prlimit", f"--as={2**32}", MUSTER, "db", "import", self.file, self.master.database)

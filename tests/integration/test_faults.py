@@ -18,11 +18,9 @@ from support.objects import (TYPE, Stream, add, administration, dummy_proxy, dur
                              wait_active_slaves)
 from test_stock_cpp import Pinger
 
-# The master waits for a slave for at most Muster.Registry.ReplicationTimeout, which is 2 s. ONE_WAIT_S is the time
-# limit for a call that waits for one such timeout. NO_WAIT_S is the limit for a call that waits for no timeout, and so
-# normally takes milliseconds.
-ONE_WAIT_S = 4
-NO_WAIT_S = 1
+# The master waits for a silent slave until Muster.Registry.ReplicationTimeout expires, by default after 2 s.
+ONE_WAIT_S = 4  # the time limit for a call during which that timeout expires once
+NO_WAIT_S = 1  # the time limit for a call that waits for no silent slave
 
 
 class StoppedSlaveTest(unittest.TestCase):
@@ -146,9 +144,8 @@ class SilentConnectionTest(unittest.TestCase):
 
 
 class SilentPeersTest(unittest.TestCase):
-    # The time limit for the master's shutdown. It is well below the minute that Ice waits by default for a silent peer
-    # to close its connection.
-    END_S = 20
+    # By default Ice waits a minute for a silent peer to close its connection. The master must stop much sooner.
+    SHUTDOWN_LIMIT_S = 20
 
     def test_a_master_ends_despite_a_suspended_slave_and_client_and_answers_waiting_callers(self):
         with Grid(properties={"Muster.Registry.ReplicationTimeout": "60000"}) as grid:
@@ -162,7 +159,7 @@ class SilentPeersTest(unittest.TestCase):
                 try:
                     change = admin.addObjectWithTypeAsync(dummy_proxy(admin_client, "waiting"), TYPE)
                     wait_until(lambda: locate(master, "waiting"), "the change waits only for the slave")
-                    self.assertLess(duration_s(master.stop), self.END_S)
+                    self.assertLess(duration_s(master.stop), self.SHUTDOWN_LIMIT_S)
                 finally:
                     pinger.program.process.send_signal(signal.SIGCONT)
                 with self.assertRaises(IceGrid.DeploymentException) as raised:
@@ -192,10 +189,12 @@ class KilledMasterTest(unittest.TestCase):
 
 
 class FullMapTest(unittest.TestCase):
+    """The database fills LMDB's memory map."""
+
     SETTINGS = {
         "IceGrid.Registry.LMDB.MapSize": "1",
         "Muster.Registry.LMDB.MapSizeMax": "4",
-        # This percentage refers to about 3 MiB: the 4 MiB of MapSizeMax, minus the reserve for deletions.
+        # 50% of about 3 MiB: the registry reserves the rest of the 4 MiB so that deletions still succeed.
         "Muster.Registry.LMDB.MapWarnPercent": "50",
         "Ice.MessageSizeMax": "0",
         "Muster.Registry.Log.MaxBytes": "65536",
@@ -251,12 +250,12 @@ class FullMapTest(unittest.TestCase):
                     admin.addObjectWithType(self.big_proxy(client, number), TYPE)
                     number += 1
 
-                def warned_at_the_next_change():
+                def change_and_look_for_warning():
                     for adapter in ("A", "B"):
                         admin.updateObject(client.stringToProxy(f"big0@{adapter}"))
                     return "storage_filling" in master.log()
 
-                wait_until(warned_at_the_next_change, "the log warns")
+                wait_until(change_and_look_for_warning, "the log warns")
                 admin.addObjectWithType(self.big_proxy(client, number), TYPE)
 
     def test_a_full_map_is_still_full_and_intact_after_a_restart(self):
@@ -429,7 +428,7 @@ class BackupTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             copy = os.path.join(grid.directory, "copy")
             self.db("backup", master.database, copy)
-            # Make two changes: only with the second does the slave learn that the master has acknowledged the first.
+            # Make two changes. The second tells the slave that the master has reported the first as successful.
             for name in ("lost", "lost as well"):
                 add(master, name)
             master.kill()
@@ -437,8 +436,8 @@ class BackupTest(unittest.TestCase):
             shutil.rmtree(master.database)
             self.db("restore", copy, master.database)
             master.start()
-            # Give the restored master as many changes as the slave has. Their histories then differ only in the term,
-            # which the restore has raised.
+            # Give the restored master as many changes as the slave has, so that their serial numbers are equal. Only
+            # the term, which the restore has raised, then shows that their histories differ.
             for name in ("instead", "instead as well"):
                 add(master, name)
             slave.start(wait=False)
@@ -463,12 +462,12 @@ class BackupTest(unittest.TestCase):
     def test_a_restored_database_gets_the_owner_of_its_directory_or_of_the_parent(self):
         with Grid() as grid:
             master = grid.add("Master").start()
-            copy, service = (os.path.join(grid.directory, name) for name in ("copy", "service"))
+            copy, parent = (os.path.join(grid.directory, name) for name in ("copy", "service"))
             self.db("backup", master.database, copy)
-            os.mkdir(service)
+            os.mkdir(parent)
             owner, other_owner = (12345, 23456) if os.geteuid() == 0 else (os.geteuid(), os.geteuid())
-            os.chown(service, owner, -1)
-            new, existing = (os.path.join(service, name) for name in ("made", "there"))
+            os.chown(parent, owner, -1)
+            new, existing = (os.path.join(parent, name) for name in ("made", "there"))
             os.mkdir(existing)
             os.chown(existing, other_owner, -1)
             for restored, expected in ((new, owner), (existing, other_owner)):

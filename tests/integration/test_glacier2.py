@@ -1,4 +1,4 @@
-"""Clients and administrators that connect through a stock glacier2router."""
+"""Clients and administrators that connect through Ice's glacier2router."""
 
 import contextlib
 import os
@@ -15,7 +15,7 @@ from support.objects import TYPE, dummy_proxy, object_names, wait_active_slaves
 from support.ports import free_port
 from test_sessions import session_count
 
-# The registry's Slice files include only a part of Glacier2, so its Router interface is loaded here.
+# support.ice_client loads only a part of Glacier2's Slice files. Add the interface Glacier2::Router.
 Ice.loadSlice(f"-I{Ice.getSliceDir()} --all {Ice.getSliceDir()}/Glacier2/Router.ice")
 import Glacier2  # noqa: E402  pylint: disable=wrong-import-position
 
@@ -24,7 +24,7 @@ CLIENT_SESSIONS = {"IceGrid.Registry.SessionManager.Endpoints": "tcp -h 127.0.0.
 
 
 class Router:
-    """A stock router that uses this session manager."""
+    """A glacier2router process. `manager` names the registry's session manager that creates the sessions."""
 
     def __init__(self, grid, manager, protocol="tcp", **overrides):
         self.port = free_port()
@@ -48,7 +48,7 @@ class Router:
 
     @contextlib.contextmanager
     def session(self, session_type: type[Ice.ObjectPrx]) -> Iterator[Ice.ObjectPrx]:
-        """The session of a new client that knows only this router."""
+        """Connects a new client through this router, and yields the client's session."""
         with communicator(Ice__Default__Router=self.proxy, Ice__Override__CloseTimeout=100) as client:
             router_prx = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             yield session_type.uncheckedCast(router_prx.createSession("alice", "any"))
@@ -73,7 +73,7 @@ class RoutedTest(unittest.TestCase):
         wait_active_slaves(self.master, 1)
 
     def routed_client(self, router):
-        """A client that knows only the router."""
+        """A client that has no locator and sends all requests through the router."""
         return communicator(Ice__Default__Router=router.proxy)
 
     def session(self, client, session_type):

@@ -1,4 +1,5 @@
-"""Allocation through a stock glacier2router, and the filters that the registry sets there."""
+"""Clients allocate objects through a glacier2router. The registry sets the router's filters, which limit the objects
+that each client may call."""
 
 import signal
 import unittest
@@ -17,7 +18,7 @@ TARGETS = (QUERY, f"{INSTANCE}/Registry", "seat@a.Hello", "any@a.Hello", "desk@b
 
 
 def reachable(session: Ice.ObjectPrx) -> set[str]:
-    """The targets that the session's router lets its client call."""
+    """Pings each of TARGETS as the session's client. Returns those that the router lets through."""
     def is_reachable(target: str) -> bool:
         try:
             session.ice_getCommunicator().stringToProxy(target).ice_ping()

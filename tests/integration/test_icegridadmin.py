@@ -1,6 +1,6 @@
 """Runs each command that icegridadmin's help lists, against Muster and against stock IceGrid, and compares the answers.
 
-The result must match the table in docs/compatibility.md. MUSTER_REWRITE_EXPECTED=1 rewrites the table.
+docs/compatibility.md must list the differences in its table of commands. MUSTER_REWRITE_EXPECTED=1 rewrites that table.
 """
 
 import os
@@ -17,7 +17,7 @@ PAGE = HERE.parent.parent / "docs" / "compatibility.md"
 TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
 PROMPT = ">>> "
 
-# The commands, in the order in which they run. A command that begins with `!` must fail. `zz` is an unknown name.
+# The commands, in the order in which they run. A command that begins with `!` must fail. Nothing is named `zz`.
 SCRIPT = """
 application add commands.xml; !application add commands.xml; application list; application describe app
 !application describe zz; application diff commands.xml colour=blue; application diff -s commands.xml colour=blue
@@ -79,7 +79,7 @@ class IceGridAdminTest(unittest.TestCase):
                 for command in re.findall(rf"(?m)^{category} \w+", self.answer(grid, terminal, f"{category} help"))]
 
     def difference(self, step: str, ours: str, stock: str) -> str:
-        """Checks that two answers differ only in an allowed way. Returns the table's note about the difference."""
+        """Checks that two answers differ only in an allowed way. Describes the difference for docs/compatibility.md."""
         if ours != stock and step.startswith("!"):
             # The beginning of an error message depends on the exception's type, and must be the same in both answers.
             # The rest gives the reason, and may differ.
@@ -98,7 +98,7 @@ class IceGridAdminTest(unittest.TestCase):
             line = step.lstrip("!")
             answers = self.answer(*ours, line), self.answer(*stock, line)
             with self.subTest(line):
-                # Both must fail if the step begins with `!`, and otherwise neither.
+                # A step that begins with `!` must fail on both grids. Any other step must succeed on both.
                 self.assertEqual(["error:" in answer for answer in answers], [step != line] * 2, answers)
                 cases[next(name for name in cases if f"{line} ".startswith(f"{name} "))].append(
                     self.difference(step, *answers))
@@ -128,7 +128,7 @@ class IceGridAdminTest(unittest.TestCase):
         grid, terminal = self.open_terminal(is_stock=False)
         for command in "application add commands.xml", "server start a", "application update commands.xml colour=blue":
             self.assertEqual(self.answer(grid, terminal, command), "")
-        for follow_command, old_text, cause, new_text in [
+        for follow_command, old_text, trigger_command, new_text in [
             ("server show -f a log", "blue", f"application update {HERE}/descriptors/commands.xml colour=pink", "pink"),
             ("server show -f a stderr", "blue", "server stderr a news", "news"),
             ("node show -f node1 log", "event=serving", "server remove a", "event=server_data_erased"),
@@ -136,9 +136,9 @@ class IceGridAdminTest(unittest.TestCase):
         ]:
             terminal.type(follow_command + "\n")
             terminal.read_until(old_text)
-            grid.icegridadmin(cause)
+            grid.icegridadmin(trigger_command)
             terminal.read_until(new_text)
             # icegridadmin ignores an interrupt that arrives before it has begun to wait, so the test repeats Ctrl-C.
-            # `type` returns None.
+            # `terminal.type` returns None, so `or` always evaluates its right side.
             wait_until(lambda: terminal.type("\x03") or terminal.shows(PROMPT, 1), "the prompt is back")
             self.assertNotIn("error:", terminal.read_until(PROMPT))

@@ -10,7 +10,7 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # These test headers are installed, because users need them for their own tests.
 PUBLIC_TEST_HEADERS = {"actor/test_system.hpp"}
-# The headers that docs/reference.md named in the released build d0d1d53. Programs include them, so never remove one.
+# The headers that docs/reference.md named in the release (commit d0d1d53). Users include them, so never remove one.
 RELEASED_HEADERS = (
     "actor/actor.hpp", "actor/actor_address.hpp", "actor/actor_ref.hpp", "actor/actor_system.hpp",
     "actor/conflated_ref.hpp", "actor/dead_letters.hpp", "actor/message_name.hpp", "actor/spawn_options.hpp",
@@ -22,7 +22,7 @@ RELEASED_HEADERS = (
     "receptionist/receptionist.hpp", "receptionist/service_key.hpp", "runtime/join.hpp",
 )
 
-# Code that the examples in the headers' comments rely on; see EXAMPLE_CONTEXT.
+# Some headers have examples in their comments. These strings declare the names that the examples use.
 API = """struct api_message { static constexpr std::string_view message_name = "shop.api"; std::string path; };
 class api_actor : public muster::actor<api_message> { public: void receive(context&, api_message) override {} };
 """
@@ -49,8 +49,8 @@ using ticket_office = cart;
 void f(muster::actor_system& system, std::shared_ptr<muster::cluster::node> cluster, int database, std::string reply_to,
        muster::receptionist::handle services, muster::cluster_key<ticket_request> ticket_key) {
 """
-# Maps each header that has examples in its comments to the code that goes before and after those examples. The lines of
-# an example begin with "///     ".
+# For each header, the code to put before and after its examples so that they compile. In the header, the lines of an
+# example begin with "///     ".
 EXAMPLE_CONTEXT = {
     "placement/entities.hpp": (f"namespace p {{ {PLACEMENT}", "} }"),
     "placement/singleton.hpp": (f"namespace q {{ {PLACEMENT}", "} }"),
@@ -75,8 +75,8 @@ def reference_rows():
     """Yields the qualified names and the headers of each table row in docs/reference.md."""
     for row in re.findall(r"^\| *`.*", read(SOURCES, "docs", "reference.md"), re.MULTILINE):
         names, headers = (re.findall(r"`([^`]+)`", cell) for cell in row.split("|")[1:3])
-        # A name without a namespace is in the namespace of the row's first name. Only the receptionist's messages have
-        # rows with no namespace at all.
+        # An unqualified name is in the namespace of the row's first name. If the first name is unqualified too, the row
+        # lists messages of the receptionist.
         namespace = names[0].rpartition("::")[0] or "muster::receptionist"
         yield [f"muster::{name.removeprefix('muster::')}" if "::" in name else f"{namespace}::{name}"
                for name in names], headers
@@ -115,8 +115,8 @@ class InstallTest(unittest.TestCase):
 
     def test_names_in_the_reference_compile_against_the_installed_headers(self):
         text = ""
-        # The program uses each row's names right after including that row's headers, and includes muster.hpp only at
-        # the end. So muster.hpp cannot hide that a forwarding header, such as os/actor_pool.hpp, lacks its names.
+        # For each table row of docs/reference.md, include the row's headers and then use its names. Include muster.hpp
+        # only afterwards: it declares nearly all names, so the test would pass even if a row named the wrong header.
         for names, headers in reference_rows():
             text += "".join(f"#include <muster/{header}>\n" for header in headers)
             text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)
