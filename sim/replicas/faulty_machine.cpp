@@ -4,7 +4,7 @@
 
 namespace muster::sim::replicas {
 
-std::optional<result<void>> faulty_machine::fault_at(replication::serial number) {
+std::optional<result<void>> faulty_machine::injected_result(replication::serial number) {
   if (std::exchange(fails_next_, false)) {
     return result<void>{fail(errc::conflict, "the simulated state machine rejects change {}", number)};
   }
@@ -14,14 +14,14 @@ std::optional<result<void>> faulty_machine::fault_at(replication::serial number)
 
 result<void> faulty_machine::stage(replication::serial number, byte_view change,
                                    std::vector<replication::row_write>& rows) {
-  const auto fault = fault_at(number);
-  return fault ? *fault : catalog_.stage(number, change, rows);
+  const auto injected = injected_result(number);
+  return injected ? *injected : catalog_.stage(number, change, rows);
 }
 
 result<void> faulty_machine::stage_proposal(replication::serial number, bytes& change,
                                             std::vector<replication::row_write>& rows) {
-  const auto fault = fault_at(number);
-  return fault ? *fault : catalog_.stage_proposal(number, change, rows);
+  const auto injected = injected_result(number);
+  return injected ? *injected : catalog_.stage_proposal(number, change, rows);
 }
 
 }  // namespace muster::sim::replicas

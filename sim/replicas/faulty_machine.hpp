@@ -10,8 +10,8 @@
 
 namespace muster::sim::replicas {
 
-/// The catalog's state machine with two faults that can be switched on. It can refuse the next change. It can also
-/// accept changes without applying them, which is a deliberate defect that the simulation must detect.
+/// Wraps the catalog's state machine and injects two kinds of fault on request. It can refuse the next change. It can
+/// also accept changes without applying them; this is a deliberate defect that the simulation must detect.
 class faulty_machine final : public replication::state_machine {
  public:
   [[nodiscard]] registry::catalog_machine& catalog() noexcept { return catalog_; }
@@ -34,12 +34,12 @@ class faulty_machine final : public replication::state_machine {
   void install(std::unique_ptr<replication::snapshot_sink> sink) override { catalog_.install(std::move(sink)); }
 
  private:
-  /// The result to return for this change if a fault hits it; nothing if the change is to be applied normally.
-  [[nodiscard]] std::optional<result<void>> fault_at(replication::serial number);
+  /// Returns an error to refuse change `number`, success to skip it, or nullopt to let `catalog_` stage it.
+  [[nodiscard]] std::optional<result<void>> injected_result(replication::serial number);
 
   registry::catalog_machine catalog_;
   bool fails_next_{false};
-  prng* skip_random_{nullptr};
+  prng* skip_random_{nullptr};  ///< decides which changes are skipped; null until `skip_changes` is called
 };
 
 }  // namespace muster::sim::replicas

@@ -15,8 +15,8 @@
 namespace muster::sim::replicas {
 
 /// Records every change that ever became durable on any machine, by its position (term id, serial), and computes the
-/// state after each change independently of the replicas. It forgets nothing, so the content of any replica can be
-/// compared with it at any time.
+/// state after each change independently of the replicas. The ledger keeps all records, so the checker can compare
+/// any replica with it at any time.
 class ledger {
  public:
   struct position {
@@ -28,8 +28,8 @@ class ledger {
   struct record {
     instant durable_at{};  ///< when the change first became durable on a machine
     replication::shared_bytes change;
-    catalog::state state;          ///< after the change
-    std::uint64_t rows_digest{0};  ///< the digest of the rows of `state`, as first found on a disk
+    catalog::state state;          ///< the catalog after the change
+    std::uint64_t rows_digest{0};  ///< the hash of all rows of the first disk whose history ended at this change
     bool has_rows_digest{false};
     bool confirmed{false};  ///< a caller was told that this change has succeeded
   };
@@ -42,11 +42,11 @@ class ledger {
   [[nodiscard]] record* find(const position& key);
   [[nodiscard]] const record* find(const position& key) const;
 
-  /// Records change `number`, which `writer` is the first to hold. Returns a description of the error, if any.
+  /// Records change `number`. `writer` is the first machine that has it on disk. Returns an error message, or "".
   [[nodiscard]] std::string add(node_index writer, const replication::history& history, std::uint64_t number,
                                 const replication::shared_bytes& change, instant now);
 
-  /// Records the machine that serves as master of a term. False if another machine already does.
+  /// Records `master` as the master of `term`. Returns false if another machine is already recorded for that term.
   [[nodiscard]] bool claim_term(const uuid& term, node_index master);
 
   [[nodiscard]] bool holds_change(byte_view change) const;

@@ -38,25 +38,27 @@ std::set<std::pair<std::string, std::string>> objects_of(const IceGrid::Applicat
 void model::apply(const catalog::change& change) {
   std::visit(
       overloaded{
-          [&](const catalog::add_object& step) { objects_[identity_of(step.proxy)] = content_of(step.proxy); },
-          [&](const catalog::update_object& step) { objects_[identity_of(step.proxy)] = content_of(step.proxy); },
+          [&](const catalog::add_object& step) { object_proxies_[identity_of(step.proxy)] = content_of(step.proxy); },
+          [&](const catalog::update_object& step) {
+            object_proxies_[identity_of(step.proxy)] = content_of(step.proxy);
+          },
           [&](const catalog::remove_object& step) {
-            objects_.erase({step.id.name, step.id.category});
+            object_proxies_.erase({step.id.name, step.id.category});
           },
           [&](const catalog::set_adapter& step) {
-            adapters_[step.id] = content_of(step.proxy);
+            adapter_proxies_[step.id] = content_of(step.proxy);
             groups_of_adapters_[step.id] = step.replica_group;
           },
           [&](const catalog::unset_adapter& step) {
-            adapters_.erase(step.id);
+            adapter_proxies_.erase(step.id);
             groups_of_adapters_.erase(step.id);
           },
           [&](const catalog::remove_adapter& step) {
-            if (adapters_.erase(step.id) != 0) {
+            if (adapter_proxies_.erase(step.id) != 0) {
               groups_of_adapters_.erase(step.id);
               return;
             }
-            // Otherwise the id names a replica group.
+            // No adapter has this id, so it names a replica group. Its adapters stay, without a group.
             for (auto& [adapter, group] : groups_of_adapters_) {
               if (group == step.id) group.clear();
             }
@@ -84,12 +86,12 @@ std::string model::compare(const catalog::state& actual) const {
       }
     }
   }
-  for (const auto& [id, proxy] : objects_) {
+  for (const auto& [id, proxy] : object_proxies_) {
     const auto* found = actual.find_object({id.first, id.second});
     if (found == nullptr) return fmt::format("object \"{}\" is missing", id.first);
     if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("object \"{}\" has the wrong proxy", id.first);
   }
-  for (const auto& [id, proxy] : adapters_) {
+  for (const auto& [id, proxy] : adapter_proxies_) {
     const auto* found = actual.find_adapter(id);
     if (found == nullptr) return fmt::format("adapter \"{}\" is missing", id);
     if (!std::ranges::equal(found->proxy(), proxy)) return fmt::format("adapter \"{}\" has the wrong proxy", id);
@@ -97,12 +99,13 @@ std::string model::compare(const catalog::state& actual) const {
       return fmt::format("adapter \"{}\" is in the wrong replica group", id);
     }
   }
-  // All expected entries exist, so equal numbers mean that there are no others.
-  if (actual.objects().size() != objects_.size() + deployed_objects) {
-    return fmt::format("{} objects, but {} are expected", actual.objects().size(), objects_.size() + deployed_objects);
+  // All expected entries exist, so `actual` has no extra entries if the counts are equal.
+  if (actual.objects().size() != object_proxies_.size() + deployed_objects) {
+    return fmt::format("{} objects, but {} are expected", actual.objects().size(),
+                       object_proxies_.size() + deployed_objects);
   }
-  if (actual.adapters().size() != adapters_.size()) {
-    return fmt::format("{} adapters, but {} are expected", actual.adapters().size(), adapters_.size());
+  if (actual.adapters().size() != adapter_proxies_.size()) {
+    return fmt::format("{} adapters, but {} are expected", actual.adapters().size(), adapter_proxies_.size());
   }
   if (actual.applications().size() != applications_.size()) {
     return fmt::format("{} applications, but {} are expected", actual.applications().size(), applications_.size());

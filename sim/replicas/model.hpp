@@ -11,19 +11,19 @@
 namespace muster::sim::replicas {
 
 /// A second, minimal implementation of the catalog: the objects, adapters and applications after a sequence of
-/// successful changes. It shares no code with `catalog::apply`, so it detects entries that reappear or are missing,
-/// whatever the cause.
+/// successful changes. It shares no code with `catalog::apply`, so a comparison with it also reveals bugs in that
+/// function, such as a lost entry or a removed entry that reappears.
 class model {
  public:
   void apply(const catalog::change& change);
-  /// Describes the first difference; empty if there is none.
+  /// Describes the first difference between the model and `actual`; empty if there is none.
   [[nodiscard]] std::string compare(const catalog::state& actual) const;
 
  private:
-  using identity = std::pair<std::string, std::string>;
+  using identity = std::pair<std::string, std::string>;  ///< name and category
 
-  std::map<identity, bytes> objects_;
-  std::map<std::string, bytes, std::less<>> adapters_;
+  std::map<identity, bytes> object_proxies_;
+  std::map<std::string, bytes, std::less<>> adapter_proxies_;
   std::map<std::string, std::string, std::less<>> groups_of_adapters_;
   std::map<std::string, std::set<identity>, std::less<>> applications_;  ///< each application's objects
 };

@@ -55,16 +55,16 @@ node_index network::far_end(peer_id peer) const {
 void network::send(peer_id to, bytes content) {
   const end_id near = end_id_of(to);
   const end_id far{near.index, 1 - near.side};
-  connection& link = connections_[near.index];
-  if (link.is_broken) return;
+  connection& conn = connections_[near.index];
+  if (conn.is_broken) return;
   if (options_.style == style::streams) {
-    end& receiving = link.ends[far.side];
+    end& receiving = conn.ends[far.side];
     receiving.in_flight.push_back(std::move(content));
     receiving.last_arrival = std::max(receiving.last_arrival, clock_.now() + links_.delay());
     clock_.at(receiving.last_arrival, [this, far] { deliver_from_stream(far); });
     return;
   }
-  const bool is_cut = links_.is_cut(link.ends[near.side].node, link.ends[far.side].node);
+  const bool is_cut = links_.is_cut(conn.ends[near.side].node, conn.ends[far.side].node);
   if (is_cut || links_.should_drop()) return;
   if (links_.should_duplicate()) {
     clock_.after(links_.delay(), [this, far, copy = content]() mutable { deliver(far, std::move(copy)); });
@@ -123,8 +123,8 @@ void network::break_connection(std::size_t index) {
 void network::report_disconnect(const end_id& receiver_end, int attempts) {
   end& end = connections_[receiver_end.index].ends[receiver_end.side];
   if (end.knows_broken || end.process_id == 0 || end.process_id != process_ids_[end.node]) return;
-  // While the network is cut, this end cannot learn that the connection has broken. It learns that when the cut heals,
-  // or when the connection times out after 20 attempts.
+  // A cut also blocks the news that the connection has broken, so try again later. After 20 attempts, report the
+  // disconnect despite the cut, as a timeout would.
   if (links_.is_cut(connections_[receiver_end.index].ends[1 - receiver_end.side].node, end.node) && attempts < 20) {
     clock_.after(std::chrono::milliseconds{500},
                  [this, receiver_end, attempts] { report_disconnect(receiver_end, attempts + 1); });

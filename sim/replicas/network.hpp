@@ -16,8 +16,8 @@ namespace muster::sim::replicas {
 
 using replication::peer_id;
 
-/// The network between the machines. It delays, loses, duplicates and reorders messages, and it can be cut in either
-/// direction. After a delay it reports that the process at the other end of a connection has ended.
+/// The network between the machines. It delays, loses, duplicates and reorders messages, and each direction of a link
+/// can be cut separately. When a process ends, the network tells the peers of that process after a delay.
 class network {
  public:
   /// Receives the messages for running processes.
@@ -30,15 +30,15 @@ class network {
 
   enum class style : std::uint8_t {
     datagrams,  ///< messages are independent: they may be lost, duplicated and reordered
-    streams,    ///< like TCP: messages arrive in order, and a cut delays them until the connection breaks
+    streams,    ///< like TCP: messages arrive in order, and wait during a cut until it heals or the connection breaks
   };
 
   struct options {
     std::size_t nodes{0};
     network::style style{network::style::datagrams};
-    /// The chance, in percent, that the peers of a process learn that it has ended. Otherwise they notice only silence.
+    /// The chance, in percent, that a process is told when its connection breaks. Otherwise it notices only silence.
     std::uint32_t disconnects_reported_percent{100};
-    /// A stream breaks after a cut of this length.
+    /// A stream breaks when a cut has held up its messages for this long.
     duration stalled_stream_timeout{std::chrono::seconds{8}};
   };
 
@@ -53,16 +53,17 @@ class network {
   [[nodiscard]] bool is_open(peer_id peer) const;
   /// The machine at the other end.
   [[nodiscard]] node_index far_end(peer_id peer) const;
-  /// `to` is the sender's own id for the connection; each end has a different one.
+  /// `to` is the sender's id for the connection. The receiver knows the same connection by another id.
   void send(peer_id to, bytes content);
 
   [[nodiscard]] sim::links& links() noexcept { return links_; }
   /// Resets a random open connection, if there is one.
   void break_random_connection();
-  /// From now on, the other ends always learn that a process has ended.
+  /// From now on, tells the processes about every broken connection, including those that broke earlier.
   void always_report_disconnects();
 
  private:
+  /// One end of a connection.
   struct end {
     node_index node{0};
     std::uint64_t process_id{0};  ///< 0 until a process accepts the connection
@@ -79,7 +80,7 @@ class network {
 
   struct end_id {
     std::size_t index;  ///< in `connections_`
-    std::size_t side;
+    std::size_t side;   ///< in `connection::ends`
   };
   [[nodiscard]] static end_id end_id_of(peer_id peer) noexcept;
   [[nodiscard]] static peer_id peer_id_of(const end_id& location) noexcept {

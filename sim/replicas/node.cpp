@@ -62,12 +62,13 @@ struct node::process {
 
   std::uint64_t id;
   prng random;
-  faulty_machine machine;
+  faulty_machine state_machine;
   std::unique_ptr<replication::replica> replica;
 
-  // The process's clock shows `origin` at the instant `start_time`, and runs too fast by `drift_ppm`.
+  // The process's clock shows `local_start_time` when the simulation's clock shows `start_time`. It runs too fast by
+  // `drift_ppm` parts per million, or too slow if that is negative.
   instant start_time{};
-  instant origin{};
+  instant local_start_time{};
   std::int64_t drift_ppm{0};
 
   std::vector<std::function<void(process&)>> inbox;
@@ -77,9 +78,9 @@ struct node::process {
 
   bool is_committing{false};
   std::optional<result<void>> commit_outcome;  ///< passed to the replica when the commit's duration has elapsed
-  bool commit_due{false};                      ///< the commit's duration elapsed while the process was paused
+  bool commit_ended_in_pause{false};
   durable_step committed_step;
-  replication::commit torn_step;  ///< only for `sabotage::tears_commits`
+  replication::commit commit_to_tear;  ///< only for `sabotage::tears_commits`
 
   std::uint64_t messages_sent{0};
   std::map<peer_id, replication::frame_assembly> assemblies;
@@ -103,12 +104,12 @@ const replication::replica* node::replica() const noexcept { return process_ ? p
 
 const catalog::state& node::published() const {
   MUSTER_INVARIANT(process_, "only a process has a published state");
-  return process_->machine.catalog().published();
+  return process_->state_machine.catalog().published();
 }
 
 instant node::local_now() const {
   const duration elapsed = world_.clock.now() - process_->start_time;
-  return process_->origin + elapsed + elapsed / 1'000'000 * process_->drift_ppm;
+  return process_->local_start_time + elapsed + elapsed / 1'000'000 * process_->drift_ppm;
 }
 
 void node::start(const start_options& options) {
@@ -118,7 +119,7 @@ void node::start(const start_options& options) {
   process_ = std::make_unique<process>(++last_process_id_, world_.random());
   process& proc = *process_;
   proc.start_time = world_.clock.now();
-  proc.origin = instant{} + std::chrono::seconds{static_cast<std::int64_t>(proc.random.below(1'000'000))};
+  proc.local_start_time = instant{} + std::chrono::seconds{static_cast<std::int64_t>(proc.random.below(1'000'000))};
   if (const auto drift_max = static_cast<std::uint64_t>(world_.settings.clock_drift_ppm_max); drift_max != 0) {
     proc.drift_ppm =
         static_cast<std::int64_t>(proc.random.below(2 * drift_max + 1)) - static_cast<std::int64_t>(drift_max);
@@ -128,15 +129,15 @@ void node::start(const start_options& options) {
   world_.net.process_started(index_);
 
   replication::stored_state stored;
-  state_loader visitor{stored, proc.machine.catalog()};
+  state_loader visitor{stored, proc.state_machine.catalog()};
   result<void> loaded = disk_.load(visitor);
-  if (loaded) loaded = proc.machine.catalog().finish_load();
+  if (loaded) loaded = proc.state_machine.catalog().finish_load();
   if (!loaded) {
     world_.observer.on_violation(fmt::format("the database of {} cannot be opened: {}", name_, loaded.error().message));
     return;
   }
   if (has_defect(sabotage::slave_skips_changes) && options.role == replication::role::slave) {
-    proc.machine.skip_changes(proc.random);
+    proc.state_machine.skip_changes(proc.random);
   }
 
   replication::options settings = world_.settings.options;
@@ -146,14 +147,14 @@ void node::start(const start_options& options) {
   settings.initdb_from_replica = options.copy_from;
   settings.endpoints = endpoints_of(index_, endpoints_version_);
   auto created =
-      replication::replica::make(std::move(settings), std::move(stored), proc.machine, proc.random, local_now());
+      replication::replica::make(std::move(settings), std::move(stored), proc.state_machine, proc.random, local_now());
   if (!created) {
     world_.observer.on_violation(fmt::format("{} cannot start: {}", name_, created.error().message));
     return;
   }
   proc.replica = std::move(*created);
   world_.observer.on_started(index_);
-  post([](process&) {});  // runs the first turn
+  post([](process&) {});  // an empty action, so that the replica's initial effects are performed
 }
 
 void node::kill() {
@@ -166,7 +167,7 @@ void node::end_process(bool refused_to_start) {
   if (disk_.unsettled()) {
     if (has_defect(sabotage::tears_commits)) {
       replication::commit torn;
-      torn.rows = std::move(process_->torn_step.rows);
+      torn.rows = std::move(process_->commit_to_tear.rows);
       torn.meta = disk_.durable().meta;
       disk_.discard_unsettled();
       static_cast<void>(disk_.commit(std::move(torn)));
@@ -202,7 +203,7 @@ void node::resume() {
   world_.log.line(world_.clock.now(), name_, "resumes");
   paused_ = false;
   world_.observer.on_resumed(index_);
-  if (std::exchange(process_->commit_due, false)) {
+  if (std::exchange(process_->commit_ended_in_pause, false)) {
     end_commit();
   } else {
     run_turn();
@@ -210,7 +211,7 @@ void node::resume() {
 }
 
 void node::fail_next_stage() {
-  if (process_) process_->machine.fail_next_stage();
+  if (process_) process_->state_machine.fail_next_stage();
 }
 
 void node::change_endpoints() {
@@ -352,7 +353,7 @@ void node::schedule_tick() {
   const instant deadline = proc.replica->next_deadline();
   if (deadline == instant_never) return;
   const duration local_wait = std::max(deadline - local_now(), duration::zero());
-  // Like a real timer, the tick is a little late. It is never early on the process's own clock, despite the drift.
+  // Convert the wait to the simulation's clock. Add a margin, so that the tick is a little late, like a real timer.
   const duration wait = local_wait - local_wait / 1'000'000 * proc.drift_ppm + local_wait / 200 + microseconds{20};
   const instant tick_time = world_.clock.now() + wait;
   if (tick_time >= proc.next_tick) return;
@@ -371,10 +372,10 @@ void node::begin_commit(replication::commit&& step) {
     return;
   }
   proc.is_committing = true;
-  // With this sabotage a commit becomes durable only when the next commit begins.
-  if (has_defect(sabotage::answers_before_durable)) settle();
+  // With this deliberate defect, a commit becomes durable only when the next commit begins.
+  if (has_defect(sabotage::answers_before_durable)) make_commit_durable();
   proc.committed_step = {step.operation, step.log_append, proc.replica->current_phase()};
-  if (has_defect(sabotage::tears_commits)) proc.torn_step = step;
+  if (has_defect(sabotage::tears_commits)) proc.commit_to_tear = step;
   if (has_defect(sabotage::forgets_erasures)) {
     std::erase_if(step.rows, [](const replication::row_write& row) { return !row.value; });
   }
@@ -390,14 +391,14 @@ void node::begin_commit(replication::commit&& step) {
   world_.clock.after(answers_early ? microseconds{10} : commit_time, [this, process_id = proc.id] {
     if (!process_ || process_->id != process_id) return;
     if (paused_) {
-      process_->commit_due = true;
+      process_->commit_ended_in_pause = true;
     } else {
       end_commit();
     }
   });
 }
 
-void node::settle() {
+void node::make_commit_durable() {
   if (!disk_.unsettled()) return;
   disk_.settle();
   world_.observer.on_durable(index_, process_->committed_step);
@@ -406,8 +407,8 @@ void node::settle() {
 void node::end_commit() {
   process& proc = *process_;
   const bool is_io_error = !*proc.commit_outcome && proc.commit_outcome->error().code == errc::io_error;
-  // After an `io_error` the process does not know the content of the disk. Only the next start reads it.
-  if (!is_io_error && !has_defect(sabotage::answers_before_durable)) settle();
+  // After an `io_error` the process ends, and `end_process` decides at random whether the commit has become durable.
+  if (!is_io_error && !has_defect(sabotage::answers_before_durable)) make_commit_durable();
   if (!*proc.commit_outcome) {
     world_.log.line(world_.clock.now(), name_, "commit fails: {}", proc.commit_outcome->error().message);
   }
@@ -461,7 +462,7 @@ void node::begin_discovery(const replication::discover& request) {
     world_.log.line(world_.clock.now(), name_, "-> {} {}", other, brief(request.question));
     send(connection, request.question, replication::handshake_version);
   }
-  // Even if there is no replica to ask, report the end of the discovery only after a delay, as the real program does.
+  // If there is no replica to ask, no answer will end the discovery. End it after a delay, as the real program does.
   world_.clock.after(microseconds{50}, [this, process_id = proc.id] {
     if (process_ && process_->id == process_id) try_end_discovery();
   });

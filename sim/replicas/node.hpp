@@ -22,11 +22,11 @@ namespace muster::sim::replicas {
 
 using replication::ticket;
 
-/// The operator's options for the start of a process.
+/// The options with which the simulated operator starts a replica process.
 struct start_options {
   replication::role role{replication::role::slave};
   bool force{false};
-  std::optional<std::string> copy_from;  ///< --initdb-from-replica
+  std::optional<std::string> copy_from;  ///< --initdb-from-replica: the replica whose database is copied
 };
 
 /// A commit that has just become durable on one machine's disk.
@@ -42,14 +42,14 @@ class node_observer {
   virtual ~node_observer() = default;
   virtual void on_started(node_index index) = 0;
   virtual void on_durable(node_index index, const durable_step& step) = 0;
-  /// The effects of one `poll_ready`. Called before `on_completion` and `on_event` for the same effects.
+  /// Gets the result of one `replica::poll_ready`, before `on_completion` and `on_event` get its parts.
   virtual void on_effects(node_index index, const replication::ready& effects) = 0;
   virtual void on_completion(node_index index, ticket id, const result<replication::serial>& outcome) = 0;
   virtual void on_event(node_index index, const replication::event& event) = 0;
   virtual void on_resumed(node_index index) = 0;
   /// Called after each *turn*, in which the process handles its waiting inputs and performs all their effects.
   virtual void on_turn(node_index index) = 0;
-  /// The process has ended. `refused_to_start`: it ended itself in phase `start_refused`.
+  /// The process has ended. `refused_to_start` is true if it exited because its replica was in phase `start_refused`.
   virtual void on_ended(node_index index, bool refused_to_start) = 0;
   /// The node has detected a bug, such as an unreadable message.
   virtual void on_violation(std::string message) = 0;
@@ -66,7 +66,7 @@ struct world {
   node_observer& observer;
 };
 
-/// One machine: a disk, the files beside the database, and at most one replica process. The simulation calls the
+/// One machine: a disk with the database, some other files, and at most one replica process. The node calls its
 /// `replica` in the same way as the real registry does. The process has its own clock, which starts at a random time
 /// and runs slightly too fast or too slow.
 class node {
@@ -86,11 +86,11 @@ class node {
   [[nodiscard]] const catalog::state& published() const;
   [[nodiscard]] const disk& storage() const noexcept { return disk_; }
   [[nodiscard]] disk& storage() noexcept { return disk_; }
-  /// The saved diverged tails (changes that the replica dropped because the master lacks them), by file name.
+  /// Each file holds a *diverged tail*: the replica's last changes, which it dropped because the master lacks them.
   [[nodiscard]] const std::map<std::string, bytes>& files() const noexcept { return files_; }
 
   void start(const start_options& options);
-  /// kill -9, or a power failure.
+  /// Ends the process abruptly, like kill -9 or a power failure.
   void kill();
   /// Shuts the process down cleanly.
   void stop();
@@ -101,8 +101,9 @@ class node {
   void set_commit_time_max(duration limit) noexcept { commit_time_max_ = limit; }
   /// Counts the calls of `change_endpoints`.
   [[nodiscard]] std::uint64_t endpoints_version() const noexcept { return endpoints_version_; }
-  /// Sets whether writing files beside the database fails now and then.
+  /// If `fails` is true, about one in three attempts to write one of the `files` fails.
   void set_files_fail(bool fails) noexcept { files_fail_ = fails; }
+  /// Makes the state machine refuse the next change.
   void fail_next_stage();
   void change_endpoints();
 
@@ -115,14 +116,14 @@ class node {
   struct process;
 
   [[nodiscard]] instant local_now() const;
-  /// Runs `action` in the next turn of the process. That turn starts immediately, or when a pause or commit has ended.
+  /// Runs `action` in the next turn of the process. A pause or a blocking commit delays that turn.
   void post(std::function<void(process&)> action);
   void run_turn();
   void perform_effects();
   void schedule_tick();
   void begin_commit(replication::commit&& step);
   void end_commit();
-  void settle();
+  void make_commit_durable();
   void save_tail(replication::save_tail&& tail);
   void begin_discovery(const replication::discover& request);
   void handle_discovery_answer(peer_id peer, std::uint64_t round);
@@ -131,7 +132,7 @@ class node {
   void send(peer_id to, const replication::message& message, std::uint8_t version);
   void end_process(bool refused_to_start);
   [[nodiscard]] bool has_defect(sabotage defect) const noexcept { return world_.defect == defect; }
-  /// True if a sabotage drops this message before the replica sees it.
+  /// True if the run's deliberate defect (`world::defect`) drops this message before the replica sees it.
   [[nodiscard]] bool intercept(peer_id from, const replication::message& message);
 
   node_index index_;
@@ -148,7 +149,7 @@ class node {
   std::unique_ptr<process> process_;
 };
 
-/// Encodes the endpoints of node `index`; `node_of_endpoints` decodes them.
+/// Returns fake endpoints, which only encode `index` and `version`. `node_of_endpoints` extracts the index.
 [[nodiscard]] bytes endpoints_of(node_index index, std::uint64_t version);
 [[nodiscard]] std::optional<node_index> node_of_endpoints(byte_view endpoints);
 

@@ -15,8 +15,8 @@ using std::chrono::seconds;
 
 namespace {
 // A slave notices a silent master after master_silence_timeout, and waits at most retry_delay_max between two attempts
-// to connect. `round_timeout` is longer than both together, so it is enough for a cluster that needs no help. If
-// the cluster has not converged by then, the simulated operator follows the replicas' error messages and waits again.
+// to connect. `round_timeout` is longer than the sum of these two times. If the cluster has not converged after a
+// round, the simulated operator does what the replicas' error messages advise, and waits for another round.
 constexpr duration round_timeout = seconds{15};
 constexpr int rounds_max = 4;
 constexpr duration change_timeout = seconds{10};
@@ -81,7 +81,7 @@ void recovery::assign_roles() {
 
 void recovery::handle_refused_start(node_index index) {
   if (index != master_ || ++forced_starts_ > 3) return;
-  // The operator has chosen this master, even if other replicas have more changes.
+  // The operator insists on this master, even if other replicas have more changes.
   cluster_.desired(index).options.force = true;
 }
 
@@ -145,7 +145,7 @@ void recovery::follow_refusal_advice() {
 }
 
 void recovery::check_change_succeeds() {
-  // Try several calls, because the catalog itself may refuse a random change.
+  // Propose several changes, because each one is random and may be invalid.
   std::vector<ticket> tickets;
   const auto any_succeeded = [&] {
     for (const ticket id : tickets) {
@@ -154,7 +154,7 @@ void recovery::check_change_succeeds() {
     return false;
   };
   for (int attempt = 0; attempt < 40; ++attempt) {
-    // A commit that began before the disk was repaired can still fail and end the master's process, which restarts.
+    // The master may be down for a moment: a commit that began before `heal` can still fail and end its process.
     if (cluster_.at(master_).is_running()) tickets.push_back(cluster_.call(master_));
     if (wait_until(any_succeeded, change_timeout / 40)) break;
     if (!cluster_.checks().violation().empty()) return;

@@ -8,9 +8,9 @@
 namespace muster::sim::replicas {
 
 /// The last phase of a simulated run, which checks liveness. All faults end. A simulated operator chooses one replica
-/// as the master and the others as slaves, restarts those that run in the wrong role, and waits. If the master rightly
-/// refuses a slave, because their histories of changes differ, the slave restarts with a copy of the master's database.
-/// It is a violation if a slave is refused without a reason, or is not active in time.
+/// as the master and the others as slaves, restarts those that run in the wrong role, and waits. The master may
+/// refuse a slave whose history of changes conflicts with its own. That slave restarts with a copy of the master's
+/// database. The run fails if any other slave stays refused, or if a slave does not catch up in time.
 class recovery {
  public:
   explicit recovery(cluster& simulation) : cluster_{simulation} {}
@@ -26,11 +26,11 @@ class recovery {
   /// Runs events until `condition` returns true, for at most `timeout`. Calls `condition` every 20 ms.
   template <typename Condition>
   bool wait_until(Condition condition, duration timeout);
-  /// Whether this replica lists all replicas with their current endpoints, and lists the master first.
+  /// Whether the replica at `index` knows the current endpoints of all replicas, and lists the master first.
   [[nodiscard]] bool knows_all_replicas(node_index index);
   [[nodiscard]] bool has_converged();
-  /// Does what the replicas' error messages advise. A rightly refused slave restarts with a copy of the master's
-  /// database. A master that has stepped down restarts with --force.
+  /// Does what the replicas' error messages advise. A slave that is refused because of its history restarts with a
+  /// copy of the master's database. A master that has stepped down restarts with --force.
   void follow_refusal_advice();
   void check_change_succeeds();
   [[nodiscard]] std::string describe_replicas();

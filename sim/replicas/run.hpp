@@ -10,14 +10,14 @@ namespace muster::sim::replicas {
 
 struct run_options {
   sabotage defect{sabotage::none};
-  bool is_long{false};        ///< the safety phase lasts six times as long
+  bool is_long{false};        ///< the phase with faults lasts six times as long
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
 };
 
 /// Simulates one master and its slaves. The same seed and options always give the same run. In the *safety* phase,
-/// callers propose changes while the faults of this seed occur. Then, in the *liveness* phase, the faults stop, and the
-/// operator chooses one master for the others to follow. Within a limit of virtual time all replicas must be active and
-/// equal, and a change must succeed.
+/// callers propose changes while random faults occur. Then, in the *liveness* phase, the faults stop, and a simulated
+/// operator chooses one replica as the master. Within a limit of virtual time, all slaves must catch up with that
+/// master, and a new change must succeed.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const run_options& options);
 
 }  // namespace muster::sim::replicas

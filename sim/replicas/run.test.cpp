@@ -45,7 +45,7 @@ TEST(simulation, produces_every_kind_of_replication_event) {
 }
 
 TEST(simulation, waits_for_a_master_whose_disk_fails_just_as_the_faults_end) {
-  EXPECT_EQ(run_seed(7822, {}).violation, "");
+  EXPECT_EQ(run_seed(/*seed=*/7822, {}).violation, "");
 }
 
 /// Proves that the checker works: it must find a deliberate defect within a limited number of seeds.

@@ -12,7 +12,7 @@ using std::chrono::microseconds;
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-/// A weight from 1 to 4 with the given probability, otherwise 0.
+/// Returns a random weight from 1 to 4 in `nonzero_percent` percent of the calls, and 0 in the others.
 std::uint32_t draw_weight(prng& random, std::uint64_t nonzero_percent) {
   return random.chance(nonzero_percent, 100) ? 1 + static_cast<std::uint32_t>(random.below(4)) : 0;
 }
@@ -53,7 +53,7 @@ link_quality draw_quality(prng& random) {
 
 replication::options draw_options(prng& random) {
   replication::options out;
-  // Small limits, so that a few hundred changes reach each of them within seconds.
+  // The choices include very small limits, so that even a run with a few hundred changes hits them.
   out.batch_changes_max = one_of(random, std::array<std::size_t, 4>{1, 3, 16, 1024});
   out.message_bytes_max = one_of(random, std::array<std::size_t, 4>{64, 300, 2'000, 262'144});
   out.snapshot_window_chunks = 1 + random.below(4);

@@ -11,7 +11,8 @@
 
 namespace muster::sim::replicas {
 
-/// A deliberate defect outside the replication core, to prove that the checker detects it. See docs/simulation.md.
+/// A defect that a test plants in the code around the replica, to prove that the simulation's checker detects it. See
+/// docs/simulation.md.
 enum class sabotage : std::uint8_t {
   none,
   answers_before_durable,  ///< a commit is reported done while it can still be lost
@@ -19,15 +20,15 @@ enum class sabotage : std::uint8_t {
   forgets_erasures,        ///< the disk keeps rows that were erased
   slave_skips_changes,     ///< a slave's state machine accepts a change without applying it
   tears_commits,           ///< a crash in the middle of a commit stores its rows but not its metadata
-  tail_is_not_written,     ///< changes that a replica drops are reported as saved to a file, but are not
+  tail_is_not_written,     ///< a replica is told that the changes it drops are saved, but no file is written
   clones_a_master,         ///< a slave gets a copy of the master's disk and starts as master
-  swallows_heartbeats,     ///< the network never delivers an empty `append`
-  loses_completions,       ///< the replication core answers a call, but the caller never gets the answer
+  swallows_heartbeats,     ///< the network never delivers a heartbeat (an `append` without changes)
+  loses_completions,       ///< the replica answers a call, but the caller never gets the answer
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 inline constexpr std::size_t sabotage_count = 10;
 
-/// The relative frequency of each kind of fault; 0 excludes it from this seed.
+/// The relative frequency of each kind of fault; a fault with weight 0 never occurs in the run.
 struct fault_weights {
   std::uint32_t kill{0};       ///< kill -9 or a power cut, and a restart in the same role
   std::uint32_t kill_all{0};   ///< a power failure of all machines
@@ -40,7 +41,7 @@ struct fault_weights {
   std::uint32_t disk_broken{0};
   std::uint32_t disk_slow{0};
   std::uint32_t stage_fails{0};    ///< one replica fails to apply the next change
-  std::uint32_t copy_database{0};  ///< restart with initdb_from_replica
+  std::uint32_t copy_database{0};  ///< a replica restarts with a copy of another replica's database
   std::uint32_t new_endpoints{0};
   std::uint32_t restore_backup{0};  ///< backs a replica up, or restores its backup as `muster db restore` does
 
@@ -58,8 +59,8 @@ enum class operator_policy : std::uint8_t {
   reckless,  ///< promotes any replica, lets two masters run, and uses --force
 };
 
-/// Everything that a seed decides before the run. Each seed selects a random subset of faults with random weights, so
-/// that rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
+/// The parameters of one run, drawn from its random seed. Each run has a random subset of faults with random weights,
+/// so that rare combinations also occur often enough (Groce and others, "Swarm Testing", ISSTA 2012).
 struct scenario {
   std::size_t nodes{2};  ///< the first one starts as master
   operator_policy policy{operator_policy::careful};
@@ -72,10 +73,10 @@ struct scenario {
   std::uint32_t disconnects_reported_percent{100};
   std::size_t frame_bytes_max{262'144};   ///< longer messages travel as several frames
   bool reports_discovery_complete{true};  ///< whether `replica::handle_discovery_complete` is ever called
-  bool masters_know_locator{true};        ///< a master's discovery asks all replicas, not only those it knows
+  bool masters_know_locator{true};        ///< a master can find all replicas, not only those it has met before
 
   duration commit_time_max{std::chrono::milliseconds{2}};
-  /// Whether other input waits while a commit is in progress, as it does on the real strand.
+  /// If true, a process handles no input during a commit. The real registry behaves like this.
   bool commit_blocks{true};
   std::int32_t clock_drift_ppm_max{0};
 
@@ -83,12 +84,12 @@ struct scenario {
   std::size_t burst_max{1};
   /// The number of object names. There are half as many adapter names, and a quarter as many application names.
   std::size_t names{20};
-  std::uint32_t invalid_percent{5};
+  std::uint32_t invalid_percent{5};      ///< the share of changes that are malformed
   std::uint32_t misdirected_percent{5};  ///< the share of calls that go to any replica, not only to a master
   std::uint32_t barrier_percent{5};      ///< the share of calls that only wait for earlier changes
 
-  duration safety_duration{std::chrono::seconds{40}};  ///< of the phase with faults
-  /// Common to all processes; name, role, force and initdb_from_replica are set for each one.
+  duration safety_duration{std::chrono::seconds{40}};  ///< the length of the phase with faults
+  /// Common to all processes, except that each sets its own name, role, endpoints, force and initdb_from_replica.
   replication::options options;
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);

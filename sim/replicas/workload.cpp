@@ -14,8 +14,8 @@ namespace {
 
 using catalog::change;
 
-/// Names that often cause defects: with spaces, quotes, separators or non-ASCII characters, and very long ones.
-std::string odd_name(std::string_view kind, std::size_t number) {
+/// Makes a name that is likely to expose bugs: it may have spaces, quotes or non-ASCII characters, or be very long.
+std::string tricky_name(std::string_view kind, std::size_t number) {
   static constexpr std::array<std::string_view, 6> forms{
       "{}-{}", "{} {}", "{}\"{}'", "{}/@{}", "{}:\u00fcml\u00e4ut {}", "{}.{}"};
   std::string out = fmt::format(fmt::runtime(forms[number % forms.size()]), kind, number);
@@ -24,21 +24,21 @@ std::string odd_name(std::string_view kind, std::size_t number) {
 }
 
 Ice::Identity object_identity(std::size_t number) {
-  return {odd_name("object", number), number % 3 == 0 ? "" : odd_name("category", number % 5)};
+  return {tricky_name("object", number), number % 3 == 0 ? "" : tricky_name("category", number % 5)};
 }
 
 std::shared_ptr<const IceGrid::ApplicationDescriptor> small_application(std::size_t number, std::string description,
                                                                         std::size_t group_count,
                                                                         std::size_t name_count) {
   auto out = std::make_shared<IceGrid::ApplicationDescriptor>();
-  out->name = odd_name("application", number);
+  out->name = tricky_name("application", number);
   out->description = std::move(description);
   for (std::size_t i = 0; i < group_count; ++i) {
     IceGrid::ReplicaGroupDescriptor group;
-    group.id = odd_name("group", (number + i) % name_count);
-    group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");
+    group.id = tricky_name("group", (number + i) % name_count);
+    group.loadBalancing = std::make_shared<IceGrid::RandomLoadBalancingPolicy>("0");  // nReplicas
     IceGrid::ObjectDescriptor object;
-    // Uses the same identities as the objects that are added one by one, so that some changes conflict.
+    // The `add_object` changes use the same identities, so some of them conflict with an application.
     object.id = object_identity((number * 7 + i) % (name_count + 3));
     object.type = "::Sim::Deployed";
     group.objects.push_back(object);
@@ -91,13 +91,14 @@ bytes workload::next_valid() {
     case 9: {
       const std::size_t adapter = number % (name_count_ / 2 + 1);
       const auto proxy = proxy_of({"dummy", ""});
-      return encode(change{catalog::set_adapter{odd_name("adapter", adapter),
-                                                adapter % 3 == 0 ? odd_name("group", adapter % 4) : "", proxy}});
+      return encode(change{catalog::set_adapter{tricky_name("adapter", adapter),
+                                                adapter % 3 == 0 ? tricky_name("group", adapter % 4) : "", proxy}});
     }
-    case 10: return encode(change{catalog::unset_adapter{odd_name("adapter", number % (name_count_ / 2 + 1))}});
+    case 10: return encode(change{catalog::unset_adapter{tricky_name("adapter", number % (name_count_ / 2 + 1))}});
     case 11:
-      return encode(change{catalog::remove_adapter{
-          random_.chance(1, 3) ? odd_name("group", number % 4) : odd_name("adapter", number % (name_count_ / 2 + 1))}});
+      return encode(change{catalog::remove_adapter{random_.chance(1, 3)
+                                                       ? tricky_name("group", number % 4)
+                                                       : tricky_name("adapter", number % (name_count_ / 2 + 1))}});
     case 12: {
       const std::size_t application = number % (name_count_ / 4 + 1);
       auto descriptor = small_application(application, unique_text(), random_.below(3), name_count_);
@@ -108,7 +109,7 @@ bytes workload::next_valid() {
       return encode(change{catalog::sync_application{stamp, std::move(descriptor)}});
     }
     default:
-      return encode(change{catalog::remove_application{odd_name("application", number % (name_count_ / 4 + 1))}});
+      return encode(change{catalog::remove_application{tricky_name("application", number % (name_count_ / 4 + 1))}});
   }
 }
 

@@ -29,7 +29,7 @@ class workload {
  private:
   [[nodiscard]] bytes next_valid();
   [[nodiscard]] bytes next_invalid();
-  /// Text that occurs only once in a run.
+  /// Returns a different string on each call.
   [[nodiscard]] std::string unique_text();
 
   prng& random_;
