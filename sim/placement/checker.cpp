@@ -12,8 +12,8 @@ std::size_t checker::handle_start(const std::string& key, const programs::proces
   run_.log.line(now, host.name, "starts actor {} for {}", number, key);
   const auto [latest, is_first] = latest_actor_.try_emplace(key, number);
   const instance& former = actors_[std::exchange(latest->second, number)];
-  // After a fault, the former actor may still exist in a paused process. If `is_exclusive_` is set, that actor must
-  // never run again; `handle_turn` checks this.
+  // After a fault, the key's former actor may still exist in a paused process. If `is_exclusive_` is set, `handle_turn`
+  // checks that the former actor never runs again.
   if (!is_first && former.is_alive() && run_.is_fault_free(now, now)) {
     run_.report_violation("{} has two actors, on {} and {}", key, former.host->name, host.name);
   }
@@ -58,8 +58,8 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
 }
 
 void checker::check_at_end() {
-  // These runs never reach a limit, such as a full queue. So a message that is lost without a fault is a violation,
-  // even if it was reported as a dead letter.
+  // The simulation sends too few messages to fill a queue, so only a fault excuses the loss of a message. Reporting the
+  // message as a dead letter is no excuse.
   for (std::size_t number = 0; number < messages_.size(); ++number) {
     const sent_message& sent = messages_[number];
     if (!sent.is_handled && run_.is_fault_free(sent.sent_at, sent.sent_at + std::chrono::seconds{1})) {

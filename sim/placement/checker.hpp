@@ -9,21 +9,20 @@
 
 namespace muster::sim::placement {
 
-/// Checks the promises of singletons and entities. Each entity has a key, and the singleton is checked like an entity
-/// with a key of its own. No message may be handled twice. Without a fault, none may be lost or reordered, even during
-/// graceful restarts.
+/// Checks that each entity's key has at most one actor, and that no message is handled twice. A message may be lost or
+/// reordered only during a fault; a graceful restart is not a fault. The singleton is checked like one more entity.
 class checker {
  public:
-  /// With `is_exclusive`, a key must have at most one running actor even during faults.
+  /// If `is_exclusive` is false, a key may have several running actors during a fault.
   checker(programs::run_state& run, bool is_exclusive) noexcept : run_{run}, is_exclusive_{is_exclusive} {}
 
-  /// Returns the number of the new actor.
+  /// Called when an actor starts. Returns the `actor_number` that identifies it in later calls.
   [[nodiscard]] std::size_t handle_start(const std::string& key, const programs::process& host);
   /// Called whenever the actor runs user code.
   void handle_turn(std::size_t actor_number);
   void handle_end(std::size_t actor_number);
 
-  /// Returns the number of the new message.
+  /// Called before a message is sent. Returns its `message_number`.
   [[nodiscard]] std::size_t handle_send(const std::string& key, const programs::process& from);
   void handle_receipt(std::size_t actor_number, std::size_t message_number);
 
@@ -48,7 +47,7 @@ class checker {
   const bool is_exclusive_;
   std::vector<instance> actors_;
   std::vector<sent_message> messages_;
-  std::map<std::string, std::size_t> latest_actor_;
+  std::map<std::string, std::size_t> latest_actor_;                                         // by key
   std::map<std::pair<std::string, const programs::process*>, std::size_t> latest_handled_;  // by key and sender
 };
 

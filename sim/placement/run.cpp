@@ -10,24 +10,24 @@ namespace {
 
 using programs::process;
 
-struct numbered {
+struct numbered_message {
   static constexpr std::string_view message_name = "sim.placement.numbered";
   std::uint64_t number{0};
 };
-constexpr std::uint64_t timer_number = UINT64_MAX;  // marks the messages of an actor's own timer
+constexpr std::uint64_t timer_marker = UINT64_MAX;  // the `number` in the messages from an actor's own timer
 constexpr std::uint64_t entity_count = 8;
 
 /// An actor that informs the checker of each of its actions.
-class reporting_actor final : public actor<numbered> {
+class reporting_actor final : public actor<numbered_message> {
  public:
   reporting_actor(const std::string& key, checker* checks, const process* host)
       : checker_{*checks}, number_{checks->handle_start(key, *host)} {}
   ~reporting_actor() override { checker_.handle_end(number_); }
 
-  void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {timer_number}); }
-  void receive(context&, numbered received) override {
+  void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {timer_marker}); }
+  void receive(context&, numbered_message received) override {
     checker_.handle_turn(number_);
-    if (received.number != timer_number) checker_.handle_receipt(number_, received.number);
+    if (received.number != timer_marker) checker_.handle_receipt(number_, received.number);
   }
   void on_stop(context&) override { checker_.handle_turn(number_); }
 
@@ -40,7 +40,7 @@ class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
       : run_{run}, defect_{defect}, checker_{run, /*is_exclusive=*/run.keeps_majority} {
-    // This sabotage changes only the nodes' setting. The checker has already taken the original value.
+    // `checker_` was constructed with the original `keeps_majority`, so it still expects one actor for each key.
     if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
@@ -48,7 +48,7 @@ class placement_workload final : public programs::workload {
   }
 
   void start(process& started) override {
-    // At each start, node E may be chosen to take no part, and node D to send messages but host nothing.
+    // Sometimes node E neither hosts actors nor sends messages, and sometimes node D only sends messages.
     if (started.name == "E" && run_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles new_handles{services,
@@ -75,25 +75,25 @@ class placement_workload final : public programs::workload {
  private:
   struct handles {
     receptionist::handle services;
-    cluster::singleton<numbered> singleton;
-    entities<numbered> carts;
+    cluster::singleton<numbered_message> singleton;
+    entities<numbered_message> carts;
   };
 
-  /// A target of `entity_count` or more means the singleton.
+  /// Sends a message to entity number `target`, or to the singleton if `target >= entity_count`.
   void send(const process& from, std::uint64_t target) {
     const auto found = handles_.find(&from);
     if (found == handles_.end()) return;
     const bool is_entity = target < entity_count;
     const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{singleton_key_.id()};
     const auto to = is_entity ? found->second.carts.ref(key) : found->second.singleton.ref();
-    const numbered sent{checker_.handle_send(key, from)};
+    const numbered_message sent{checker_.handle_send(key, from)};
     if (defect_ != sabotage::drops_messages || sent.number % 100 != 0) to.tell(sent);
     if (defect_ == sabotage::sends_twice) to.tell(sent);
   }
 
   programs::run_state& run_;
   const sabotage defect_;
-  const service_key<numbered> singleton_key_{"singleton"};
+  const service_key<numbered_message> singleton_key_{"singleton"};
   checker checker_;
   placement_options options_;
   std::map<const process*, handles> handles_;

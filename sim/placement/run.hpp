@@ -14,7 +14,7 @@ enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();
 
-/// Runs programs that host a singleton and entities, and send numbered messages to them.
+/// Simulates a cluster whose nodes host a singleton and entities. The nodes send numbered messages to these actors.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::placement

@@ -33,7 +33,7 @@ fleet::fleet(run_state& run, workload& work)
 
 fleet::~fleet() {
   for (process* latest : current_) kill(*latest);
-  // The nodes' transports refer to `network_`, so destroy the nodes before it.
+  // The nodes' transports refer to `network_`, so destroy the nodes first.
   for (process& ended : run_.processes) {
     ended.system.reset();
     ended.node.reset();
@@ -81,7 +81,8 @@ void fleet::kill(process& target) {
   run_.log.line(run_.clock.now(), target.name, "is killed");
   target.state = process::lifecycle::killed;
   network_.kill(target.name);
-  target.system->begin_shutdown();  // Peers do not notice this shutdown, and checkers ignore it.
+  // The actors must still be stopped. Peers do not notice this, because the process is already off the network.
+  target.system->begin_shutdown();
 }
 
 void fleet::repair() {

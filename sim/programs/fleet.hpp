@@ -8,7 +8,7 @@
 
 namespace muster::sim::programs {
 
-/// Starts, stops and restarts the processes of a run, as an operator would.
+/// Starts, stops and restarts the processes of a simulated cluster, as an operator would.
 class fleet {
  public:
   fleet(run_state& run, workload& work);
@@ -22,10 +22,10 @@ class fleet {
 
   void stop(process& target);
   void kill(process& target);
-  /// Restarts the processes that have ended. If a process still runs but its node had to leave the cluster, the node
-  /// joins again.
+  /// Restarts the processes that have ended. Makes a running process join again if it had to leave the cluster.
   void repair();
-  /// True if all nodes run, have joined the cluster, reach each other and, with `keep_majority`, have a majority.
+  /// True if all nodes run, have joined the cluster and reach each other. With the option `keep_majority`, each node
+  /// must also have had recent contact with a majority.
   [[nodiscard]] bool is_healthy() const;
 
  private:
@@ -35,7 +35,7 @@ class fleet {
   run_state& run_;
   workload& workload_;
   cluster::testing::memory_network network_;
-  std::vector<std::string> names_;  // also the addresses
+  std::vector<std::string> names_;  // the nodes' names, which are also their network addresses
   std::vector<process*> current_;
 };
 

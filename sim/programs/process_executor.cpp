@@ -6,7 +6,7 @@
 namespace muster::sim::programs {
 
 void process_executor::execute(runnable& work) {
-  // Work that runs user code is sometimes delayed for much longer than a frame takes to cross the simulated network.
+  // Sometimes delay user code by up to 20 ms, which is much longer than the usual latency of the simulated network.
   const bool is_late = work.turns() != turn_kind::system && random_.chance(1, 10);
   const std::chrono::microseconds delay{random_.below(is_late ? 20'000 : 100)};
   clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { is_paused() ? execute(work) : work.run(); });
@@ -20,7 +20,7 @@ void process_executor::wake_at(instant deadline, std::shared_ptr<runnable> work)
 void process_executor::fire_alarm(const std::shared_ptr<runnable>& work) {
   if (is_paused()) return clock_.at(paused_until_, [this, work] { fire_alarm(work); });
   instant& due = alarms_.at(work.get());
-  if (due > clock_.now()) return;  // replaced by a later alarm
+  if (due > clock_.now()) return;  // `wake_at` has since postponed or cancelled this alarm.
   due = instant_never;
   work->run();
 }

@@ -11,12 +11,12 @@
 namespace muster::sim::programs {
 
 /// Runs the actors of one process in virtual time. A *turn* is one run of an actor, in which it handles some messages.
-/// Each turn starts after a random delay, as on a thread pool. The executor must exist as long as the scheduler runs.
+/// Each turn starts after a random delay, as on a thread pool. The executor must exist while `clock` runs events.
 class process_executor final : public actor_executor {
  public:
   process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
 
-  /// SIGSTOP, and SIGCONT after `length`.
+  /// Freezes the process for `length`, as SIGSTOP and a later SIGCONT would.
   void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
@@ -35,7 +35,7 @@ class process_executor final : public actor_executor {
   prng random_;
   instant paused_until_{};
   duration clock_lag_{0};
-  std::map<const runnable*, instant> alarms_;
+  std::map<const runnable*, instant> alarms_;  // the deadline of the latest `wake_at` for each runnable
 };
 
 }  // namespace muster::sim::programs

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// Disturbs the cluster in episodes, and lets it recover after each.
+/// Runs a series of episodes. Each episode causes a graceful restart or a fault, and waits until the cluster recovers.
 class fault_injector {
  public:
   fault_injector(run_state& run, workload& work) : run_{run}, workload_{work}, fleet_{run, work} {}
@@ -23,17 +23,17 @@ class fault_injector {
   }
 
  private:
-  [[nodiscard]] process& any_process() { return *fleet_.current()[run_.random.below(run_.node_count)]; }
+  [[nodiscard]] process& random_process() { return *fleet_.current()[run_.random.below(run_.node_count)]; }
 
   void wait(duration length) {
     const instant end = run_.clock.now() + length;
-    run_.clock.at(end, [] {});  // The clock advances only from event to event.
+    run_.clock.at(end, [] {});  // The clock jumps from event to event. This empty event makes it stop at `end`.
     while (run_.violation.empty() && run_.clock.now() < end) run_.clock.run_one();
   }
 
-  void work_for(duration length, duration interval = 100ms) {
+  void run_workload_for(duration length, duration interval = 100ms) {
     for (duration elapsed{0}; elapsed < length; elapsed += interval) {
-      process& target = any_process();
+      process& target = random_process();
       if (target.state == process::lifecycle::running && !target.executor->is_paused()) workload_.act(target);
       wait(interval);
     }
@@ -41,13 +41,13 @@ class fault_injector {
 
   /// Runs the workload at a high rate for a short time, because most races occur in the first milliseconds after a node
   /// starts or stops.
-  void work_in_burst() { work_for(15ms, 300us); }
+  void run_workload_burst() { run_workload_for(15ms, 300us); }
 
   void restart_gracefully() {
-    fleet_.stop(any_process());
-    work_in_burst();
-    if (run_.node_count == 5 && run_.random.chance(1, 2)) fleet_.stop(any_process());
-    work_for(fault_length(run_.random, 2s));
+    fleet_.stop(random_process());
+    run_workload_burst();
+    if (run_.node_count == 5 && run_.random.chance(1, 2)) fleet_.stop(random_process());
+    run_workload_for(fault_length(run_.random, 2s));
     recover();
   }
 
@@ -56,21 +56,21 @@ class fault_injector {
     const duration length = fault_length(run_.random, 13s);
     if (run_.random.chance(1, 3)) {
       // Begin a graceful stop first, so that the fault occurs while that node hands over its work.
-      fleet_.stop(any_process());
-      work_for(std::chrono::microseconds{run_.random.below(5000)}, 300us);
+      fleet_.stop(random_process());
+      run_workload_for(std::chrono::microseconds{run_.random.below(5000)}, 300us);
     }
     switch (run_.random.below(4)) {
-      case 0: fleet_.kill(any_process()); break;
-      case 1: pause(any_process(), length); break;
-      case 2: split(); break;
+      case 0: fleet_.kill(random_process()); break;
+      case 1: pause(random_process(), length); break;
+      case 2: partition_network(); break;
       default:
         run_.log.line(run_.clock.now(), "net", "loses, duplicates and reorders frames");
         fleet_.network().link_faults = {
             .lost_percent = 10, .duplicated_percent = 10, .delay_max = 20ms, .in_order = false};
     }
-    work_for(length / 2);
+    run_workload_for(length / 2);
     if (run_.random.chance(1, 3)) fleet_.repair();
-    work_for(length / 2);
+    run_workload_for(length / 2);
     run_.log.line(run_.clock.now(), "net", "is healed");
     fleet_.network().heal_all();
     fleet_.network().link_faults = {};
@@ -84,7 +84,7 @@ class fault_injector {
     if (run_.pauses_stop_clocks) target.executor->set_clock_back(length);
   }
 
-  void split() {
+  void partition_network() {
     const std::uint64_t side_mask = 1 + run_.random.below((1U << run_.node_count) - 2);
     const auto is_inside = [&](std::size_t index) { return ((side_mask >> index) & 1U) != 0; };
     const auto& processes = fleet_.current();
@@ -97,15 +97,15 @@ class fault_injector {
     }
   }
 
-  /// Repairs the fleet. Returns once all nodes have been able to reach each other for so long that no node still
-  /// suspects another of having failed.
+  /// Restarts the processes that have ended, and waits until the cluster has been healthy for 4 s. By then no node
+  /// still suspects another of having failed.
   void recover() {
     const instant deadline = run_.clock.now() + 120s;
     for (instant healthy_since = run_.clock.now(); run_.violation.empty() && run_.clock.now() < healthy_since + 4s;) {
       const std::size_t process_count = run_.processes.size();
       fleet_.repair();
-      if (run_.processes.size() != process_count) work_in_burst();
-      work_for(100ms);
+      if (run_.processes.size() != process_count) run_workload_burst();
+      run_workload_for(100ms);
       if (!fleet_.is_healthy()) healthy_since = run_.clock.now();
       if (healthy_since > deadline) run_.report_violation("the cluster has not recovered within 120 s");
     }

@@ -9,8 +9,8 @@
 
 namespace muster::sim::programs {
 
-/// Runs three to five programs through graceful restarts, kills, pauses, partitions and lost frames. `make_workload` is
-/// called before the first process starts, and may change the settings in `run_state`.
+/// Simulates a cluster of three to five nodes, with graceful restarts, kills, pauses, partitions and lost messages.
+/// `make_workload` is called before the first process starts, and may change the settings in `run_state`.
 [[nodiscard]] run_outcome run_cluster(std::uint64_t seed, const seed_options& options,
                                       const std::function<std::unique_ptr<workload>(run_state&)>& make_workload);
 

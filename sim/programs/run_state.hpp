@@ -12,7 +12,7 @@
 #include "sim/trace.hpp"
 
 /// Runs whole programs in virtual time, with real actor systems and nodes on an in-memory network. Each simulation that
-/// builds on this, such as sim/routing, adds a `workload`.
+/// uses this namespace, such as sim/routing, supplies a `workload`.
 namespace muster::sim::programs {
 
 /// One process of a program, from its start to its end. The object exists until the end of the run.
@@ -31,19 +31,19 @@ struct process {
   std::shared_ptr<cluster::node> node;
 };
 
-/// The state of one run, and its verdict.
+/// The settings, state and result of one simulation run.
 struct run_state {
   prng random;
   trace log;
   std::size_t node_count{0};
-  bool keeps_majority{false};
+  bool keeps_majority{false};      ///< the value of the nodes' option `keep_majority`
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   scheduler clock{};
   std::deque<process> processes{};
-  /// The periods from each fault until the cluster has recovered. A graceful restart is not a fault.
+  /// For each fault: when it began, and when the cluster had recovered. A graceful restart is not a fault.
   std::vector<std::pair<instant, instant>> faults{};
   std::uint64_t work_done{0};
-  std::string violation{};  ///< the first broken promise
+  std::string violation{};  ///< describes the first check that failed; empty if none has
 
   [[nodiscard]] bool is_fault_free(instant from, instant to) const {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
@@ -63,11 +63,11 @@ class workload {
   virtual ~workload() = default;
 
   [[nodiscard]] virtual std::vector<std::string> roles_of(const process&) const { return {}; }
-  /// Called once for each process, right after its first call of `cluster::join`.
+  /// Called once for each process, right after the process first calls `cluster::join`.
   virtual void start(process& started) = 0;
-  /// One random action of a running process.
+  /// Makes the running process `host` perform one random action.
   virtual void act(process& host) = 0;
-  /// Sends test messages. Called for each running process, once the faults are over and the cluster is quiet.
+  /// Sends test messages. Called for each running process, once the cluster has recovered from the last fault.
   virtual void probe(process& from) = 0;
   /// Called two seconds after the calls of `probe`.
   virtual void check_at_end() = 0;

@@ -48,7 +48,7 @@ void checker::on_overwritten(node_index index) {
 
 void checker::on_started(node_index index) {
   views_[index].copy_ordered = nodes_[index]->options().copy_from.has_value();
-  views_[index].last_success = 0;
+  views_[index].last_confirmed = 0;
   views_[index].running_since = clock_.now();
   views_[index].replicas = {};
   require(nodes_[index]->replica()->history() == views_[index].history, index,
@@ -210,15 +210,15 @@ void checker::check_full_state(node_index index) {
 
 // --- The answers to callers ---
 
-bool checker::covers(const history& holder, const history& reference, std::uint64_t number) {
+bool checker::has_same_prefix(const history& holder, const history& reference, std::uint64_t number) {
   return number == 0 || (holder.database == reference.database && holder.last.value() >= number &&
                          holder.terms.term_of(serial{number}) == reference.terms.term_of(serial{number}));
 }
 
 void checker::on_effects(node_index index, const replication::ready& effects) {
   if (effects.replicas) views_[index].replicas = *effects.replicas;
-  // The master may answer a change and then lose a slave within one batch of effects. `check_success` then counts too
-  // few active slaves, although the answer was correct.
+  // `effects` may show that the master confirmed a change and then dropped a slave. `check_success` runs after both, so
+  // it would count fewer active slaves than the master had when it confirmed the change.
   views_[index].slaves_just_left =
       std::ranges::any_of(effects.events,
                           [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||
@@ -265,7 +265,7 @@ bool checker::had_no_effect(node_index index, const call& request, serial number
 void checker::check_success(node_index index, const call& request, serial number) {
   const history& master_history = nodes_[index]->replica()->history();
   require(nodes_[index]->options().role == replication::role::master, index, "is a slave but accepts a change");
-  require(covers(views_[index].history, master_history, number.value()), index,
+  require(has_same_prefix(views_[index].history, master_history, number.value()), index,
           "says that change {} is done before its disk holds it", number);
   auto* record = ledger_.find(ledger::position_of(master_history, number.value()));
   require(record != nullptr && std::ranges::equal(record->change.view(), request.change), index,
@@ -273,9 +273,9 @@ void checker::check_success(node_index index, const call& request, serial number
   if (!violation_.empty()) return;
   require(!record->confirmed, index, "gives the serial {} to two calls", number);
   record->confirmed = true;
-  require(number.value() > views_[index].last_success, index, "answers change {} after change {}", number,
-          views_[index].last_success);
-  views_[index].last_success = number.value();
+  require(number.value() > views_[index].last_confirmed, index, "answers change {} after change {}", number,
+          views_[index].last_confirmed);
+  views_[index].last_confirmed = number.value();
   // The master waits for a slave at most `acknowledge_timeout`. Meanwhile another slave may become active, and the
   // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
@@ -301,11 +301,11 @@ std::size_t checker::check_active_slaves_hold(node_index index, const history& m
     const node_index slave_index = (*found)->index();
     // The operator has replaced this slave's database, and the master still lists the old process as active.
     if (views_[slave_index].is_overwritten) continue;
-    require(covers(views_[slave_index].history, master_history, number), index,
+    require(has_same_prefix(views_[slave_index].history, master_history, number), index,
             "says that change {} is done, but the disk of the active slave {} does not hold it", number, slave.name);
-    // Skip a slave that has died, or is not active again after a restart: the master may not have noticed that yet.
+    // The master may still list a slave that has died or has just restarted. For such a slave, check only the disk.
     if (const auto* replica = (*found)->replica(); replica != nullptr && replica->current_phase() == phase::active) {
-      require(covers(replica->history(), master_history, number), index,
+      require(has_same_prefix(replica->history(), master_history, number), index,
               "says that change {} is done, but the active slave {} does not show it", number, slave.name);
     }
   }
@@ -331,10 +331,10 @@ void checker::on_turn(node_index index) {
 }
 
 void checker::check_log_bound(node_index index, const durable_step& step) {
-  // Two kinds of changes do not count towards the log's size limit. First, changes not known to be acknowledged are
-  // always kept, because they may have to be saved to a file as a diverged tail; the queue of proposals limits their
-  // number. Second, a commit never trims the changes that it appends, which fill at most one message; the next commit
-  // trims any excess.
+  // Two kinds of changes do not count towards the log's size limit:
+  // - Changes after `history.acknowledged`. The replica keeps them, because it may have to save them to a file as a
+  //   diverged tail. `proposals_max` limits their number.
+  // - The changes that this commit appends (at most one message's worth). Only a later commit can trim them.
   const std::uint64_t end =
       std::min(views_[index].history.acknowledged.value() + 1, step.appended.front().number.value());
   std::size_t log_bytes = 0;
@@ -342,14 +342,14 @@ void checker::check_log_bound(node_index index, const durable_step& step) {
     if (number >= end) break;
     log_bytes += change.size_bytes();
   }
-  // A single change may exceed all limits.
+  // Allow for one more change, because a single change can be larger than the log's size limit.
   constexpr std::size_t one_change_bytes = 4096;
   require(
       log_bytes <= std::max(settings_.options.log_bytes_hard_max, settings_.options.log_bytes_max) + one_change_bytes,
       index, "keeps {} bytes of acknowledged changes in its log", log_bytes);
 }
 
-// --- The end ---
+// --- Checks for the simulated operator and for the end of the run ---
 
 bool checker::holds_all_confirmed_changes(node_index index) const {
   const history& disk_history = views_[index].history;
@@ -366,8 +366,8 @@ bool checker::may_be_refused(node_index slave, node_index master) const {
   if (slave_history.database != master_history.database) return true;
   const serial fork = fork_point(slave_history, master_history);
   if (slave_history.replicated > fork) return true;
-  // If the log no longer holds all changes that only this slave committed, they cannot be saved as a tail. An operator
-  // must then decide.
+  // Before the slave drops its changes after `fork`, it must save them to a file. If it has already trimmed some of
+  // them from its log, it cannot do so, and only an operator can resolve the conflict.
   const auto* replica = nodes_[slave]->replica();
   if (slave_history.last > fork && replica != nullptr && replica->status().log_first > next(fork)) return true;
   const auto slave_term = slave_history.terms.current();

@@ -16,24 +16,23 @@
 
 namespace muster::sim::replicas {
 
-/// Checks the state of all machines, after each step, against the promises of the registry. It relies on the content of
-/// the disks and on the answers to callers. It trusts a replica on one point only: which slaves are active.
+/// Checks the rules below while the simulation runs. It judges by the content of the disks and the answers to callers.
+/// Only the list of *active* (caught-up) slaves is taken on trust from the master.
 ///
 /// 1. A change that was confirmed to a caller is on the disks of the master and of every slave that was active then.
-///    Those replicas also publish it. The change leaves a disk only as rule 3 allows.
-/// 2. If two disks hold a change with the same term and serial, it is the same change, and it leads to the same rows. A
-///    disk holds a prefix of one history of changes. Only one machine is ever master in a term.
-/// 3. A disk's history only grows, with two exceptions. The operator may order a copy of another replica's database.
-///    And a machine may drop a diverged tail: its last changes, which the master does not have. It must first save
-///    exactly these changes to a file. If it knows that another replica has held a change, it must not drop that
-///    change.
-/// 4. The published state equals the state that the disk would load, and the result of all changes of the history.
+///    Those replicas also *publish* it: their readers see it. Only rule 3 allows a disk to lose the change.
+/// 2. If two disks hold a change with the same term and serial (log index), it is the same change, and it leads to the
+///    same rows. A disk holds a prefix of one history of changes. Only one machine is ever master in a term.
+/// 3. A disk's history only grows, with two exceptions. First, the operator may replace the database. Second, a replica
+///    may drop a *diverged tail*: its last changes, which the master does not have. The replica must first save exactly
+///    these changes to a file, and must never drop a change that it knows to have reached another replica.
+/// 4. The published state equals the state on the disk. It also equals the result of replaying the disk's history.
 /// 5. If a caller gets an error which says that nothing changed, its change is on no disk. A replica does not change
 ///    its data in the phases `refused`, `start_refused` and `stepped_down`.
-/// 6. Each call is answered once and within a time limit. Successes come in order, each with the serial of its own
-///    change. A call that would leave the state as it is writes no change. Like a barrier (`replica::handle_barrier`),
-///    such a call is answered only when all active slaves hold the earlier changes.
-/// 7. The log and the queues stay within their limits.
+/// 6. Each call is answered once and within a time limit. A successful call returns the serial of its change, and these
+///    answers come in ascending order. A *barrier* is a call without a change: it is answered only when all active
+///    slaves hold the earlier changes. A call whose change would have no effect is treated as a barrier.
+/// 7. The log and the queue of proposed changes stay within their size limits.
 class checker {
  public:
   using nodes = std::vector<std::unique_ptr<node>>;
@@ -41,7 +40,7 @@ class checker {
   checker(const nodes& machines, const scenario& settings, const scheduler& clock) noexcept
       : nodes_{machines}, settings_{settings}, clock_{clock}, views_(settings.nodes) {}
 
-  /// Called before the replica gets the input.
+  /// Called just before the replica receives the call.
   void on_proposal(node_index index, ticket id, const generated_change& change);
   void on_barrier(node_index index, ticket id);
 
@@ -57,19 +56,19 @@ class checker {
   /// The operator has replaced the content of the disk.
   void on_overwritten(node_index index);
 
-  /// Describes the first broken promise; empty if there is none.
+  /// Describes the first violation of a rule; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
 
   /// The history on a machine's disk.
   [[nodiscard]] const replication::history& durable_history(node_index index) const { return views_[index].history; }
   /// Whether the machine's disk holds every change that was ever confirmed to a caller.
   [[nodiscard]] bool holds_all_confirmed_changes(node_index index) const;
-  /// Whether the histories on their disks justify that `master` refuses `slave`.
+  /// Whether `master` has a valid reason to refuse `slave`, judging by the histories on their disks.
   [[nodiscard]] bool may_be_refused(node_index slave, node_index master) const;
   /// Compares the published state with the disk and with the `ledger` of all durable changes. O(state).
   void check_full_state(node_index index);
-  /// Called at the end: replays the history of `index` through `model`, an independent implementation of the catalog,
-  /// and checks that no caller still waits.
+  /// Replays the machine's history through `model`, an independent implementation of the catalog, and compares the
+  /// result with the published state. Also checks that no call has been waiting for 20 s or more.
   void check_at_end(node_index index, bool must_keep_confirmed);
 
   /// The last replica set (list of replicas) that the replica at `index` has reported.
@@ -81,17 +80,18 @@ class checker {
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiting_.size(); }
 
  private:
+  /// What the checker knows about one machine.
   struct view {
     replication::history history;
     std::uint64_t rows_digest{0};
-    bool copy_ordered{false};       ///< the running process was started to replace its database
-    std::uint64_t last_success{0};  ///< the serial of the last success that the running process reported
+    bool copy_ordered{false};         ///< the process has yet to copy another replica's database (`copy_from`)
+    std::uint64_t last_confirmed{0};  ///< the serial of the last change that the running process confirmed
     std::uint64_t turns{0};
     std::uint64_t commits{0};
-    /// The replica has got its first database, or the operator has replaced its database. Cleared once it is active.
+    /// Set when the replica gets its first database or the operator replaces it. Cleared when the replica is active.
     bool is_overwritten{false};
-    bool slaves_just_left{false};       ///< the latest batch of effects has dropped a slave
-    instant running_since{};            ///< before this time the process was not running, so it could not answer
+    bool slaves_just_left{false};       ///< the latest `on_effects` showed that this master has dropped a slave
+    instant running_since{};            ///< when the process last started, or resumed after a pause
     replication::replica_set replicas;  ///< the last replica set that the replica reported
   };
   struct call {
@@ -125,8 +125,8 @@ class checker {
                                                      std::uint64_t number);
   void check_log_bound(node_index index, const durable_step& step);
   /// Whether `holder` has the same changes as `reference`, up to `number`.
-  [[nodiscard]] static bool covers(const replication::history& holder, const replication::history& reference,
-                                   std::uint64_t number);
+  [[nodiscard]] static bool has_same_prefix(const replication::history& holder, const replication::history& reference,
+                                            std::uint64_t number);
 
   const nodes& nodes_;
   const scenario& settings_;
@@ -135,7 +135,7 @@ class checker {
   std::vector<view> views_;
   std::map<ticket, call> waiting_;
   std::vector<ledger::position> confirmed_;
-  std::set<std::uint64_t> refused_changes_;  ///< digests of unique changes that were refused and must exist nowhere
+  std::set<std::uint64_t> refused_changes_;  ///< digests of the `unique` changes whose calls were refused (see rule 5)
   std::string violation_;
 };
 

@@ -7,7 +7,7 @@ namespace muster::sim::replicas {
 using std::chrono::milliseconds;
 
 namespace {
-// Far more than the longest run needs.
+// A run with more scheduler events counts as a livelock. The longest correct run needs far fewer.
 constexpr std::uint64_t events_max = 20'000'000;
 }  // namespace
 

@@ -15,8 +15,8 @@
 
 namespace muster::sim::replicas {
 
-/// The machines of one run, the network between them, the callers, and the checker. A process that ends restarts
-/// after a random delay. fault_injector.hpp causes the faults, and run.hpp controls the run.
+/// The machines of one simulation run, their network, the clients that propose changes, and the checker. When a process
+/// ends, it restarts after a random delay. fault_injector.hpp causes the faults, and run.hpp controls the run.
 class cluster final : private network::receiver, private node_observer {
  public:
   cluster(const scenario& settings, sabotage defect, prng& random, trace& log);
@@ -33,27 +33,27 @@ class cluster final : private network::receiver, private node_observer {
   [[nodiscard]] std::size_t size() const noexcept { return nodes_.size(); }
   [[nodiscard]] node& at(node_index index) { return *nodes_[index]; }
 
-  /// The role in which the operator wants a machine's replica to run. Each restart uses this role.
+  /// The role and other options that the simulated operator has chosen for the next start of a machine's replica.
   struct desired_state {
     start_options options;
   };
   [[nodiscard]] desired_state& desired(node_index index) { return desired_[index]; }
-  /// After `delay`, starts the process as `desired`, unless it is already running. Options that apply to one start
-  /// only (--force, --initdb-from-replica) are then removed from the desired state.
+  /// After `delay`, starts the process with the options in `desired(index)`, unless it is already running. Then clears
+  /// the options `force` and `copy_from`, which apply to one start only.
   void start_later(node_index index, duration delay);
   void start_now(node_index index);
 
-  /// Sets a callback for processes that refused to start. It runs after the process has ended.
+  /// `callback` runs whenever a process has ended because its replica refused to start (`phase::start_refused`).
   void on_refused_start(std::function<void(node_index)> callback) { on_refused_start_ = std::move(callback); }
 
-  /// Lets callers propose changes at the scenario's average rate, until `end_calls`.
+  /// Makes the clients propose changes at the average rate that `settings()` specifies, until `end_calls`.
   void begin_calls();
   void end_calls() noexcept { is_calling_ = false; }
-  /// Proposes one change on a machine, and returns its ticket.
+  /// Proposes one random change to a machine's replica. Returns the id of this call.
   ticket call(node_index index);
-  /// The number of events of each kind (replication::event_kind).
+  /// How many events the replicas have reported, indexed by `replication::event_kind`.
   [[nodiscard]] const std::vector<std::uint64_t>& event_counts() const noexcept { return event_counts_; }
-  /// Whether this call has succeeded.
+  /// Whether the call `id` has succeeded.
   [[nodiscard]] bool succeeded(ticket id) const { return succeeded_.contains(id); }
 
   /// Runs the scheduler's next event. False if the checker has found a violation, or if there are no more events.

@@ -94,7 +94,8 @@ void disk::settle() {
     durable_.log.insert_or_assign(entry.number.value(), std::move(entry.change));
   }
   durable_.log.erase(durable_.log.begin(), durable_.log.lower_bound(pending_->log_trim_below.value()));
-  // A store that is short of room keeps only the necessary part of the log. Simulate that whenever `needed` is odd.
+  // A store that is short of space may also erase the log entries below `log_needed_from`. To simulate a store that
+  // does so only sometimes, erase them whenever that number is odd.
   if (const std::uint64_t needed = pending_->log_needed_from.value(); needed % 2 == 1) {
     durable_.log.erase(durable_.log.begin(), durable_.log.lower_bound(needed));
   }

@@ -13,21 +13,21 @@ namespace muster::sim::replicas {
 
 /// The content of a disk.
 struct disk_image {
-  bytes meta;  ///< empty if never written
-  std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;
+  bytes meta;                                                    ///< an encoded `durable_meta`; empty if never written
+  std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;  ///< by table and key
   std::map<std::uint64_t, replication::shared_bytes> log;
   std::uint64_t rows_digest{0};  ///< the sum of `digest_of_row` over all rows
 
   void write(const replication::row_write& row);
 };
 
-/// A disk that guarantees only what the contract of `store` says. A *step* is the argument of one `commit` call. It is
-/// durable once `settle` is called, like an LMDB transaction once its fdatasync has returned. A power failure between
+/// A simulated disk that guarantees no more than `replication::store` requires. A *step* is one atomic write. `commit`
+/// begins a step, and `settle` makes it durable, as fdatasync does for an LMDB transaction. A power failure between
 /// `commit` and `settle` leaves the old or the new content, never a mixture. Every power failure also removes a partly
 /// received snapshot (`replacement_`).
 ///
 /// The simulated process calls `commit` and waits for the duration of the write, during which it can be killed. It then
-/// calls `settle`, and only after that reports to its replica. A disk outlives the processes that use it.
+/// calls `settle`, and only then tells its replica that the write is done. A disk outlives the processes that use it.
 class disk final : public replication::store {
  public:
   enum class fault : std::uint8_t {
@@ -42,8 +42,8 @@ class disk final : public replication::store {
   /// Makes the last accepted step durable.
   void settle();
   [[nodiscard]] bool unsettled() const noexcept { return pending_.has_value(); }
-  /// The process has ended, or the power has failed. `random` decides whether an unsettled step becomes durable.
-  /// Returns whether it did.
+  /// Simulates the end of the process, or a power failure. A step that is not yet settled is either lost or made
+  /// durable, at random. Returns true if a step became durable.
   bool crash(prng& random);
   /// Drops the unsettled step.
   void discard_unsettled() noexcept { pending_.reset(); }

@@ -9,7 +9,7 @@ namespace {
 
 using kind = replication::commit::kind;
 
-replication::commit step_of(std::uint64_t number, std::uint8_t content) {
+replication::commit change_step(std::uint64_t number, std::uint8_t content) {
   replication::commit step;
   step.rows.push_back({1, number, bytes{content}});  // table, key, value
   step.log_append.push_back({replication::serial{number}, replication::shared_bytes{bytes{content}}});
@@ -17,7 +17,7 @@ replication::commit step_of(std::uint64_t number, std::uint8_t content) {
   return step;
 }
 
-replication::commit replacement_of(std::uint64_t key, bool begins) {
+replication::commit replacement_step(std::uint64_t key, bool begins) {
   replication::commit step;
   step.operation = kind::replacement_rows;
   step.replacement_begins = begins;
@@ -28,7 +28,7 @@ replication::commit replacement_of(std::uint64_t key, bool begins) {
 TEST(disk, a_commit_that_was_made_durable_survives_the_loss_of_power) {
   disk storage;
   prng random{1};
-  ASSERT_TRUE(storage.commit(step_of(1, 7)));
+  ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
   storage.settle();
   EXPECT_FALSE(storage.crash(random));
   EXPECT_EQ(storage.durable().meta, bytes{7});
@@ -41,7 +41,7 @@ TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completel
   for (std::uint64_t seed = 0; seed < 40; ++seed) {
     disk storage;
     prng random{seed};
-    ASSERT_TRUE(storage.commit(step_of(1, 7)));
+    ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
     const bool survived = storage.crash(random);
     EXPECT_EQ(storage.durable().rows.size(), survived ? 1U : 0U);
     EXPECT_EQ(storage.durable().log.size(), survived ? 1U : 0U);
@@ -53,10 +53,10 @@ TEST(disk, a_commit_that_is_not_yet_durable_survives_the_loss_of_power_completel
 
 TEST(disk, a_full_disk_refuses_a_step_and_keeps_its_content) {
   disk storage;
-  ASSERT_TRUE(storage.commit(step_of(1, 7)));
+  ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
   storage.settle();
   storage.set_fault(disk::fault::full);
-  const auto refused = storage.commit(step_of(2, 8));
+  const auto refused = storage.commit(change_step(/*number=*/2, /*content=*/8));
   ASSERT_FALSE(refused);
   EXPECT_EQ(refused.error().code, errc::storage_full);
   EXPECT_FALSE(storage.unsettled());
@@ -66,14 +66,14 @@ TEST(disk, a_full_disk_refuses_a_step_and_keeps_its_content) {
 TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
   disk storage;
   prng random{1};
-  ASSERT_TRUE(storage.commit(step_of(1, 7)));
+  ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
   storage.settle();
-  ASSERT_TRUE(storage.commit(replacement_of(50, /*begins=*/true)));
+  ASSERT_TRUE(storage.commit(replacement_step(/*key=*/50, /*begins=*/true)));
   EXPECT_FALSE(storage.crash(random));
   EXPECT_TRUE(storage.durable().rows.contains({1, 1}));
 
-  ASSERT_TRUE(storage.commit(replacement_of(50, /*begins=*/true)));
-  replication::commit swap = replacement_of(51, /*begins=*/false);
+  ASSERT_TRUE(storage.commit(replacement_step(/*key=*/50, /*begins=*/true)));
+  replication::commit swap = replacement_step(/*key=*/51, /*begins=*/false);
   swap.operation = kind::replacement_swap;
   swap.meta = {8};
   ASSERT_TRUE(storage.commit(std::move(swap)));
@@ -86,9 +86,9 @@ TEST(disk, a_replacement_has_no_effect_until_it_is_swapped_in) {
 
 TEST(disk, a_commit_that_leaves_a_gap_in_the_log_is_reported_as_misuse_of_the_store) {
   disk storage;
-  ASSERT_TRUE(storage.commit(step_of(1, 7)));
+  ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
   storage.settle();
-  ASSERT_TRUE(storage.commit(step_of(3, 8)));
+  ASSERT_TRUE(storage.commit(change_step(/*number=*/3, /*content=*/8)));
   EXPECT_NE(storage.contract_violation(), "");
 }
 

@@ -93,7 +93,7 @@ void fault_injector::stop_one() { cluster_.at(random_node()).stop(); }
 void fault_injector::pause_one() {
   const node_index index = random_node();
   cluster_.at(index).pause();
-  cluster_.clock().after(random_length(), [this, index] { cluster_.at(index).resume(); });
+  cluster_.clock().after(random_fault_length(), [this, index] { cluster_.at(index).resume(); });
 }
 
 void fault_injector::partition_network() {
@@ -110,7 +110,7 @@ void fault_injector::partition_network() {
       if (from_side != to_side && (from_side || !is_one_way)) cluster_.net().links().set_cut(from, to, /*cut=*/true);
     }
   }
-  cluster_.clock().after(random_length(), [this] {
+  cluster_.clock().after(random_fault_length(), [this] {
     cluster_.log().line(cluster_.clock().now(), "net", "** is healed");
     cluster_.net().links().heal_all();
   });
@@ -118,7 +118,7 @@ void fault_injector::partition_network() {
 
 void fault_injector::promote_carefully() {
   const node_index old_master = desired_master();
-  // The old master must be down first. Until then it may acknowledge more changes.
+  // Kill the old master before choosing its successor. While it runs, it can confirm more changes to callers.
   cluster_.at(old_master).kill();
   std::vector<node_index> candidates;
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -144,7 +144,7 @@ void fault_injector::promote_recklessly() {
                                      .force = becomes_master && cluster_.random().chance(1, 4),
                                      .copy_from = std::nullopt};
   if (becomes_master && cluster_.random().chance(2, 3)) {
-    // The other masters become slaves when they next start; until then there are several.
+    // Any other master becomes a slave only at its next start. Until then the cluster may have several masters.
     for (node_index i = 0; i < cluster_.size(); ++i) {
       if (i == index) continue;
       cluster_.desired(i).options.role = role::slave;
@@ -166,9 +166,9 @@ void fault_injector::handle_refused_start(node_index index) {
     return;
   }
   if (cluster_.desired(index).options.role != role::master) return;
-  // This replica was refused as master, because another replica has more changes or a higher term. So the simulated
-  // operator chooses the master again. A careful operator chooses one that holds every confirmed change, and so can
-  // safely use --force. A reckless one chooses the replica with the highest term.
+  // This replica has refused to start as master, for example because another replica has more changes. So the operator
+  // chooses the master again. A careful operator chooses a replica that holds every change confirmed to a caller, which
+  // makes --force safe. A reckless operator chooses the replica with the highest term.
   const auto rank = [&](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
     return std::tuple{is_careful && cluster_.checks().holds_all_confirmed_changes(i), history.terms.current().number,
@@ -179,12 +179,12 @@ void fault_injector::handle_refused_start(node_index index) {
     if (rank(i) > rank(best)) best = i;
   }
   cluster_.desired(best).options.force = is_careful;
-  // The chosen replica's data is needed, so cancel any order to replace it with a copy of another replica.
+  // The new master must keep its own database, even if `restart_as_copy` has asked it to copy another replica's.
   cluster_.desired(best).options.copy_from.reset();
   if (best == index) return;
   log_fault(index, fmt::format("is refused as a master; the operator chooses {}", cluster_.at(best).name()));
   cluster_.desired(index).options.role = role::slave;
-  cluster_.at(index).stop();  // it may have restarted as master in the meantime
+  cluster_.at(index).stop();  // It may have restarted as master since it refused to start.
   if (cluster_.desired(best).options.role == role::slave) {
     cluster_.desired(best).options.role = role::master;
     cluster_.at(best).stop();
@@ -195,7 +195,7 @@ void fault_injector::fill_disk() {
   const node_index index = random_node();
   log_fault(index, "has a full disk");
   cluster_.at(index).storage().set_fault(disk::fault::full);
-  cluster_.clock().after(random_length(), [this, index] {
+  cluster_.clock().after(random_fault_length(), [this, index] {
     log_fault(index, "has free disk space again");
     cluster_.at(index).storage().set_fault(disk::fault::none);
   });
@@ -211,7 +211,7 @@ void fault_injector::slow_disk() {
   const node_index index = random_node();
   log_fault(index, "has a slow disk");
   cluster_.at(index).set_commit_time_max(seconds{1});
-  cluster_.clock().after(random_length(), [this, index] {
+  cluster_.clock().after(random_fault_length(), [this, index] {
     if (!is_active_) return;
     log_fault(index, "has a fast disk again");
     cluster_.at(index).set_commit_time_max(cluster_.settings().commit_time_max);
@@ -264,7 +264,7 @@ void fault_injector::clone_master() {
   cluster_.at(to).storage().overwrite(cluster_.at(from).storage().durable());
   cluster_.checks().on_overwritten(to);
   cluster_.desired(to).options = {.role = role::master, .force = false, .copy_from = std::nullopt};
-  // Cuts the clone off from all machines. Otherwise one of the two masters would not start.
+  // Cuts the clone off from all machines, because a master refuses to start if it finds another master.
   for (node_index i = 0; i < cluster_.size(); ++i) {
     cluster_.net().links().set_cut(to, i, /*cut=*/true);
     cluster_.net().links().set_cut(i, to, /*cut=*/true);

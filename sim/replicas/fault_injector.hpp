@@ -8,14 +8,14 @@
 
 namespace muster::sim::replicas {
 
-/// Causes the faults of the scenario, and plays the human operator, who restarts and promotes replicas. A fault that
-/// lasts for a time, such as a partition, schedules its own end.
+/// Injects random faults, and plays the human operator who restarts and promotes replicas. When it injects a lasting
+/// fault, such as a partition, it also schedules the end of that fault.
 class fault_injector {
  public:
   fault_injector(cluster& simulation, sabotage defect);
 
   void begin();
-  /// Stops injecting new faults. The class `recovery` ends the faults that are still active.
+  /// Stops injecting new faults. Faults that are still active are ended later, by recovery.cpp.
   void end() noexcept { is_active_ = false; }
 
  private:
@@ -33,13 +33,13 @@ class fault_injector {
   void fill_disk();
   void break_disk();
   void slow_disk();
-  void order_copy();
+  void restart_as_copy();
   void back_up_or_restore();
   void clone_master();
 
   [[nodiscard]] node_index random_node() { return cluster_.random().below(cluster_.size()); }
-  [[nodiscard]] duration random_length();
-  /// The replica that the operator wants as master; the first one if there are several.
+  [[nodiscard]] duration random_fault_length();
+  /// The first replica whose desired role is master, or replica 0 if there is none.
   [[nodiscard]] node_index desired_master();
   void log_fault(node_index index, std::string_view text);
 
