@@ -23,7 +23,7 @@ void fault_injector::begin() {
   schedule_next();
 }
 
-duration fault_injector::random_length() {
+duration fault_injector::random_fault_length() {
   return fault_length(cluster_.random(), cluster_.settings().fault_length_max);
 }
 
@@ -76,7 +76,7 @@ void fault_injector::inject() {
            self.cluster_.at(index).change_endpoints();
          }
        }},
-      {frequencies.copy_database, [](fault_injector& self) { self.order_copy(); }},
+      {frequencies.copy_database, [](fault_injector& self) { self.restart_as_copy(); }},
       {frequencies.restore_backup, [](fault_injector& self) { self.back_up_or_restore(); }},
   }};
   run_random_action(choices, frequencies.total(), cluster_.random(), *this);
@@ -218,7 +218,7 @@ void fault_injector::slow_disk() {
   });
 }
 
-void fault_injector::order_copy() {
+void fault_injector::restart_as_copy() {
   const node_index index = random_node();
   if (cluster_.settings().policy == operator_policy::careful && cluster_.desired(index).options.role == role::master) {
     return;
