@@ -32,8 +32,8 @@ APPLICATIONS = ("x", "y")
 SERVERS = ("s1", "s2")
 NODES = ("n1", "n2")
 
-# These fields are not compared: error texts, times and random ids. Nor is the user of the last change, because the
-# stock registry loses that user when a change fails.
+# Error texts, times and random ids differ between the two registries. `updateUser` is not compared either, because the
+# stock registry loses its value when a change fails.
 NOT_COMPARED = {"reason", "uuid", "createTime", "updateTime", "updateUser"}
 
 Call = tuple[str, str, tuple]  # the interface, the operation and the arguments
@@ -86,11 +86,11 @@ class RegistryWithNode(Registry):
         self._pids: dict[str, int] = {}
         self._node = grid.add_node("n1").start()
 
-    def servers(self) -> dict[str, Any]:
+    def server_states(self) -> dict[str, Any]:
         """Waits until no server of the node is starting or stopping, and returns the state of each server."""
         infos = {}
         for name in self.admin.getAllServerIds():
-            with contextlib.suppress(IceGrid.ServerNotExistException):  # stock may still list a removed server
+            with contextlib.suppress(IceGrid.ServerNotExistException):  # IceGrid may still list a removed server
                 infos[name] = self.admin.getServerInfo(name)
         self._pids = {name: pid for name, pid in self._pids.items() if name in infos}
         return {name: self._settled_state(info.descriptor) for name, info in infos.items() if info.node == "n1"}
@@ -102,7 +102,7 @@ class RegistryWithNode(Registry):
         wait_until(lambda: self.admin.getServerState(name) in stable, f"{name} is in one of {stable}")
         old_pid, pid = self._pids.get(name, 0), self.admin.getServerPid(name)
         self._pids[name] = pid
-        # A stock node does not rewrite a running server's files, so they are skipped while the same process runs.
+        # Skip the configuration files if the same process still runs: a stock node does not rewrite them then.
         files = [] if pid and pid == old_pid else (self._node.server_directory(name) / "config").glob("config*")
         return {
             "state": str(self.admin.getServerState(name)),
@@ -112,8 +112,8 @@ class RegistryWithNode(Registry):
             "files": {file.name: self._normalize(self._node.server_properties(name, file.name)) for file in files},
         }
 
-    def stop_like(self, stock_servers: dict[str, Any]) -> None:
-        """After an update, stops on this node the servers that the stock node has stopped.
+    def stop_same_servers(self, stock_servers: dict[str, Any]) -> None:
+        """Stops the servers on this node that the stock node has stopped for an update.
 
         This hides two intended differences from the comparison: Muster keeps a server running if only its properties
         change, and it restarts a server with manual activation after an update.
@@ -136,7 +136,7 @@ class RandomCalls(random.Random):
     def endpoint(self):
         return f"tcp -h 127.0.0.1 -p {self.randrange(1, 5)}"
 
-    def server_proxy(self):
+    def adapter_proxy(self):
         return self.choice((None, ProxyText("x"), ProxyText(f"x:{self.endpoint()}"),
                             ProxyText(f"x -e 1.0:{self.endpoint()}"),
                             ProxyText(f"x:{self.endpoint()}:{self.endpoint()}")))
@@ -196,9 +196,9 @@ class RandomCalls(random.Random):
     def call(self) -> Call:
         adapter, pick = self.choice((*ADAPTERS, *GROUPS, *DYNAMIC_GROUPS[:2], "unknown")), self.choice
         return self.choice((
-            ("registrations", "setAdapterDirectProxy", (pick(ADAPTERS), self.server_proxy())),
+            ("registrations", "setAdapterDirectProxy", (pick(ADAPTERS), self.adapter_proxy())),
             ("registrations", "setReplicatedAdapterDirectProxy",
-             (pick(ADAPTERS), pick(DYNAMIC_GROUPS), self.server_proxy())),
+             (pick(ADAPTERS), pick(DYNAMIC_GROUPS), self.adapter_proxy())),
             ("locator", "findObjectById", (self.identity(),)),
             ("locator", "findAdapterById", (adapter,)),
             ("query", "findObjectById", (self.identity(),)),
@@ -229,12 +229,12 @@ class RandomCalls(random.Random):
 
 
 class RandomCallsWithNode(random.Random):
-    """Makes random calls about one application whose servers can run. The application's versions differ in few
+    """Makes random calls about one application whose servers can run. Its random descriptors differ in only a few
     places, so that an update leaves some servers alone, gives others new properties, and restarts the rest.
 
     The members of the replica group have manual activation. Otherwise timing would decide which members a locate
-    request activates. Ports are not compared, so each member's endpoint has a different timeout, which identifies the
-    member in an answer.
+    request activates. The comparison ignores ports, so it needs another way to tell the members apart: each member's
+    endpoint has a different timeout.
     """
 
     SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")
@@ -242,13 +242,13 @@ class RandomCallsWithNode(random.Random):
     def mostly(self, usual: Any, *others: Any) -> Any:
         return self.choice(others) if self.randrange(5) == 0 else usual
 
-    def plain(self) -> IceGrid.ServerDescriptor:
+    def plain_server(self) -> IceGrid.ServerDescriptor:
         adapter = descriptors.adapter(objects=[descriptors.well_known("plain")])
         text = self.mostly("${colour}", "$${colour} #=\\ ", "${node.os} ${server.data}", "${undefined}")
         return descriptors.server("plain", {"Text": text}, adapters=[adapter], envs=self.mostly([], ["A=b"]),
                                   activation=self.mostly("on-demand", "manual", "always"))
 
-    def box(self) -> IceGrid.IceBoxDescriptor:
+    def icebox(self) -> IceGrid.IceBoxDescriptor:
         services = [descriptors.service(name, {"Text": self.mostly("${service}", "${service.data}")})
                     for name in self.mostly(["Hello"], ["Other", "Hello"])]
         return descriptors.icebox("box", services)
@@ -261,7 +261,7 @@ class RandomCallsWithNode(random.Random):
     def application(self) -> IceGrid.ApplicationDescriptor:
         policy = IceGrid.OrderedLoadBalancingPolicy(self.choice("012"))
         app = descriptors.application(groups=[descriptors.group(policy, objects=[descriptors.well_known("any")])],
-                                      n1=[self.plain(), *self.mostly([self.box()], [])],
+                                      n1=[self.plain_server(), *self.mostly([self.icebox()], [])],
                                       n2=[descriptors.server("away")])
         member = descriptors.member("member${index}", {"Hello.Endpoints": "tcp -h 127.0.0.1 -t 6000${index}"},
                                     priority="${index}", activation="manual", pwd="${directory}")
@@ -272,7 +272,7 @@ class RandomCallsWithNode(random.Random):
         return app
 
     def update(self) -> IceGrid.ApplicationUpdateDescriptor:
-        change = self.choice(({"servers": [self.plain()]}, {"servers": [self.box()]},
+        change = self.choice(({"servers": [self.plain_server()]}, {"servers": [self.icebox()]},
                               {"serverInstances": [self.member(self.randint(1, 3))]},
                               {"removeServers": [self.choice(self.SERVERS)]},
                               {"variables": {"colour": "blue"}}, {"removeVariables": ["colour"]}))
@@ -323,10 +323,10 @@ class LikeStockTest(unittest.TestCase):
                     is_deployed = stock.admin.getAllApplicationNames()
                     call = calls.call() if is_deployed else ("admin", "addApplication", (calls.application(),))
                     self.assertEqual(ours.invoke(*call), stock.invoke(*call), f"call {number}: {call}")
-                    servers = stock.servers()
+                    servers = stock.server_states()
                     if call[1] in ("syncApplication", "updateApplication"):
-                        ours.stop_like(servers)
-                    self.assertEqual(ours.servers(), servers, f"after call {number}: {call}")
+                        ours.stop_same_servers(servers)
+                    self.assertEqual(ours.server_states(), servers, f"after call {number}: {call}")
                     has_run_a_server |= any(server["has_process"] for server in servers.values())
                 self.assertTrue(has_run_a_server)
 

@@ -1,4 +1,4 @@
-"""Unmodified clients and servers of Ice's Python run time, which use a master and a slave as their locator."""
+"""Unmodified Ice clients and servers, written in Python, use a master and a slave as their locator."""
 
 import contextlib
 import unittest
@@ -31,8 +31,8 @@ def hello_server(locator, adapter_id="HelloAdapter", group="", identity="hello")
         adapter.deactivate()
 
 
-def ping(client, text):
-    client.stringToProxy(text).ice_locatorCacheTimeout(0).ice_ping()
+def ping(client, proxy_text):
+    client.stringToProxy(proxy_text).ice_locatorCacheTimeout(0).ice_ping()
     return True
 
 

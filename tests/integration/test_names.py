@@ -1,4 +1,4 @@
-"""Unusual names and large sizes: on master and slave, after a restart, and on a new slave."""
+"""Master and slaves keep unusual names and large data intact, also after a restart and on a new slave."""
 
 import itertools
 import os
@@ -36,7 +36,7 @@ SHORT_LOG = {"Muster.Registry.Log.MaxChanges": "1"}
 
 # More objects than fit into one message of the default size. Sanitizer builds are slow, so they use the smaller count.
 LARGE_COUNT = 20000 if os.environ.get("MUSTER_SANITIZED") else 100000
-MESSAGE_SIZE = {"Ice.MessageSizeMax": "1024"}  # in KB. This repeats the default, because the test depends on it.
+MESSAGE_SIZE = {"Ice.MessageSizeMax": "1024"}  # in KB: Ice's default, set here because LargeStateTest depends on it
 
 
 class NamesTest(unittest.TestCase):
@@ -198,7 +198,7 @@ class MuchTrafficTest(unittest.TestCase):
 
 
 class LargeStateTest(unittest.TestCase):
-    """A state that is larger than a message of the default size, so a copy needs several messages."""
+    """The registry's data exceeds the message size limit, so copying it to another replica takes several messages."""
 
     @classmethod
     def setUpClass(cls):
@@ -220,10 +220,10 @@ class LargeStateTest(unittest.TestCase):
     def add_slave(self, name, *options):
         slave = self.grid.add(name).start(*options)
         self.addCleanup(slave.kill)
-        self.check(slave)
+        self.check_has_all_objects(slave)
         return slave
 
-    def check(self, replica):
+    def check_has_all_objects(self, replica):
         self.assertEqual(replica.metrics()["muster_objects"], LARGE_COUNT)
         with communicator(self.grid.locator_of(replica)) as client:
             for number in (0, 1, LARGE_COUNT // 2, LARGE_COUNT - 1):
@@ -240,7 +240,7 @@ class LargeStateTest(unittest.TestCase):
         self.master.kill()
         shutil.rmtree(self.master.database)
         self.master.start("--initdb-from-replica", "slave2", **{"Ice.Default.Locator": self.grid.locator})
-        self.check(self.master)
+        self.check_has_all_objects(self.master)
         wait_active_slaves(self.master, 1)
 
 

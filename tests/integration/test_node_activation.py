@@ -1,4 +1,7 @@
-"""How a node starts a server (on demand, always or manually), and what happens when the start fails."""
+"""How a node starts a server (on demand, always or manually), and what happens when the start fails.
+
+A server with `Test.StartGate` or `Test.StopGate` pauses in its start or stop until the test calls `open_gate`.
+"""
 
 import os
 import signal

@@ -41,8 +41,8 @@ class DataTest(NodeTest):
         create_data_files(self.node)
 
     def check_nothing_is_deleted(self) -> None:
-        # Once the server "probe" runs, the node has received its list of servers from the current registry. Any
-        # deletion would have happened by then.
+        # Wait until the node runs a newly deployed server. By then the node has received its list of servers from the
+        # current registry, and any deletion would have happened.
         self.admin.addApplication(application("probe", node1=[server("probe")]))
         wait_until(lambda: self.ask("probe.Hello"), "the node follows the registry")
         self.assertEqual(self.node.stop(), 0)
@@ -59,7 +59,7 @@ class DataTest(NodeTest):
         self.assertEqual(os.listdir(self.node.data / "servers"), ["witness"])
 
     def test_a_successful_update_restarts_an_icebox_once_and_does_not_warn_that_data_is_kept(self) -> None:
-        # The node restarts an `always` server by itself, so each needless stop shows as another start.
+        # With activation "always" the node restarts the IceBox after each stop, so counting starts reveals extra stops.
         self.sync(SERVER, icebox("box", [service("One"), service("Two")], activation="always"))
         self.ask("box.One")
         self.sync(server("b"), icebox("box", [service("One")], activation="always"))
@@ -70,7 +70,7 @@ class DataTest(NodeTest):
 
     def test_an_update_that_a_node_cannot_install_deletes_nothing(self) -> None:
         other_node = self.grid.add_node("node2").start()
-        other_node.server_directory("b").symlink_to(self.grid.scratch)  # so node2 cannot install b
+        other_node.server_directory("b").symlink_to(self.grid.scratch)  # makes the installation of b fail
         descriptor = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
         with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.syncApplication(descriptor)
@@ -101,7 +101,7 @@ class DataTest(NodeTest):
         self.assertTrue((self.grid.scratch / "outside").exists())
 
     def test_data_that_cannot_be_deleted_is_logged(self) -> None:
-        self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)  # too deep to delete
+        self.node.server_directory("a").joinpath(*["d"] * 300).mkdir(parents=True)  # too deep for the node to delete
         self.admin.removeApplication("app")
         self.node.wait_log("trash_not_emptied")
         self.assertIn(str(self.node.data / "muster/trash"), self.node.log())

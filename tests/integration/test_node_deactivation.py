@@ -1,4 +1,7 @@
-"""How servers and nodes stop, and what happens to the servers of a killed node."""
+"""How servers and nodes stop, and what happens to the servers of a killed node.
+
+A server with `Test.StartGate` or `Test.StopGate` pauses in its start or stop until the test calls `open_gate`.
+"""
 
 import signal
 import unittest
@@ -11,7 +14,7 @@ from support.nodes import is_alive, processes_configured_in
 from support.ports import free_port
 
 NO_PROCESS_OBJECT = {"Ice.Admin.Enabled": "0"}
-# The journal of a server that is stopped through its Process object, and of one that is stopped by SIGTERM.
+# The events that a test server writes to its journal file when it is stopped through Ice::Process, or by SIGTERM.
 BY_PROCESS_OBJECT = ["started", "shutdown", "ended"]
 BY_SIGTERM = ["started", "signal 15", "shutdown", "ended"]
 WRAPPER = '"$0" "$@"; exit'  # a script that runs the server as its child process
@@ -125,8 +128,8 @@ class NodeStopTest(DeactivationTest):
         self.assertEqual((self.grid.journal("a"), self.grid.journal("b")), (BY_PROCESS_OBJECT, []))
 
     def test_a_node_stops_quickly_with_one_replica_dead_and_one_suspended(self) -> None:
-        # The server has no adapter, so it has nothing to unregister when it shuts down. But it may have a connection to
-        # the suspended replica. Without the short timeout it would wait a minute to close that connection.
+        # The server itself must not wait for the suspended replica. So it has no adapter to unregister, and a short
+        # CloseTimeout: by default it would wait a minute to close a connection to that replica.
         self.run_server(server("a", {"Ice.Override.CloseTimeout": "100"}, adapters=[]))
         self.node.wait_log("test_server has registered")
         self.master.kill()
@@ -137,12 +140,12 @@ class NodeStopTest(DeactivationTest):
 
 
 class PredecessorTest(DeactivationTest):
-    """A restarted node finds servers that its killed predecessor has left running."""
+    """A node is killed and restarted. It finds the servers that its previous process has left running."""
 
     def kill_node(self) -> None:
-        """Kills the node once all servers have received the replies to their registrations.
+        """Kills the node once all servers have registered their endpoints and received the reply.
 
-        A server counts as active shortly before its reply arrives. If the node died in between, the server would exit.
+        The state Active is not enough: it comes shortly before the reply, and a server exits if its reply is lost.
         """
         count = len(self.admin.getAllServerIds())
         wait_until(lambda: self.node.log().count("test_server has registered") == count, "the servers have registered")

@@ -16,7 +16,7 @@ ACCOUNT = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
 class ConfigurationTest(NodeTest):
     def test_the_file_has_the_properties_of_descriptor_and_node(self) -> None:
         self.start_grid(has_slave=True, IceGrid__Node__PropertiesOverride='Both=node Quoted="two words"')
-        # The empty value unsets Test.Journal, which `server` sets by default.
+        # The empty value unsets Test.Journal, which the helper `server()` sets by default.
         self.deploy(server("a", {"Own": "${application}/${node}", "Both": "descriptor", "Test.Journal": ""},
                            adapters=[adapter(replicaGroupId="group")]), groups=[group()])
         self.assertEqual(self.node.server_properties("a"), {
@@ -72,11 +72,11 @@ class ConfigurationTest(NodeTest):
 
 
 class ScriptTest(NodeTest):
-    def output_of(self, text: str, *arguments: str, **members: object) -> list[str]:
-        """Runs a script as the server `a`, and returns the lines that it prints."""
+    def output_of(self, text: str, *arguments: str, **descriptor_fields: object) -> list[str]:
+        """Runs the shell script `text` as the server `a`, and returns the lines that it prints."""
         output = self.grid.scratch / "output"
         output.unlink(missing_ok=True)
-        self.deploy(script("a", f"({text}) >{output}", *arguments, **members))
+        self.deploy(script("a", f"({text}) >{output}", *arguments, **descriptor_fields))
         self.admin.startServer("a")
         self.admin.removeApplication("app")
         return output.read_text().splitlines()
@@ -110,8 +110,8 @@ class ProcessTest(ScriptTest):
 
     def test_output_goes_to_files_of_the_server(self) -> None:
         self.start_grid(IceGrid__Node__Output=self.grid.scratch)
-        # Ice, inside the server, redirects the output. These properties make it print the process id to standard
-        # output, and a trace to standard error.
+        # The server's Ice run time redirects the output to the files. The `verbose` properties make Ice print the
+        # process id to standard output, and a trace to standard error.
         verbose = {"Ice.PrintProcessId": "1", "Ice.Trace.Network": "1"}
         self.deploy(server("apart", verbose), server("joined", verbose))
         self.admin.startServer("apart")
@@ -150,7 +150,7 @@ class UserTest(ScriptTest):
         return str(file)
 
     def test_a_server_has_the_groups_of_its_user_and_may_write_its_data(self) -> None:
-        # Under root, the node gets the extra group 4242, which its servers must not inherit.
+        # If the test runs as root, the node gets the extra group 4242, which its servers must not inherit.
         self.start_grid(prefix=["setpriv", "--groups=4242"] if IS_ROOT else [])
         for user, expected in ((ACCOUNT, ACCOUNT), ("", "nobody" if IS_ROOT else ACCOUNT)):
             name, groups = self.output_of("touch ${server.data}/file && id -un && id -G", user=user)
@@ -186,9 +186,10 @@ class UserTest(ScriptTest):
         self.check_mapping()
 
     def test_an_object_maps_users_to_accounts(self) -> None:
-        host = self.enterContext(communicator()).createObjectAdapterWithEndpoints("Mapper", "tcp -h 127.0.0.1")
-        host.activate()
-        self.start_grid(IceGrid__Node__UserAccountMapper=host.addWithUUID(Mapper()))
+        mapper_adapter = self.enterContext(communicator()).createObjectAdapterWithEndpoints(
+            "Mapper", "tcp -h 127.0.0.1")
+        mapper_adapter.activate()
+        self.start_grid(IceGrid__Node__UserAccountMapper=mapper_adapter.addWithUUID(Mapper()))
         self.check_mapping()
 
 

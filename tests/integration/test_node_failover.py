@@ -19,7 +19,7 @@ class ReplicaFailureTest(NodeTest):
         super().setUp()
         self.start_grid(has_slave=True)
         self.deploy(server("demand"), member("always", activation="always"), groups=[group()])
-        self.pid = self.wait_new_process("always")
+        self.always_server_pid = self.wait_new_process("always")
         self.wait_registered("always")
 
     def test_a_slave_activates_and_administers_servers_without_the_master(self) -> None:
@@ -33,13 +33,13 @@ class ReplicaFailureTest(NodeTest):
         self.admin.enableServer("demand", False)
         self.master.start()
         self.assertFalse(self.grid.admin(self.master).isServerEnabled("demand"))
-        self.assertEqual(self.admin.getServerPid("always"), self.pid)
+        self.assertEqual(self.admin.getServerPid("always"), self.always_server_pid)
 
     def test_a_node_that_restarts_without_the_master_starts_its_always_servers(self) -> None:
         self.master.kill()
         self.node.kill_with_servers()
         self.node.start()
-        self.wait_new_process("always", self.pid)
+        self.wait_new_process("always", self.always_server_pid)
         self.assertEqual(self.ask("demand.Hello"), "demand")
 
     def test_a_slave_that_restarts_without_the_master_activates_a_server_at_the_first_request(self) -> None:
@@ -48,7 +48,7 @@ class ReplicaFailureTest(NodeTest):
         self.slave.start(wait=False)
         wait_until(self.slave.accepts_clients, "the slave answers")
         self.assertEqual(self.ask("demand.Hello"), "demand")
-        self.assertEqual(self.admin.getServerPid("always"), self.pid)
+        self.assertEqual(self.admin.getServerPid("always"), self.always_server_pid)
 
     def test_an_outdated_slave_does_not_undo_an_update(self) -> None:
         self.slave.stop()
@@ -91,11 +91,11 @@ class ReplicaFailureTest(NodeTest):
         self.slave.start()
         self.node.wait_up()
         self.sync(server("new"), member("always", activation="always"), groups=[group()])
-        self.assertEqual((self.ask("new.Hello"), self.admin.getServerPid("always")), ("new", self.pid))
+        self.assertEqual((self.ask("new.Hello"), self.admin.getServerPid("always")), ("new", self.always_server_pid))
 
     def test_a_suspended_replica_delays_neither_activation_nor_the_start_of_a_node(self) -> None:
         for suspended, other in ((self.slave, self.master), (self.master, self.slave)):
-            # Ice picks a replica at random, so without these properties the server might wait for the suspended one.
+            # Make the server register with the other replica. By default Ice might pick the suspended one.
             self.sync(server(other.name, {"Ice.Default.Locator": self.grid.locator_of(other),
                                           "Ice.Default.EndpointSelection": "Ordered"}))
             suspended.suspend()
@@ -132,7 +132,7 @@ class ReplicaFailureTest(NodeTest):
             finally:
                 is_stopped.set()
         self.assertEqual(([client.exception() for client in clients], answers.count(False)), ([None] * 3, 0))
-        self.assertEqual(self.admin.getServerPid("always"), self.pid)
+        self.assertEqual(self.admin.getServerPid("always"), self.always_server_pid)
 
 
 class NodeFailureTest(NodeTest):

@@ -1,6 +1,6 @@
-"""Replica groups, queries and registrations of deployed adapters.
+"""Replica groups of deployed servers, IceGrid::Query, and how deployed adapters register their endpoints.
 
-The first argument of a load balancing policy is the number of members in an answer; "0" means all.
+The first argument of a load balancing policy is how many members a locate request returns; "0" means all.
 """
 
 import os
@@ -25,7 +25,7 @@ class GroupTest(NodeTest):
             self.admin.startServer(name)
 
     def locate_members(self) -> str:
-        """Locates the group once. Returns the names of the servers at the answer's endpoints, in order."""
+        """Locates the group once. Returns the names of the servers in the answer, in order, as a string like "cba"."""
         proxy = Ice.PropertiesAdminPrx.uncheckedCast(self.locator().findAdapterById("group"))
         endpoints = proxy.ice_getEndpoints() if proxy else []
         return "".join(proxy.ice_endpoints([endpoint]).getProperty("Ice.ProgramName") for endpoint in endpoints)
@@ -60,7 +60,7 @@ class GroupTest(NodeTest):
 
     def test_adaptive_prefers_the_node_with_the_lower_load_factor(self) -> None:
         while os.getloadavg()[0] < 0.05:
-            pass  # A load factor has no effect at load zero, so this busy loop creates some load.
+            pass  # This busy loop creates some load: at load zero, the load factors would make no difference.
         self.node.stop()  # The restart makes the node report the new load.
         self.node.start()
         self.grid.add_node("node2").start()
@@ -118,7 +118,7 @@ class GroupTest(NodeTest):
 
 
 class RegistrationTest(NodeTest):
-    def register_elsewhere(self) -> Ice.ObjectPrx:
+    def register_second_endpoint(self) -> Ice.ObjectPrx:
         """Starts a server, and registers its adapter once more with another endpoint."""
         self.deploy(server("a"))
         self.admin.startServer("a")
@@ -128,7 +128,7 @@ class RegistrationTest(NodeTest):
 
     def test_an_active_adapter_keeps_its_registration(self) -> None:
         self.start_grid()
-        self.assertRaises(Ice.AdapterAlreadyActiveException, self.register_elsewhere)
+        self.assertRaises(Ice.AdapterAlreadyActiveException, self.register_second_endpoint)
         self.assertEqual(self.ask("a.Hello"), "a")
 
     def test_a_manually_started_second_copy_does_not_get_the_active_server_killed(self) -> None:
@@ -145,7 +145,7 @@ class RegistrationTest(NodeTest):
 
     def test_allow_endpoints_override_lets_a_second_registration_replace_the_first(self) -> None:
         self.start_grid(IceGrid__Node__AllowEndpointsOverride=1)
-        other_proxy = self.register_elsewhere()
+        other_proxy = self.register_second_endpoint()
         self.assertEqual(self.locator().findAdapterById("a.Hello").ice_getEndpoints(), other_proxy.ice_getEndpoints())
 
     def test_deployed_servers_need_no_dynamic_registration(self) -> None:

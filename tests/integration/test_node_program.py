@@ -65,17 +65,17 @@ class ProgramTest(NodeTest):
         self.assertEqual(self.ask("a.Hello"), "a")
 
     def test_each_trace_property_adds_lines_to_the_log(self) -> None:
-        def events(**properties: int) -> set[str]:
+        def logged_events(**properties: int) -> set[str]:
             Path(self.node.log_file).write_text("")
             self.node.start(**properties)
             self.admin.startServer("a")
             self.node.stop()
             return set(re.findall(r"event=(\w+)", self.node.log()))
         self.deploy(server("a"))
-        default_events = events()
+        default_events = logged_events()
         for name in ("Activator", "Adapter", "Replica", "Server"):
             with self.subTest(name):
-                self.assertTrue(events(**{f"IceGrid.Node.Trace.{name}": 3}) - default_events)
+                self.assertTrue(logged_events(**{f"IceGrid.Node.Trace.{name}": 3}) - default_events)
 
     def test_a_daemon_runs_servers_until_sigterm(self) -> None:
         self.deploy(server("a"))

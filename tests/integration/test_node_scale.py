@@ -1,4 +1,4 @@
-"""Many nodes, and many starts of servers."""
+"""A grid with ten nodes, and a check for leaks over many starts and stops of servers."""
 
 import os
 import re
@@ -66,7 +66,8 @@ class ScaleTest(NodeTest):
         for program, (file_count, memory) in baseline.items():
             wait_until(lambda: open_file_count(program) <= file_count,
                        f"{program.name} has at most {file_count} open files")
-            # Under AddressSanitizer the size proves nothing, because freed memory is kept. Leaks show in the exit code.
+            # AddressSanitizer holds on to freed memory, so the process grows even without a leak. In such a build a
+            # leak makes the exit code nonzero instead.
             if not IS_SANITIZED:
                 self.assertLess(memory_kib(program) - memory, 256, program.name)
             self.assertEqual(program.stop(), 0)
