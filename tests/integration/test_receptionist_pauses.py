@@ -22,10 +22,11 @@ def lacks_actors_of(node):
 
 class PausesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # unsets the timings of QUICK
+        # `Cluster` normally sets the short timings in `QUICK`. Setting each to None restores the node's default.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
         self.nodes = self.cluster.start("A", "Short", "Long", *"DEFGHIJ")
-        self.a, self.short, self.long, self.d, self.e, *rest = self.nodes
-        self.others = (self.a, self.d, self.e, *rest)
+        self.a, self.short_paused, self.long_paused, self.d, self.e, *rest = self.nodes
+        self.never_paused = (self.a, self.d, self.e, *rest)
         for node in self.nodes:
             node.register("work", f"of-{node.name}")
         self.actors = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
@@ -34,35 +35,35 @@ class PausesTest(unittest.TestCase):
             node.subscribe("work")
 
     def pause(self, node, pause_s, during_pause):
-        """Suspends the node for `pause_s`. Checks that all others drop its actors and later reach it again."""
-        marks = {other.name: other.mark() for other in self.others}
+        """Suspends the node for `pause_s`. Checks that the running nodes drop its actors and later reach it again."""
+        event_counts = {other.name: other.mark() for other in self.never_paused}
         start_s = time.monotonic()
         node.suspend()
         try:
-            for other in self.others:
-                other.wait_event("listing", lacks_actors_of(node), since=marks[other.name])
+            for other in self.never_paused:
+                other.wait_event("listing", lacks_actors_of(node), since=event_counts[other.name])
             drop_s = time.monotonic() - start_s
             during_pause()
             # This fixed wait is intended: the test is about the length of the pause.
             threading.Event().wait(max(0.0, start_s + pause_s - time.monotonic()))
         finally:
             node.resume()
-        for other in self.others:
-            other.wait_member(node.name, "reachable", since=marks[other.name])
+        for other in self.never_paused:
+            other.wait_member(node.name, "reachable", since=event_counts[other.name])
         print(f"{node.name}: gone after {drop_s:.2f} s, back {time.monotonic() - start_s - pause_s:.2f} s after its "
               f"pause of {pause_s} s;", end=" ", flush=True)
         self.assertLess(drop_s, DROPPED_WITHIN_S)
 
     def test_a_pause_of_2_seconds_changes_no_listing(self):
-        marks = {node.name: node.mark() for node in self.nodes}
-        self.short.suspend()
+        event_counts = {node.name: node.mark() for node in self.nodes}
+        self.short_paused.suspend()
         threading.Event().wait(2)  # This fixed wait is intended: the test is about the length of the pause.
-        self.short.resume()
-        # Any listing that the pause has caused arrives before the listing with this registration.
-        self.short.register("work", "afterwards")
+        self.short_paused.resume()
+        # Register one more actor. If the pause caused a listing, it arrives before the listing with the new actor.
+        self.short_paused.register("work", "afterwards")
         wait_equal("work", self.nodes, [*self.actors, "Short/user/afterwards"])
         for node in self.nodes:
-            listings = [ref_names(event["refs"]) for event in node.events()[marks[node.name]:]
+            listings = [ref_names(event["refs"]) for event in node.events()[event_counts[node.name]:]
                         if event["event"] == "listing" and event["answers"] == "subscribe"]
             self.assertEqual(listings, [sorted([*self.actors, "Short/user/afterwards"])], node.name)
 
@@ -80,9 +81,9 @@ class PausesTest(unittest.TestCase):
             self.d.register("work", "meanwhile")
             self.e.ask("deregister work of-E", "deregistered")
 
-        long_pause = threading.Thread(target=try_pause, args=(self.long, 30, change_registrations))
+        long_pause = threading.Thread(target=try_pause, args=(self.long_paused, 30, change_registrations))
         long_pause.start()
-        try_pause(self.short, 5, lambda: None)
+        try_pause(self.short_paused, 5, lambda: None)
         listing = self.a.wait_listing("work", [ref for ref in self.actors if not ref.startswith(("Long", "E"))]
                                       + ["D/user/meanwhile"])
         self.assertIn("Long/user/of-Long", [ref["node"] + ref["path"] for ref in listing["all_refs"]], "still a member")

@@ -14,7 +14,7 @@ def proxy(client, port=10000):
 
 
 def registry_at(client, replica):
-    """The locator registry, restricted to this replica's endpoint. Otherwise Ice would pick an endpoint at random."""
+    """A proxy of the locator registry with only this replica's endpoint, so that Ice cannot pick another replica."""
     registry = locator_of(client).getRegistry()
     return registry.ice_endpoints([endpoint for endpoint in registry.ice_getEndpoints()
                                    if endpoint.getInfo().port == replica.server_port])
@@ -142,11 +142,11 @@ class RegistrationOffTest(unittest.TestCase):
 class MasterAwayTest(unittest.TestCase):
     SETTINGS = {
         "Muster.Registry.ForwardTimeout": "1000",
-        # This is long, so that only the timeout above can end the wait.
+        # This is long, so that only `ForwardTimeout` can end the slave's wait for a suspended master.
         "Muster.Registry.MasterSilenceTimeout": "60000",
     }
-    # The stock client retries a failed registration once, because the operation is idempotent. So the call takes two
-    # forward timeouts. The rest of this limit is a margin for a slow machine.
+    # An Ice client retries a failed registration once, because the operation is idempotent. So the call fails after
+    # twice the `ForwardTimeout`, 2 s. The other 3 s are a margin for a slow machine.
     TIME_LIMIT_S = 5
 
     def setUp(self):

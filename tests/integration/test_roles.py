@@ -9,7 +9,7 @@ from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
 from support.objects import TYPE, add, administration, dummy_proxy, object_names, wait_active_slaves
 
-# Maps operations of Admin that change data to a function that takes a communicator and returns their arguments.
+# The operations of `IceGrid::Admin` that change data. Each lambda takes a communicator and returns the arguments.
 CHANGES = {
     "addApplication": lambda _: (IceGrid.ApplicationDescriptor(name="app"),),
     "syncApplication": lambda _: (IceGrid.ApplicationDescriptor(name="app"),),
@@ -24,7 +24,7 @@ CHANGES = {
     "updateObject": lambda client: (dummy_proxy(client, "kept"),),
     "removeObject": lambda _: (Ice.Identity(name="kept"),),
 }
-IMMEDIATE_S = 5
+REFUSED_WITHIN_S = 5
 
 
 class SlaveTest(unittest.TestCase):
@@ -43,7 +43,7 @@ class SlaveTest(unittest.TestCase):
                     with self.assertRaises(IceGrid.DeploymentException) as raised:
                         getattr(admin, name)(*arguments(client))
                     self.assertIn(message, raised.exception.reason)
-                    self.assertLess(time.monotonic() - start_time, IMMEDIATE_S)
+                    self.assertLess(time.monotonic() - start_time, REFUSED_WITHIN_S)
             self.assertEqual(admin.getAllApplicationNames(), [])
         self.assertEqual(object_names(self.slave), {"kept"})
 
@@ -123,7 +123,7 @@ class TwoMastersTest(unittest.TestCase):
         grid, master, up_to_date, outdated = self.start_three()
         outdated.stop()
         wait_active_slaves(master, 1)
-        # Make two changes, because the second tells the running slave that the first is acknowledged.
+        # Make two changes. The second carries the news to `up_to_date` that the first was acknowledged to its caller.
         for name in ("acknowledged", "after"):
             add(master, name)
         master.kill()

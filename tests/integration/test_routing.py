@@ -1,4 +1,4 @@
-"""Path routers and topics on real processes that are killed, suspended, partitioned and restarted."""
+"""Path routers and topics in a cluster whose processes (members) are killed, suspended, partitioned and restarted."""
 
 import itertools
 import os
@@ -8,7 +8,7 @@ from support.bad_network import BadNetwork
 from support.grid import wait_until
 from support.members import PATIENT, Member, MemberTest, once_each
 
-NUMBERS = itertools.count()
+NEWS_NUMBERS = itertools.count()
 
 
 def start_serving(*members: Member) -> None:
@@ -19,14 +19,14 @@ def start_serving(*members: Member) -> None:
 
 
 def wait_connected(members: list[Member]) -> None:
-    """Waits until the router and the topic of each member reach exactly these members."""
+    """Waits until each member routes jobs and publishes news to all of `members`, and to no other node."""
     for member in members:
         member.wait_value("routees", once_each(members))
-        member.wait_value("audience", len(members))
+        member.wait_value("audience", len(members))  # the number of nodes with a subscriber
 
 
 def publish(member: Member) -> int:
-    number = next(NUMBERS)
+    number = next(NEWS_NUMBERS)
     member.do(f"publish {number}")
     return number
 
@@ -40,10 +40,10 @@ class FaultTest(MemberTest):
         members = self.start_members(network=network)
         start_serving(*members)
         members[0].do("load brief-jobs")  # keeps sending jobs with a short timeout
-        self.check(members)
+        self.check_delivery(members)
         return members
 
-    def check(self, members: list[Member]) -> None:
+    def check_delivery(self, members: list[Member]) -> None:
         """Checks that the jobs and the published messages of the first member reach all of these members."""
         wait_connected(members)
         first_number = publish(members[0])
@@ -53,7 +53,7 @@ class FaultTest(MemberTest):
             return any(number >= first_number for number in received_numbers(member))
 
         for member in members:
-            members[0].wait_answers(member.name, 3)
+            members[0].wait_answers(member.name, count=3)
             wait_until(lambda: has_received(member), f"{member.name} gets news")
             numbers = received_numbers(member)
             self.assertEqual(numbers, sorted(set(numbers)))
@@ -61,22 +61,22 @@ class FaultTest(MemberTest):
     def test_a_killed_and_a_suspended_member_are_skipped_until_they_return(self) -> None:
         *others, suspended, killed = members = self.start()
         killed.kill()
-        self.check([*others, suspended])
+        self.check_delivery([*others, suspended])
         suspended.suspend()
-        self.check(others)
+        self.check_delivery(others)
         suspended.resume()
         killed.join()
         start_serving(killed)
-        self.check(members)
+        self.check_delivery(members)
 
     def test_each_side_of_a_partition_serves_itself_until_it_heals(self) -> None:
         network = self.enterContext(BadNetwork())
         members = self.start(network)
         network.cut("D", "E")
-        self.check(members[:3])
+        self.check_delivery(members[:3])
         wait_connected(members[3:])
         network.heal()
-        self.check(members)
+        self.check_delivery(members)
 
 
 class LosslessTest(MemberTest):
@@ -97,7 +97,7 @@ class LosslessTest(MemberTest):
                 client.wait_answers(restarted.name)
             restarted.tell("quit")
             numbers = []
-            # Keep publishing until the process has ended (`append` returns None).
+            # Each poll publishes once. `append` returns None, so only the end of the process ends the wait.
             wait_until(lambda: numbers.append(publish(others[0])) or restarted.process.poll() is not None,
                        f"{restarted.name} ends")
             self.assertEqual(restarted.wait_end(), 0, restarted.errors())
@@ -123,8 +123,8 @@ class LosslessTest(MemberTest):
     def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_not_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = os.environ["MUSTER_RELEASED"]
-        old_node.properties["cluster.drain-timeout"] = None  # The released version does not have this property.
+        old_node.program = os.environ["MUSTER_RELEASED"]  # the `muster` program of an earlier release
+        old_node.properties["cluster.drain-timeout"] = None  # That release does not have this property.
         old_node.start().register("work", "worker")
         second = Member(self.cluster, "B")
         second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}

@@ -19,7 +19,8 @@ from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 from test_sessions import registry_of, session_count
 
 TIMEOUT_S = 2
-NO_SESSION_CONTROL = {"Glacier2.Server.Endpoints": ""}  # such a router passes no `Glacier2::SessionControl`
+# A router without server endpoints gives the registry no `Glacier2::SessionControl`, so the registry cannot ping it.
+NO_SESSION_CONTROL = {"Glacier2.Server.Endpoints": ""}
 Heartbeat = Ice.ACMHeartbeat
 
 
@@ -29,8 +30,8 @@ class LifeTest(unittest.TestCase):
             **ADMIN_SESSIONS, "IceGrid.Registry.SessionTimeout": timeout_s, "IceGrid.Registry.Trace.Session": "1"}))
         self.master = self.grid.add("Master").start(**properties)
 
-    def direct(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
-               acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
+    def open_session(self, user: str, heartbeat: Heartbeat = Heartbeat.HeartbeatOff,
+                     acm_timeout_s: int = TIMEOUT_S) -> IceGrid.AdminSessionPrx:
         """A session without a router. If heartbeats are on, Ice sends two per `acm_timeout_s`."""
         client = self.enterContext(communicator(self.grid.locator))
         session = registry_of(client, self.master).createAdminSession(user, "any")
@@ -40,48 +41,50 @@ class LifeTest(unittest.TestCase):
     def start_router(self, **properties: str) -> Router:
         return self.enterContext(Router(self.grid, "AdminSessionManager", **properties))
 
-    def routed(self, router: Router) -> IceGrid.AdminSessionPrx:
+    def open_routed_session(self, router: Router) -> IceGrid.AdminSessionPrx:
         return self.enterContext(router.session(IceGrid.AdminSessionPrx))
 
     def outlive_silent_sessions(self, *calls: Callable[[], object]) -> None:
-        """Repeats the calls while two silent sessions time out, one after the other. No other session may end."""
+        """Opens a session that sends nothing, and repeats `calls` until it has timed out. Does this twice, and checks
+        that no other session has ended meanwhile."""
         def ended_users() -> list[str]:
             for call in calls:
                 call()
             return [line.split("user=")[1] for line in self.master.log().splitlines() if "session_ended" in line]
 
         for count in (1, 2):
-            self.direct("silent")
+            self.open_session("silent")
             wait_until(lambda: len(ended_users()) >= count, "the silent session has ended")
         self.assertEqual(ended_users(), ["silent"] * 2)
 
     def test_clients_of_each_ice_version_keep_their_session(self) -> None:
         self.start(**{"Ice.StdOut": "output", "Ice.Admin.Enabled": "1"})
-        self.direct("3.6-on-idle", Heartbeat.HeartbeatOnIdle)
-        self.direct("3.7-always", Heartbeat.HeartbeatAlways)
+        self.open_session("3.6-on-idle", Heartbeat.HeartbeatOnIdle)
+        self.open_session("3.7-always", Heartbeat.HeartbeatAlways)
         # With the defaults of client and registry, an idle client of Ice 3.8 sends one heartbeat per session timeout.
-        self.direct("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
-        observe(self.direct("3.8-observing"))
-        # `following` imitates a client that follows a remote log, and so only receives callbacks.
-        following, busy, numbers = self.direct("3.8-following"), self.direct("3.8-busy").getAdmin(), itertools.count()
-        callback_adapter = following.ice_getCommunicator().createObjectAdapter("")
+        self.open_session("3.8-idle", Heartbeat.HeartbeatAlways, 2 * TIMEOUT_S)
+        observe(self.open_session("3.8-observing"))
+        # `log_follower` imitates a client that follows a remote log. It sends no requests, and only answers callbacks.
+        log_follower = self.open_session("3.8-following")
+        busy, numbers = self.open_session("3.8-busy").getAdmin(), itertools.count()
+        callback_adapter = log_follower.ice_getCommunicator().createObjectAdapter("")
         callback_adapter.addDefaultServant(Ice.RemoteLogger(), "")
-        following.ice_getConnection().setAdapter(callback_adapter)
+        log_follower.ice_getConnection().setAdapter(callback_adapter)
         self.outlive_silent_sessions(
-            following.getAdminCallbackTemplate().ice_ping,
+            log_follower.getAdminCallbackTemplate().ice_ping,
             lambda: busy.addObjectWithType(dummy_proxy(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
-            self.direct("3.6-keep-alive").keepAlive,
-            self.direct("3.8-mistaken").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
-            self.direct("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
-            self.direct("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
-            self.direct("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)
+            self.open_session("3.6-keep-alive").keepAlive,
+            self.open_session("3.8-mistaken").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
+            self.open_session("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
+            self.open_session("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
+            self.open_session("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)
 
     def test_the_stock_registry_keeps_the_sessions_of_older_clients_but_not_of_a_busy_ice_3_8_client(self) -> None:
         self.grid = self.enterContext(NodeGrid(is_stock=True))
         self.master = self.grid.add("Master", IceGrid__Registry__SessionTimeout=TIMEOUT_S).start()
-        ice_36, ice_37 = self.direct("3.6"), self.direct("3.7", Heartbeat.HeartbeatAlways)
-        busy = self.direct("3.8").getAdmin()
-        # `keepAlive` returns None, so each poll makes both calls.
+        ice_36, ice_37 = self.open_session("3.6"), self.open_session("3.7", Heartbeat.HeartbeatAlways)
+        busy = self.open_session("3.8").getAdmin()
+        # Each poll calls `keepAlive` on the 3.6 session and then pings `busy`. (`keepAlive` returns None.)
         wait_until(lambda: ice_36.keepAlive() or busy.ice_pingAsync().exception(), "the busy session has ended")
         ice_37.keepAlive()
 
@@ -89,7 +92,7 @@ class LifeTest(unittest.TestCase):
         self.start(timeout_s=600)
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         locator.ice_ping()
-        idle, oneway = self.direct("idle"), self.direct("oneway").ice_oneway()
+        idle, oneway = self.open_session("idle"), self.open_session("oneway").ice_oneway()
         for proxy, send in ((locator, None), (idle, None), (oneway, oneway.keepAlive)):
             answered = threading.Event()
             connection = proxy.ice_getConnection()
@@ -98,10 +101,10 @@ class LifeTest(unittest.TestCase):
             self.assertTrue(answered.wait(PATIENCE_S))
 
     def test_the_registry_sends_no_heartbeats_while_a_request_is_pending(self) -> None:
-        # Incoming heartbeats would stop a client with HeartbeatOnIdle from sending its own.
+        # If the registry sent heartbeats, a client with HeartbeatOnIdle would never be idle, and so would send none.
         self.start(**{"Muster.Registry.ProbeTimeout": "600000"})
         silent_socket = self.enterContext(socket.create_server(("127.0.0.1", 0)))
-        admin = self.direct("waiting").getAdmin()
+        admin = self.open_session("waiting").getAdmin()
         pending_call = admin.addObjectAsync(
             admin.ice_getCommunicator().stringToProxy(f"o:tcp -h 127.0.0.1 -p {silent_socket.getsockname()[1]}"))
         admin.ice_ping()
@@ -112,19 +115,19 @@ class LifeTest(unittest.TestCase):
 
     def test_a_session_lives_as_long_as_its_router_keeps_it(self) -> None:
         self.start()
-        idle_sessions = [self.routed(self.start_router(**properties)) for properties in (
+        idle_sessions = [self.open_routed_session(self.start_router(**properties)) for properties in (
             {}, NO_SESSION_CONTROL, {**NO_SESSION_CONTROL, "Ice.ACM.Client.Timeout": "1"})]
         # Like a router of Ice 3.8, this router reports a session timeout and never pings the session. Its client never
         # calls the session either; it calls only the locator.
-        client = self.routed(self.start_router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
+        client = self.open_routed_session(
+            self.start_router(**{"Glacier2.SessionTimeout": str(TIMEOUT_S)})).ice_getCommunicator()
         self.outlive_silent_sessions(client.stringToProxy(self.grid.locator).ice_ping)
         for session in idle_sessions:
             session.keepAlive()
 
     def test_a_routed_session_that_only_reads_a_file_survives_a_broken_connection(self) -> None:
         self.start(**{"Ice.StdOut": "output"})
-        # This client calls the session manager directly, and acts like a router that passes no
-        # `Glacier2::SessionControl`.
+        # The test plays the router: it calls the session manager itself, with None as the `Glacier2::SessionControl`.
         locator = self.enterContext(communicator(self.grid.locator)).getDefaultLocator()
         manager = locator.findObjectById(Ice.Identity("AdminSessionManager", locator.ice_getIdentity().category))
         session = Glacier2.SessionManagerPrx.uncheckedCast(manager).create("reader", None)
@@ -136,18 +139,18 @@ class LifeTest(unittest.TestCase):
         self.start(timeout_s=600, **{"Muster.Registry.SessionsMax": "2"})
         router = self.start_router()
         for _ in range(2):
-            self.routed(router)
-        self.assertRaises(IceGrid.PermissionDeniedException, self.direct, "third")
+            self.open_routed_session(router)
+        self.assertRaises(IceGrid.PermissionDeniedException, self.open_session, "third")
         router.process.kill()
         wait_until(lambda: session_count(self.master) == 0, "the router's sessions have ended")
-        self.direct("third")
+        self.open_session("third")
         self.master.wait_log("router_lost")
 
     def test_sessions_end_when_their_router_is_suspended_or_is_killed_without_a_session_control(self) -> None:
         self.start(timeout_s=1)
         suspended, killed = self.start_router(), self.start_router(**NO_SESSION_CONTROL)
         for router in (suspended, killed):
-            self.routed(router)
+            self.open_routed_session(router)
         self.assertEqual(session_count(self.master), 2)
         suspend(suspended.process)
         killed.process.kill()

@@ -9,8 +9,8 @@ from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
 from support.objects import TYPE, dummy_proxy, duration_s, wait_active_slaves
 
-CYCLES = 100000
-IN_FLIGHT = 64
+SESSION_COUNT = 100000
+BATCH_SIZE = 64
 
 
 def registry_of(client, replica):
@@ -147,26 +147,26 @@ class SessionsTest(unittest.TestCase):
     def test_memory_stays_flat_when_sessions_come_and_go(self):
         registry = registry_of(self.communicator, self.master)
 
-        def run_cycles(count):
-            for _ in range(count // IN_FLIGHT):
+        def create_and_destroy_sessions(count):
+            for _ in range(count // BATCH_SIZE):
                 sessions = [call.result() for call in
-                            [registry.createAdminSessionAsync("alice", "any") for _ in range(IN_FLIGHT)]]
+                            [registry.createAdminSessionAsync("alice", "any") for _ in range(BATCH_SIZE)]]
                 for call in [session.destroyAsync() for session in sessions]:
                     call.result()
 
         if os.environ.get("MUSTER_SANITIZED"):
-            # With a sanitizer the resident memory proves nothing, because freed memory stays in quarantine. But the
-            # sanitizer itself reports leaks at exit.
-            run_cycles(CYCLES // 5)
+            # A sanitizer delays the reuse of freed memory, so the process grows even without a leak. Rely on the
+            # sanitizer's own leak check at exit instead.
+            create_and_destroy_sessions(SESSION_COUNT // 5)
             self.assertEqual(session_count(self.master), 0)
             self.assertEqual(self.master.stop(), 0)
             return
-        run_cycles(CYCLES // 20)
+        create_and_destroy_sessions(SESSION_COUNT // 20)
         before = self.master.anonymous_kb()
-        run_cycles(CYCLES)
+        create_and_destroy_sessions(SESSION_COUNT)
         self.assertEqual(session_count(self.master), 0)
-        # Any growth in memory must stay below 50 bytes for each session that was created and destroyed.
-        self.assertLess(self.master.anonymous_kb() - before, CYCLES * 50 // 1000)
+        # Memory must grow by less than 50 bytes per session. The division converts bytes to kB.
+        self.assertLess(self.master.anonymous_kb() - before, SESSION_COUNT * 50 // 1000)
 
     def test_sessions_over_the_limit_are_denied_and_the_reason_names_the_limit(self):
         self.master.stop()
@@ -190,23 +190,23 @@ class PasswordTest(unittest.TestCase):
                                                        "IceGrid.Registry.PermissionsVerifier": None}))
         self.master = self.grid.add("Master")
 
-    def create(self, operation, user, password):
+    def create_session(self, operation, user, password):
         with communicator(self.grid.locator) as client:
             return getattr(registry_of(client, self.master), operation)(user, password)
 
     def denial_reason(self, operation, user, password):
         with self.assertRaises(IceGrid.PermissionDeniedException) as raised:
-            self.create(operation, user, password)
+            self.create_session(operation, user, password)
         return raised.exception.reason
 
     def test_a_password_file_accepts_only_the_right_passwords(self):
         path = os.path.join(self.grid.directory, "passwords")
         with open(path, "w", encoding="utf-8") as file:
             file.write(f"alice {self.hash_password('wonderland', '-6')}\nbob {self.hash_password('builder', '-5')}\n")
-        # The file applies only to administrators.
+        # Configure the file for administrative sessions only. Client sessions have no verifier.
         self.master.start(**{"IceGrid.Registry.AdminCryptPasswords": path})
         for user, password in (("alice", "wonderland"), ("bob", "builder")):
-            self.assertTrue(self.create("createAdminSession", user, password))
+            self.assertTrue(self.create_session("createAdminSession", user, password))
         for user, password in (("alice", "builder"), ("alice", ""), ("bob", "wonderland"), ("carol", "x"), ("", "x")):
             self.denial_reason("createAdminSession", user, password)
         self.assertIn("IceGrid.Registry.PermissionsVerifier",
@@ -230,7 +230,7 @@ class PasswordTest(unittest.TestCase):
             })
             with communicator(self.grid.locator) as client:
                 pending_call = registry_of(client, self.master).createAdminSessionAsync("alice", "any")
-                self.assertLess(duration_s(lambda: self.create("createSession", "bob", "any")), 1)
+                self.assertLess(duration_s(lambda: self.create_session("createSession", "bob", "any")), 1)
                 self.assertFalse(pending_call.done())
                 with self.assertRaises(IceGrid.PermissionDeniedException):
                     pending_call.result(10)

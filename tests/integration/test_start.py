@@ -1,4 +1,4 @@
-"""Interrupted starts, notifications to the service manager, Ice's own administration, and a read-only master."""
+"""A replica's interrupted starts, its notifications to systemd, its `Ice.Admin` object, and a read-only master."""
 
 import os
 import signal
@@ -13,8 +13,8 @@ from support.objects import TYPE, Stream, add, administration, dummy_proxy, obje
 
 
 class InterruptedStartTest(unittest.TestCase):
-    def interruptions(self, replica):
-        """Maps successive moments of a start to conditions that are true once the moment has come."""
+    def start_moments(self, replica):
+        """Maps the name of each moment in the replica's start to a function that tells whether it has been reached."""
         return {
             "immediately": lambda: True,
             "when its program runs": lambda: b"registry" in command_line(replica.process.pid),
@@ -31,7 +31,7 @@ class InterruptedStartTest(unittest.TestCase):
         self.master.stop()
 
     def test_sigterm_ends_a_start_at_any_moment(self):
-        for moment, is_reached in self.interruptions(self.master).items():
+        for moment, is_reached in self.start_moments(self.master).items():
             with self.subTest(moment):
                 if os.path.exists(self.master.log_file):
                     os.remove(self.master.log_file)
@@ -44,7 +44,7 @@ class InterruptedStartTest(unittest.TestCase):
         self.assertEqual(object_names(self.master), {"kept"})
 
     def test_kill_9_at_any_moment_of_a_start_leaves_a_database_that_opens(self):
-        for moment, is_reached in self.interruptions(self.master).items():
+        for moment, is_reached in self.start_moments(self.master).items():
             with self.subTest(moment):
                 self.master.start(wait=False)
                 wait_until(is_reached, moment)
@@ -59,7 +59,7 @@ class InterruptedStartTest(unittest.TestCase):
             stream.wait_acknowledged(2000)
         expected = object_names(self.master)
         slave = self.grid.add("slave1")
-        for moment, is_reached in self.interruptions(slave).items():
+        for moment, is_reached in self.start_moments(slave).items():
             with self.subTest(moment):
                 slave.start(wait=False)
                 wait_until(is_reached, moment)
@@ -107,8 +107,7 @@ class ServiceTest(unittest.TestCase):
         slave.replica_name = "Master"
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
         os.remove(master.log_file)
-        # If the replica wrongly opened its port for a moment, one attempt could miss that. So the test makes several
-        # attempts.
+        # Start the old master several times. If it wrongly opens its port for a moment, a single try could miss that.
         for attempt in range(6):
             master.start(wait=False, env={"NOTIFY_SOCKET": self.path})
             has_accepted = False
@@ -127,7 +126,7 @@ class ServiceTest(unittest.TestCase):
 
 
 class IceAdminTest(unittest.TestCase):
-    """The facet Process of Ice's own administration, used by a stock client."""
+    """The `Process` facet of a replica's `Ice.Admin` object, called by an ordinary Ice client."""
 
     def setUp(self):
         self.grid = self.enterContext(Grid())
@@ -153,7 +152,7 @@ class IceAdminTest(unittest.TestCase):
         master.wait_log("written by ice")
         slave_process.shutdown()
         self.check_ended(slave)
-        # The slave has closed its session, so the master logs no broken connection.
+        # The slave has told the master that it is leaving, so the master logs no broken connection.
         wait_active_slaves(master, 0)
         self.assertNotIn("broke", master.log())
         master_process.shutdown()

@@ -100,8 +100,7 @@ class StockCppTest(unittest.TestCase):
             self.master.kill()
             succeeded, failed, slowest_ms = client.outcome()
             self.assertEqual((succeeded, failed), (3000, 0))
-            # The benchmark measures how long the failover takes. This test checks only that no ping waits for a
-            # timeout.
+            # The limit is generous. It only shows that no ping has waited for a timeout.
             self.assertLess(slowest_ms, 1000)
             self.master.start()
             wait_active_slaves(self.master, 1)

@@ -26,7 +26,7 @@ class DirectoryTest(StockAndMusterTest):
     def setUp(self) -> None:
         super().setUp()
         self.stock.database = self.ours.database
-        self.copy = Path(self.ours.directory, "copy")
+        self.backup = Path(self.ours.directory, "copy")
         objects.add(self.ours.start(), "kept")
 
     def test_a_start_of_the_stock_registry_leaves_the_database_usable_by_muster(self) -> None:
@@ -36,8 +36,8 @@ class DirectoryTest(StockAndMusterTest):
         self.assertIn(f"in use by a stock icegridregistry (process {self.stock.process.pid})", self.ours.log())
         self.stock.stop()
         muster("db", "stat", self.ours.database)
-        muster("db", "backup", self.ours.database, self.copy)
-        muster("db", "check", self.copy)
+        muster("db", "backup", self.ours.database, self.backup)
+        muster("db", "check", self.backup)
         objects.add(self.ours.start(), "later")
         self.assertCountEqual(objects.object_names(self.ours), ["kept", "later"])
         self.assertEqual(self.ours.log().count("database_shared"), 1)
@@ -45,7 +45,7 @@ class DirectoryTest(StockAndMusterTest):
     def test_the_stock_registry_does_not_start_while_muster_uses_the_directory(self) -> None:
         self.assertEqual(self.stock.start(wait=False).wait_end(), 1)
         self.assertIn("icedb.lock", self.stock.log())
-        # A stock registry that had opened the database would have created the table "applications".
+        # If the stock registry had opened the database, it would have created the table "applications".
         self.assertNotIn("applications", muster("db", "stat", self.ours.database))
 
     def test_a_writer_that_evades_the_lock_is_noticed(self) -> None:
@@ -55,17 +55,18 @@ class DirectoryTest(StockAndMusterTest):
         self.assertIn("another program writes to this database", self.ours.log())
 
     def test_tools_can_read_while_another_reader_has_the_same_process_id(self) -> None:
-        """LMDB has one reader lock for each process id. A replica in another container may have the same process id as
-        the tool, and hold that lock. The test imitates this by taking the lock itself."""
+        """An LMDB reader locks the byte of `lock.mdb` whose offset is its process id. A replica in another container
+        may have the same process id as `muster db`, and so hold the byte that `muster db` needs. To imitate this, the
+        test locks that byte while a shell waits. The shell then becomes `muster db` and keeps its process id."""
         lock_file = self.enterContext(Path(self.ours.database, "lock.mdb").open("r+b"))
-        for subcommand, *arguments in (["stat"], ["check"], ["backup", str(self.copy)]):
+        for subcommand, *arguments in (["stat"], ["check"], ["backup", str(self.backup)]):
             with Program("sh", "-c", 'read go; exec "$@"', "sh", MUSTER, "db", subcommand, self.ours.database,
                          *arguments) as tool:
                 fcntl.lockf(lock_file, fcntl.LOCK_EX | fcntl.LOCK_NB, 1, tool.process.pid)
                 tool.write_line("go")
                 self.assertEqual(tool.wait_end(), 0, tool.errors)
                 self.assertTrue(tool.lines)
-        muster("db", "check", self.copy)
+        muster("db", "check", self.backup)
 
 
 class ConfigurationTest(StockAndMusterTest):
@@ -97,14 +98,14 @@ class ConfigurationTest(StockAndMusterTest):
         self.assertEqual(self.ours.log().count("configuration_warning"), 1)
         self.assertNotIn("secret", self.ours.log())
 
-    def start_unnamed(self, replica: Replica) -> Replica:
+    def start_without_instance_name(self, replica: Replica) -> Replica:
         return replica.start(wait=False, **{
             "IceGrid.InstanceName": None, ADMIN_VERIFIER: "IceGrid/NullPermissionsVerifier",
             "Ice.Default.Locator": f"{replica.grid.instance}/Locator:{replica.endpoint(free_port())}"})
 
     def test_a_new_master_does_not_take_the_instance_name_from_its_locator_even_at_its_second_start(self) -> None:
         for replica in (self.stock, self.ours, self.ours):
-            self.log_in(self.start_unnamed(replica), "IceGrid")
+            self.log_in(self.start_without_instance_name(replica), "IceGrid")
             replica.stop()
 
     def test_a_promoted_slave_keeps_the_instance_name_that_it_took_from_its_locator(self) -> None:
@@ -113,7 +114,7 @@ class ConfigurationTest(StockAndMusterTest):
         self.ours.stop()
         slave.stop()
         slave.replica_name = "Master"
-        self.log_in(self.start_unnamed(slave), slave.grid.instance)
+        self.log_in(self.start_without_instance_name(slave), slave.grid.instance)
 
 
 class LargeAnswerTest(StockAndMusterTest):

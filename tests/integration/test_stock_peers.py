@@ -1,4 +1,4 @@
-"""Stock replicas and nodes use a different protocol. Muster refuses them with a reason, and is otherwise unaffected."""
+"""IceGrid's own ("stock") replicas and nodes do not speak Muster's protocols. Muster refuses them and keeps serving."""
 
 import os
 import subprocess

@@ -85,7 +85,7 @@ def run(*command, timeout=60):
     return result.stdout
 
 
-def publish(repository: str) -> str:
+def commit_sources(repository: str) -> str:
     """Commits the current working tree to a new repository, and returns its URL."""
     run("git", "init", "--quiet", "--bare", "--initial-branch=main", repository)
     git = ("git", "-C", SOURCES, f"--git-dir={repository}", f"--work-tree={SOURCES}",
@@ -98,7 +98,7 @@ def publish(repository: str) -> str:
 class SubprojectTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        # The folder always has the same path, so that the compiler cache has hits. It is emptied before each run.
+        # Use a fixed path instead of a temporary folder, so that ccache can reuse the results of earlier runs.
         cls.folder = os.path.join(os.environ["MUSTER_BUILD"], "subproject")
         shutil.rmtree(cls.folder, ignore_errors=True)
         os.mkdir(cls.folder)
@@ -107,13 +107,13 @@ class SubprojectTest(unittest.TestCase):
         for name, text in (("CMakeLists.txt", PROJECT), ("shop.cpp", PROGRAM)):
             with open(os.path.join(cls.folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
-        url = publish(os.path.join(cls.folder, "muster.git"))
+        url = commit_sources(os.path.join(cls.folder, "muster.git"))
         # Hide the packages that only the registry needs.
-        hide_packages = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
-                         for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
+        disable_package_options = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
+                                   for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",
-            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *hide_packages)
+            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *disable_package_options)
 
     def test_a_program_that_links_muster_joins_a_cluster_and_the_registry_is_not_built(self):
         run("cmake", "--build", self.build, timeout=850)

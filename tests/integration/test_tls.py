@@ -75,26 +75,26 @@ class TlsTest(unittest.TestCase):
             session.destroy()
             self.assertEqual(client_sessions(), 0)
             with self.assertRaises(IceGrid.PermissionDeniedException):
-                registry.createAdminSessionFromSecureConnection()  # Administrators need a different verifier.
+                registry.createAdminSessionFromSecureConnection()  # No AdminSSLPermissionsVerifier is set.
 
     def test_a_replica_with_tls_endpoints_follows_a_master_without_tls_only_if_its_locator_names_it(self):
-        # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. slave1 follows it anyway,
-        # because slave1's configured locator proxy has the master's client endpoint. slave2's locator proxy does not.
+        # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. A slave with TLS follows such a
+        # master only if the slave's `Ice.Default.Locator` lists the master. That holds for slave1, but not for slave2.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
-        any_name = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
-        self.master.start(**self.authority.issue("Master"), **any_name,
+        no_name_check = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
+        self.master.start(**self.authority.issue("Master"), **no_name_check,
                           **{"IceGrid.Registry.Internal.Endpoints": plain_endpoint})
-        self.slave.start(**self.authority.issue("slave1"), **any_name)
+        self.slave.start(**self.authority.issue("slave1"), **no_name_check)
         wait_active_slaves(self.master, 1)
         new_slave = self.grid.add("slave2")
-        new_slave.start(wait=False, **self.authority.issue("slave2"), **any_name,
+        new_slave.start(wait=False, **self.authority.issue("slave2"), **no_name_check,
                         **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
         new_slave.wait_log("no data yet")
         self.assertFalse(new_slave.accepts_clients(), "the slave got a copy")
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
-        # Only the plain endpoint was the obstacle: once the master's internal endpoint uses TLS, slave2 follows it.
+        # When the master restarts with TLS on its internal endpoint, slave2 follows it too.
         self.master.stop()
-        self.master.start(**self.authority.issue("Master"), **any_name)
+        self.master.start(**self.authority.issue("Master"), **no_name_check)
         new_slave.wait_serving()
 
     def test_stock_icegridadmin_works_with_its_certificate(self):
@@ -136,9 +136,9 @@ class TlsTest(unittest.TestCase):
         self.master.replica_name = "slave9"
         self.master.start(**self.authority.issue("slave9"),
                           **{"Ice.Default.Locator": self.grid.locator_of(self.slave)})
-        tail, = glob.glob(os.path.join(self.master.database, "diverged-*"))
+        diverged_file, = glob.glob(os.path.join(self.master.database, "diverged-*"))
         result = subprocess.run(
-            [MUSTER, "db", "diverged", "--apply", tail,
+            [MUSTER, "db", "diverged", "--apply", diverged_file,
              f"--Ice.Default.Locator={self.grid.locator_of(self.slave)}",
              *(f"--{name}={value}" for name, value in self.alice.items())],
             capture_output=True, text=True, timeout=60, check=False)
@@ -247,7 +247,7 @@ class MixedTest(unittest.TestCase):
                 "IceGrid.Registry.Internal.Endpoints": f"ssl -h 127.0.0.1 -p {replica.internal_port}"}
 
     def add_false_master(self, **ports):
-        """Adds a false master, which has no certificate and uses these ports of the real master."""
+        """Adds an impostor that calls itself Master but has no certificate. Callers pass a port of the real master."""
         false_master = self.grid.add("forger")
         false_master.replica_name = "Master"
         for name, port in ports.items():

@@ -1,4 +1,4 @@
-"""The released version together with the current one: rolling upgrades of a cluster and of a registry."""
+"""Rolling upgrades of a cluster and of a registry, from an earlier release (`RELEASED`) to this build (`MUSTER`)."""
 
 import os
 import signal
@@ -39,10 +39,10 @@ class ClusterTest(unittest.TestCase):
         wait_equal("kept", nodes, [f"{node.name}/user/of-{node.name}-too" for node in nodes])
         for key in (KEY, "kept"):
             for node in nodes:
-                marks = [other.mark() for other in nodes]
+                event_counts = [other.mark() for other in nodes]
                 self.assertEqual(node.ask(f"send {key} hello-from-{node.name}", "sent")["count"], len(nodes))
-                for other, mark in zip(nodes, marks):
-                    other.wait_event("received", lambda event, node=node: event["from"] == node.name, since=mark)
+                for other, event_count in zip(nodes, event_counts):
+                    other.wait_event("received", lambda event, node=node: event["from"] == node.name, since=event_count)
                     node.wait_event("echoed", lambda event, other=other: event["ref"]["node"] == other.name)
 
     def test_listings_and_messages_work_at_each_step_of_a_rolling_upgrade(self):
@@ -62,10 +62,10 @@ class ClusterTest(unittest.TestCase):
         self.check(nodes)
         for victim in nodes[2:]:
             nodes.remove(victim)
-            marks = [node.mark() for node in nodes]
+            event_counts = [node.mark() for node in nodes]
             victim.kill()
-            for node, mark in zip(nodes, marks):
-                node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=mark)
+            for node, event_count in zip(nodes, event_counts):
+                node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=event_count)
 
 
 class RegistryTest(unittest.TestCase):
@@ -77,7 +77,7 @@ class RegistryTest(unittest.TestCase):
         replica.program = program
         return replica.start()
 
-    def admin(self, replica, command):
+    def run_admin(self, replica, command):
         """Runs a command of the stock icegridadmin against this replica, and returns its output."""
         result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.grid.locator_of(replica)}", "-u", "test", "-p", "any",
@@ -86,40 +86,40 @@ class RegistryTest(unittest.TestCase):
         self.assertEqual(result.returncode, 0, f"{command}: {result.stdout}{result.stderr}")
         return result.stdout
 
-    def add(self, replica, name):
-        self.admin(replica, f'object add "{name}:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello')
+    def add_object(self, replica, name):
+        self.run_admin(replica, f'object add "{name}:tcp -h 127.0.0.1 -p 10000" ::Demo::Hello')
 
     def deploy(self, replica):
         path = os.path.join(self.grid.directory, "shop.xml")
         with open(path, "w", encoding="utf-8") as file:
             file.write(APPLICATION)
-        self.admin(replica, f'application add "{path}"')
+        self.run_admin(replica, f'application add "{path}"')
 
     def content(self, replica):
         """The objects, the application and the adapters, as icegridadmin describes them."""
-        names = sorted(self.admin(replica, "object list").split())
-        return [self.admin(replica, command) for command in
+        names = sorted(self.run_admin(replica, "object list").split())
+        return [self.run_admin(replica, command) for command in
                 (*(f"object describe {name}" for name in names), "application describe Shop", "adapter list")]
 
     def check_replication_and_promotion(self, master_program, slave_program):
         master = self.start("Master", master_program)
-        self.add(master, "before")
+        self.add_object(master, "before")
         slave = self.start("slave1", slave_program)
         wait_active_slaves(master, 1)
         self.deploy(master)
-        self.add(master, "with-slave")
+        self.add_object(master, "with-slave")
         self.assertEqual(self.content(slave), self.content(master))
 
         master.stop()
         slave.stop()
         slave.replica_name = "Master"
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
-        self.add(slave, "after")
+        self.add_object(slave, "after")
         master.replica_name = "slave2"
         master.start()
         wait_active_slaves(slave, 1)
         self.assertEqual(self.content(master), self.content(slave))
-        names = self.admin(master, "object list").split()
+        names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
     def test_a_master_says_that_a_released_slave_offers_no_files(self) -> None:
@@ -139,7 +139,7 @@ class RegistryTest(unittest.TestCase):
         master.program = MUSTER
         master.start(**{"IceGrid.InstanceName": None, "Ice.Default.Locator": self.grid.locator,
                         "IceGrid.Registry.AdminPermissionsVerifier": "IceGrid/NullPermissionsVerifier"})
-        self.add(master, "hello")
+        self.add_object(master, "hello")
 
     def test_a_current_slave_copies_a_released_master_and_replaces_it(self):
         self.check_replication_and_promotion(RELEASED, MUSTER)
@@ -151,16 +151,16 @@ class RegistryTest(unittest.TestCase):
         master = self.start("Master", RELEASED)
         self.deploy(master)
         for name in ("one", "two", "three"):
-            self.add(master, name)
-        self.admin(master, "object remove two")
+            self.add_object(master, name)
+        self.run_admin(master, "object remove two")
         before = self.content(master)
         self.assertEqual(master.stop(), 0)
         subprocess.run([MUSTER, "db", "check", master.database], check=True, capture_output=True, timeout=PATIENCE_S)
         master.program = MUSTER
         master.start()
         self.assertEqual(self.content(master), before)
-        self.add(master, "four")
-        wait_until(lambda: "four" in self.admin(master, "object list").split(), "the master accepts changes")
+        self.add_object(master, "four")
+        wait_until(lambda: "four" in self.run_admin(master, "object list").split(), "the master accepts changes")
 
 
 def from_template(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
@@ -188,8 +188,8 @@ class InvalidApplicationsTest(unittest.TestCase):
         return replica
 
     def add_invalid(self, name: str) -> None:
-        """Adds three invalid applications. One has an undefined variable, one reuses the id of a server of another
-        application, and one reuses the identity of a dynamically registered object."""
+        """Adds a valid application with the server `name`, a dynamically registered object `name`, and three invalid
+        applications. One has an undefined variable, one reuses the server's id, and one the object's identity."""
         admin = self.grid.admin(self.master)
         admin.addApplication(from_template(f"{name}-undefined", descriptors.server("${missing}")))
         admin.addApplication(from_template(f"{name}-twin", descriptors.server(name)))
@@ -198,9 +198,9 @@ class InvalidApplicationsTest(unittest.TestCase):
         admin.addApplication(from_template(f"{name}-object", descriptors.server(f"{name}-2", adapters=[adapter])))
         admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
 
-    def update_ambiguously(self) -> int:
-        """In one update, changes the id of a server instance and removes the instance by its old id. Only the current
-        version finds the instance. Returns how many instances remain."""
+    def rename_and_remove_server(self) -> int:
+        """Sends one update that both changes a server's id from "old" to "new" and removes the server "old". A master
+        of the current version removes the server; a released master keeps it. Returns how many servers remain."""
         admin = self.grid.admin(self.master)
         admin.addApplication(from_template("renamed", descriptors.server("${id}"), id="old"))
         admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
@@ -220,7 +220,7 @@ class InvalidApplicationsTest(unittest.TestCase):
             self.assertIn(f"{name}.Hello", admin.getAllAdapterIds())
             self.assertEqual(admin.getObjectInfo(Ice.Identity(name)).type, "::Dynamic")
 
-    def check_reported(self, replica: Replica, name: str) -> None:
+    def check_logs_problems(self, replica: Replica, name: str) -> None:
         self.assertIn(f"{name}-undefined", self.applications(replica))
         replica.wait_log("undefined variable `missing'")
         replica.wait_log(f"server `{name}' is already registered by application `{name}'")
@@ -233,28 +233,30 @@ class InvalidApplicationsTest(unittest.TestCase):
         self.check_owners(name)
 
     def test_the_slave_is_upgraded_first(self) -> None:
-        self.check_reported(self.start_with(self.slave, MUSTER), "stored")
+        self.check_logs_problems(self.start_with(self.slave, MUSTER), "stored")
         self.add_invalid("logged")  # these applications reach the slave through the replication log
-        self.assertEqual(self.update_ambiguously(), 1)
-        self.check_reported(self.slave, "logged")
+        self.assertEqual(self.rename_and_remove_server(), 1)
+        self.check_logs_problems(self.slave, "logged")
         self.assertNotIn("does not apply", self.slave.log())
-        self.check_reported(self.start_with(self.grid.add("slave2"), MUSTER), "logged")  # a new slave gets a snapshot
-        self.check_reported(self.start_with(self.master, MUSTER), "logged")
+        # A new slave gets the applications in a snapshot.
+        self.check_logs_problems(self.start_with(self.grid.add("slave2"), MUSTER), "logged")
+        self.check_logs_problems(self.start_with(self.master, MUSTER), "logged")
         self.remove_invalid("logged")
 
     def test_the_master_is_upgraded_first(self) -> None:
-        self.check_reported(self.start_with(self.master, MUSTER), "stored")
+        self.check_logs_problems(self.start_with(self.master, MUSTER), "stored")
         self.assertRaises(IceGrid.DeploymentException, self.add_invalid, "proposed")
-        self.assertEqual(self.update_ambiguously(), 0)
+        self.assertEqual(self.rename_and_remove_server(), 0)
         self.check_owners("stored")
         self.assertNotIn("does not apply", self.slave.log())
 
-        # The released version refuses the "+". So the slave cannot apply this change, and asks for a snapshot.
+        # The slave still runs the released version, which refuses "+2" as a number of replicas. So the slave cannot
+        # apply this change, and asks for a snapshot.
         group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))
         self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
         wait_until(lambda: self.applications(self.slave) == self.applications(self.master),
                    "the slave has received a snapshot")
-        self.check_reported(self.start_with(self.slave, MUSTER), "stored")
+        self.check_logs_problems(self.start_with(self.slave, MUSTER), "stored")
         self.remove_invalid("stored")
 
 
