@@ -1,4 +1,4 @@
-"""When a call on the master returns, its change is visible on every active slave, even under load."""
+"""When a call on the master returns, its change is visible on every active (caught-up) slave, even under load."""
 
 import concurrent.futures
 import unittest
@@ -23,6 +23,7 @@ class VisibilityTest(unittest.TestCase):
                          for slave in self.slaves]
 
     def test_an_added_object_is_found_and_a_removed_one_is_not(self):
+        # The `Stream` is the load: it keeps adding other objects in the background.
         with Stream(self.master, "noise"), administration(self.master) as (client, admin):
             for number in range(ROUNDS):
                 identity = Ice.Identity(name=f"object{number}")

@@ -1,5 +1,5 @@
-// An ordinary Ice program, as a user would write it. It is built with the stock headers and libraries, and finds the
-// registry only by `Ice.Default.Locator`.
+// An ordinary Ice program, as a user would write it. It uses no code of Muster, and finds the registry only through
+// `Ice.Default.Locator`.
 //
 //   hello_client serve IDENTITY   activates the adapter `Hello`, prints "ready", and serves until SIGTERM
 //   hello_client ping PROXY       reads one number per line from standard input, and sends that many pings. It locates
@@ -59,7 +59,7 @@ int ping(const Ice::CommunicatorPtr& communicator, const std::string& proxy_text
 
 int main(int argc, char* argv[]) {
   try {
-    // The handler must exist before any thread, because threads inherit the signals that it blocks.
+    // The handler blocks signals. It must exist before other threads start, so that they inherit the signal mask.
     Ice::CtrlCHandler interrupts;
     Ice::InitializationData init_data;
     init_data.properties = Ice::createProperties(argc, argv);

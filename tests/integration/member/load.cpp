@@ -18,7 +18,7 @@ struct load_generator {
       while (!stop.stop_requested()) {
         const auto answer = request();
         outcomes.with([&](auto& counts) { ++counts[answer ? *answer : "failed: " + answer.error().message]; });
-        // tidy: allow, because this only limits the request rate, to leave CPU time for other tests.
+        // tidy: allow, because the sleep only limits the request rate, to leave CPU time for other tests.
         std::this_thread::sleep_for(std::chrono::milliseconds{5});
       }
     });

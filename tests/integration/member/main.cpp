@@ -29,8 +29,8 @@ namespace {
 /// Each argument is a property: NAME=VALUE. The node leaves the cluster at the command "quit", or when the input ends.
 void serve(const std::vector<std::string>& arguments) {
   cluster::join_options options;
-  // A leaving node stops serving after `drain_quiet` without messages. On a busy machine, a sender may pause for longer
-  // than the default `drain_quiet`.
+  // A leaving node keeps serving until it has seen no message for the duration `drain_quiet`. The default is too short
+  // for a busy machine, where a sender may pause for longer.
   options.more.drain_quiet = std::chrono::seconds{1};
   config::property_map& properties = options.properties;
   for (const std::string& argument : arguments) {

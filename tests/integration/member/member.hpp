@@ -10,7 +10,7 @@
 #include "muster/cluster/node.hpp"
 #include "muster/receptionist/receptionist.hpp"
 
-/// bin/test_member: a program that uses the library, driven by support/members.py.
+/// bin/test_member: a program that uses the actor library, driven by support/members.py.
 namespace muster::tests {
 
 struct member {

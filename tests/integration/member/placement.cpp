@@ -15,8 +15,8 @@ struct placed_job {
   actor_ref<std::string> reply_to;
 };
 
-/// For each job, appends "KEY ACTOR" to a file that all members share, and answers "KIND on NODE". The kind is
-/// "singleton" or "entity".
+/// For each job, this actor appends its key and its address to the file "journal", which all members share. Then it
+/// answers "KIND on NODE", where KIND is "singleton" or "entity".
 class journal_writer final : public actor<placed_job> {
  public:
   journal_writer(std::string key, std::string kind) : key_{std::move(key)}, kind_{std::move(kind)} {}
@@ -38,13 +38,13 @@ class journal_writer final : public actor<placed_job> {
 }  // namespace
 
 void add_placement_commands(member& self) {
-  // Hosts a singleton and entities. Afterwards, "load placed" sends requests to both, each with `timeout_ms`.
+  // Hosts a singleton and entities. Afterwards, the command "load placed" sends them requests with this timeout.
   self.commands["host"] = [&self](const std::string& timeout_ms) {
     const placement_options options{.members_min = 3};
     const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};
     const entities<placed_job> carts{self.system, self.node, "cart", options};
     leader.host<journal_writer>("leader", "singleton");
-    carts.host<journal_writer>("entity");
+    carts.host<journal_writer>("entity");  // `host` adds the entity's key as the first argument
     self.requests["placed"] = [&self, leader, carts, timeout = std::chrono::milliseconds{std::stoi(timeout_ms)},
                                count = std::make_shared<std::atomic<unsigned>>(0)] {
       const unsigned number = ++*count % 64;

@@ -21,7 +21,7 @@ void add_router_commands(member& self) {
                                   [name = self.node->self().name](const routed_job& job) { job.reply_to.tell(name); });
     return "null";
   };
-  // Makes a router. Adds the command "routees", and the requests "jobs" and "brief-jobs" for the command "load".
+  // Makes a router to the workers. Afterwards, a test can run "routees", "load jobs" and "load brief-jobs".
   self.commands["route"] = [&self](const std::string& role) {
     const path_router<routed_job> workers{self.system, self.node, well_known_path<routed_job>{"/user/worker"}, role};
     self.commands["routees"] = [workers](const std::string&) -> std::string {
@@ -52,7 +52,7 @@ void add_topic_commands(member& self) {
   const auto release = std::make_shared<std::promise<void>>();
   self.commands["subscribe-stuck"] = [&self, news, release,
                                       released = release->get_future().share()](const std::string&) {
-    const auto stuck = self.system.spawn<std::string>("", [released](const std::string&) { released.wait(); });
+    const auto stuck = self.system.spawn<std::string>(/*name=*/"", [released](const std::string&) { released.wait(); });
     return fmt::to_string(news.subscribe(stuck).has_value());
   };
   self.commands["publish"] = [news](const std::string& json) { return fmt::to_string(news.publish(json)); };

@@ -1,9 +1,9 @@
-// A server for the tests of nodes, built with the stock headers and libraries. Properties make it misbehave:
+// A plain Ice server that the node daemon starts in tests. These properties control its behaviour:
 //
 //   Test.Journal=FILE       appends a line for each event: "started", "signal N", "shutdown", "ended"
 //   Test.ExitCode=N         exits with N before it registers anything
-//   Test.StartGate=FILE     registers its process, then waits until FILE exists before it activates its adapters
-//   Test.StopGate=FILE      after a shutdown or SIGTERM, ends only when FILE exists
+//   Test.StartGate=FILE     registers its `Ice::Process` object, but activates its adapters only once FILE exists
+//   Test.StopGate=FILE      after a shutdown or SIGTERM, exits only once FILE exists
 //   Test.SkipAdapter=NAME   never activates this adapter
 
 #include <chrono>
@@ -29,7 +29,7 @@ void record(const std::string& journal, const std::string& event) {
 bool is_closed(const std::string& gate) { return !gate.empty() && !std::filesystem::exists(gate); }
 
 void pause_briefly() {
-  std::this_thread::sleep_for(poll_interval);  // tidy: allow, because it polls for a file of another process
+  std::this_thread::sleep_for(poll_interval);  // tidy: allow, because we poll for a file that the test creates
 }
 
 int serve(const Ice::PropertiesPtr& properties, Ice::CtrlCHandler& interrupts) {
@@ -59,7 +59,7 @@ int serve(const Ice::PropertiesPtr& properties, Ice::CtrlCHandler& interrupts) {
 
 int main(int argc, char* argv[]) {
   try {
-    // The handler must exist before any thread, because threads inherit the signals that it blocks.
+    // The handler blocks signals. It must exist before other threads start, so that they inherit the signal mask.
     Ice::CtrlCHandler interrupts;
     return serve(Ice::createProperties(argc, argv), interrupts);
   } catch (const std::exception& error) {

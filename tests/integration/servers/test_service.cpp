@@ -1,5 +1,5 @@
-// An IceBox service for the tests of nodes, built with the stock headers and libraries. It activates the adapters whose
-// names begin with the name of the service.
+// An IceBox service for the tests of the node daemon. It activates the adapters whose names begin with the name of the
+// service.
 
 #include <string>
 
@@ -20,5 +20,5 @@ class service final : public IceBox::Service {
 
 }  // namespace
 
-/// IceBox owns the result.
+/// IceBox calls this entry point, and takes ownership of the returned service.
 extern "C" ICE_DECLSPEC_EXPORT IceBox::Service* create(const Ice::CommunicatorPtr&) { return new service; }

@@ -13,19 +13,20 @@ SEAT = Ice.stringToIdentity("seat")
 DESK = Ice.stringToIdentity("desk")
 
 
-def server_with(name: str, *objects: Ice.Identity, **members: Any) -> IceGrid.ServerDescriptor:
+def server_with(name: str, *objects: Ice.Identity, **fields: Any) -> IceGrid.ServerDescriptor:
     """A server with these allocatable objects."""
     allocatables = [well_known(identity.name, TYPE) for identity in objects]
-    return server(name, adapters=[adapter(allocatables=allocatables)], **members)
+    return server(name, adapters=[adapter(allocatables=allocatables)], **fields)
 
 
 def granted(call: Ice.Future) -> Ice.Identity:
+    """Waits for an allocation, and returns the identity of the object."""
     return call.result(PATIENCE_S).ice_getIdentity()
 
 
 class AllocationTest(NodeTest):
     def registry(self, replica: Replica | None = None) -> IceGrid.RegistryPrx:
-        """The Registry of this replica (by default the master), through a new client that sends heartbeats."""
+        """Makes a new client that sends heartbeats. Returns its proxy to this replica (by default the master)."""
         client = self.enterContext(communicator(
             self.grid.locator_of(replica or self.master), Ice__Default__LocatorCacheTimeout=0,
             Ice__ACM__Client__Timeout=1, Ice__ACM__Client__Close=0, Ice__ACM__Client__Heartbeat=3,
@@ -42,7 +43,7 @@ class AllocationTest(NodeTest):
         """Starts to allocate an object by identity or by type, and returns once the registry has queued the request."""
         allocate = session.allocateObjectByTypeAsync if isinstance(target, str) else session.allocateObjectByIdAsync
         call = allocate(target)
-        session.keepAlive()  # When this returns, the earlier request on the same connection has been handled too.
+        session.keepAlive()  # When this returns, the registry has also handled the earlier request on this connection.
         self.assertFalse(call.done())
         return call
 

@@ -1,8 +1,8 @@
 """A simulated network that delays and loses messages, and can be partitioned. It needs no privileges.
 
-Each cluster node publishes the address of a TCP proxy, through which the other nodes connect. The proxy parses Ice's
-messages and the cluster's frames inside them. So it can drop whole messages, as a datagram network would, and it knows
-the sender of each.
+Each cluster node publishes the address of a TCP proxy, through which the other nodes connect. The proxy splits the
+byte stream into Ice messages, so it can drop whole messages, as a datagram network would. The nodes send the frames of
+the cluster's protocol inside Ice requests. The header of a frame tells the proxy which node sent it.
 """
 
 import asyncio
@@ -31,18 +31,18 @@ def _skip_string(data, offset):
 
 
 def sender_name(message):
-    """The name of the node that sent a request of the cluster's transport, or None for other requests."""
+    """The name of the node that sent this Ice request, or None if the request carries no frame."""
     with contextlib.suppress(IndexError, struct.error, UnicodeDecodeError):
-        offset = HEADER_BYTES + 4  # request id
-        offset = _skip_string(message, _skip_string(message, offset))  # identity
+        offset = HEADER_BYTES + 4  # skips the request id
+        offset = _skip_string(message, _skip_string(message, offset))  # skips the identity
         facet_count, offset = _read_size(message, offset)
         for _ in range(facet_count):
             offset = _skip_string(message, offset)
-        offset = _skip_string(message, offset) + 1  # operation, mode
+        offset = _skip_string(message, offset) + 1  # skips the operation and the mode
         context_count, offset = _read_size(message, offset)
         for _ in range(2 * context_count):
             offset = _skip_string(message, offset)
-        _, offset = _read_size(message, offset + 6)  # the encapsulation's header, then the frame's size
+        _, offset = _read_size(message, offset + 6)  # skips the encapsulation's header and the frame's size
         frame = message[offset:]
         if frame[0] != 1:  # the frame version
             return None
@@ -52,7 +52,7 @@ def sender_name(message):
 
 
 class BadNetwork:
-    """Runs the proxies of all nodes in one thread."""
+    """Runs the proxies of all nodes in one thread. `loss` is the probability that a proxy drops a request."""
 
     def __init__(self, loss=0.0, delay_s=0.0, seed=1):
         self.loss = loss
@@ -108,8 +108,8 @@ class BadNetwork:
             writer.close()
             return
         connection = {"from": None, "to": node.name}
-        directions = [asyncio.ensure_future(self._relay(connection, reader, node_writer, is_forward=True)),
-                      asyncio.ensure_future(self._relay(connection, node_reader, writer, is_forward=False))]
+        directions = [asyncio.ensure_future(self._relay(connection, reader, node_writer, is_towards_node=True)),
+                      asyncio.ensure_future(self._relay(connection, node_reader, writer, is_towards_node=False))]
         try:
             await asyncio.wait(directions, return_when=asyncio.FIRST_COMPLETED)
         finally:
@@ -118,12 +118,12 @@ class BadNetwork:
             node_writer.close()
             writer.close()
 
-    async def _relay(self, connection, reader, writer, is_forward):
+    async def _relay(self, connection, reader, writer, is_towards_node):
         with contextlib.suppress(OSError, asyncio.IncompleteReadError):
             while True:
                 header = await reader.readexactly(HEADER_BYTES)
                 message = header + await reader.readexactly(struct.unpack_from("<i", header, 10)[0] - HEADER_BYTES)
-                is_request = is_forward and header[8] == REQUEST
+                is_request = is_towards_node and header[8] == REQUEST
                 if is_request:
                     connection["from"] = sender_name(message) or connection["from"]
                 is_cut = connection["from"] is not None and (

@@ -23,7 +23,7 @@ class Authority:
         _openssl("ecparam", "-name", "prime256v1", "-genkey", "-noout", "-out", self.path(f"{name}.key"))
 
     def issue(self, common_name, days=2):
-        """Makes a certificate, and returns the IceSSL properties that use it. Negative `days` make an expired one."""
+        """Makes a certificate (an expired one if `days` < 0), and returns the IceSSL properties that use it."""
         self._new_key(common_name)
         request = self.path(f"{common_name}.csr")
         _openssl("req", "-new", "-key", self.path(f"{common_name}.key"), "-subj", f"/O=Test/CN={common_name}",
@@ -38,7 +38,7 @@ class Authority:
 
     @staticmethod
     def encrypt(key_file, password):
-        """Encrypts a copy of the key with the password, and returns the path of the copy."""
+        """Returns the path of an encrypted copy of the key."""
         encrypted = f"{key_file}.encrypted"
         _openssl("pkey", "-in", key_file, "-aes256", "-passout", f"pass:{password}", "-out", encrypted)
         return encrypted

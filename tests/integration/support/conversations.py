@@ -1,4 +1,4 @@
-"""Sends messages to the listed actors of `muster receptionist` nodes, and tracks their delivery."""
+"""Makes `muster receptionist` nodes send messages to each other's actors, and checks that the messages arrive."""
 
 import collections
 import threading
@@ -9,9 +9,10 @@ KEY = "work"
 
 
 class Sender:
-    """A node that registers an actor under KEY, and sends messages to all actors that are listed under KEY.
+    """Makes a node register an actor under KEY, and send messages to all actors that are registered under KEY.
 
-    It sends whenever the listing changes, and continuously while `is_busy` is set. No two messages of a test are equal.
+    The node sends whenever the list of those actors changes, and continuously while `is_busy` is set. Each `send`
+    command of a test has a different text.
     """
 
     def __init__(self, node):
@@ -19,13 +20,14 @@ class Sender:
         self.lock = threading.Lock()
         self.is_busy = threading.Event()
         self.is_stopped = threading.Event()
-        self.texts = {}  # maps the line number of each `send` command to its text
+        self.texts = {}  # the text of each `send` command, by its line number in the node's standard input
         node.on_event = self._on_event
         node.tell(f"register {KEY} of-{node.name}", f"subscribe {KEY}")
         self.thread = threading.Thread(target=self._keep_sending, daemon=True)
         self.thread.start()
 
     def _on_event(self, event):
+        # The field "answers" names the command to which the event replies.
         if event["event"] == "listing" and event["answers"] == "subscribe" and event["refs"]:
             self.send_to_all()
 

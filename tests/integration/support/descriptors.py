@@ -1,6 +1,6 @@
-"""Application descriptors for the programs in servers/. Extra keyword arguments set members of the descriptor.
+"""Application descriptors for the programs in servers/. Extra keyword arguments set fields of the descriptor.
 
-Paths are relative to `${node.data}`, so a descriptor does not depend on the temporary directory of a `NodeGrid`.
+Paths start at the node's data directory, `${node.data}`, so a descriptor need not name the test's temporary directory.
 """
 
 from collections.abc import Mapping, Sequence
@@ -11,7 +11,8 @@ from support.ice_client import IceGrid
 
 PROGRAMS = "${node.data}/../../programs"
 SCRATCH = "${node.data}/../../scratch"
-# A value for `Test.StartGate` and `Test.StopGate`. The server waits until `NodeGrid.open_gate` creates this file.
+# If its property `Test.StartGate` or `Test.StopGate` has this value, servers/test_server.cpp pauses while it starts or
+# stops. It continues when `NodeGrid.open_gate` creates the file.
 GATE = SCRATCH + "/${server}.gate"
 
 # The XML descriptor of the application `app` with the server `a`.
@@ -37,56 +38,56 @@ def well_known(identity: str, type_id: str = "::Test::Hello") -> IceGrid.ObjectD
     return IceGrid.ObjectDescriptor(Ice.stringToIdentity(identity), type_id)
 
 
-def adapter(name: str = "Hello", **members: Any) -> IceGrid.AdapterDescriptor:
+def adapter(name: str = "Hello", **fields: Any) -> IceGrid.AdapterDescriptor:
     """An adapter with the id `<server>.<name>`."""
-    return IceGrid.AdapterDescriptor(**{"name": name, "id": "${server}." + name, "serverLifetime": True, **members})
+    return IceGrid.AdapterDescriptor(**{"name": name, "id": "${server}." + name, "serverLifetime": True, **fields})
 
 
-def _with_properties(properties: Properties | None, members: dict[str, Any]) -> dict[str, Any]:
-    endpoints = {f"{descriptor.name}.Endpoints": "default -h 127.0.0.1" for descriptor in members["adapters"]}
-    return {"propertySet": property_set({**endpoints, **(properties or {})}), **members}
+def _with_properties(properties: Properties | None, fields: dict[str, Any]) -> dict[str, Any]:
+    endpoints = {f"{descriptor.name}.Endpoints": "default -h 127.0.0.1" for descriptor in fields["adapters"]}
+    return {"propertySet": property_set({**endpoints, **(properties or {})}), **fields}
 
 
-def server(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServerDescriptor:
+def server(name: str, properties: Properties | None = None, **fields: Any) -> IceGrid.ServerDescriptor:
     """servers/test_server.cpp, started on demand, with the adapter `<name>.Hello`."""
     return IceGrid.ServerDescriptor(**_with_properties(
         {"Test.Journal": SCRATCH + "/${server}.journal", **(properties or {})},
-        {"id": name, "exe": f"{PROGRAMS}/test_server", "activation": "on-demand", "adapters": [adapter()], **members}))
+        {"id": name, "exe": f"{PROGRAMS}/test_server", "activation": "on-demand", "adapters": [adapter()], **fields}))
 
 
 def member(name: str, properties: Properties | None = None, priority: str = "",
-           **members: Any) -> IceGrid.ServerDescriptor:
-    """Like `server`, but the adapter is a member of the replica group `group`."""
-    return server(name, properties, adapters=[adapter(replicaGroupId="group", priority=priority)], **members)
+           **fields: Any) -> IceGrid.ServerDescriptor:
+    """Like `server`, but the adapter is a member of the replica group with the id "group"."""
+    return server(name, properties, adapters=[adapter(replicaGroupId="group", priority=priority)], **fields)
 
 
-def python_server(name: str, **members: Any) -> IceGrid.ServerDescriptor:
-    return server(name, exe="/usr/bin/python3", options=[f"{PROGRAMS}/python_server.py"], **members)
+def python_server(name: str, **fields: Any) -> IceGrid.ServerDescriptor:
+    return server(name, exe="/usr/bin/python3", options=[f"{PROGRAMS}/python_server.py"], **fields)
 
 
-def script(name: str, text: str, *arguments: str, **members: Any) -> IceGrid.ServerDescriptor:
+def script(name: str, text: str, *arguments: str, **fields: Any) -> IceGrid.ServerDescriptor:
     """A server with manual activation that runs a shell script and then executes the test server."""
     options = ["-c", f'{text}; exec "$0" "$@"', f"{PROGRAMS}/test_server", *arguments]
-    return server(name, **{"exe": "/bin/sh", "options": options, "activation": "manual", **members})
+    return server(name, **{"exe": "/bin/sh", "options": options, "activation": "manual", **fields})
 
 
-def service(name: str, properties: Properties | None = None, **members: Any) -> IceGrid.ServiceInstanceDescriptor:
+def service(name: str, properties: Properties | None = None, **fields: Any) -> IceGrid.ServiceInstanceDescriptor:
     """servers/test_service.cpp, with the adapter `<server>.<name>`."""
     defaults = {"name": name, "entry": f"{PROGRAMS}/test_service:create", "adapters": [adapter(name)]}
-    descriptor = IceGrid.ServiceDescriptor(**_with_properties(properties, {**defaults, **members}))
+    descriptor = IceGrid.ServiceDescriptor(**_with_properties(properties, {**defaults, **fields}))
     return IceGrid.ServiceInstanceDescriptor(descriptor=descriptor)
 
 
 def icebox(name: str, services: Sequence[IceGrid.ServiceInstanceDescriptor], properties: Properties | None = None,
-           **members: Any) -> IceGrid.IceBoxDescriptor:
+           **fields: Any) -> IceGrid.IceBoxDescriptor:
     defaults = {"id": name, "exe": "icebox++11", "activation": "on-demand", "adapters": [], "services": list(services)}
-    return IceGrid.IceBoxDescriptor(**_with_properties(properties, {**defaults, **members}))
+    return IceGrid.IceBoxDescriptor(**_with_properties(properties, {**defaults, **fields}))
 
 
-def group(policy: IceGrid.LoadBalancingPolicy | None = None, **members: Any) -> IceGrid.ReplicaGroupDescriptor:
-    """The replica group `group`. By default a locate request returns all members, in random order."""
-    policy = policy or IceGrid.RandomLoadBalancingPolicy("0")
-    return IceGrid.ReplicaGroupDescriptor(**{"id": "group", "loadBalancing": policy, **members})
+def group(policy: IceGrid.LoadBalancingPolicy | None = None, **fields: Any) -> IceGrid.ReplicaGroupDescriptor:
+    """The replica group with the id "group". By default a locate request returns all members, in random order."""
+    policy = policy or IceGrid.RandomLoadBalancingPolicy("0")  # how many members to return; "0" means all
+    return IceGrid.ReplicaGroupDescriptor(**{"id": "group", "loadBalancing": policy, **fields})
 
 
 def application(name: str = "app", groups: Sequence[IceGrid.ReplicaGroupDescriptor] = (),

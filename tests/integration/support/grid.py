@@ -1,4 +1,4 @@
-"""Real replicas for the integration tests: processes of the built `muster` on loopback, each with a database.
+"""Real replicas for the integration tests: `muster registry` processes on loopback, each with a database.
 
 A test starts the replicas that it needs, may kill or suspend them, and waits for conditions instead of fixed times.
 """
@@ -37,7 +37,7 @@ def wait_until(condition, expectation, timeout_s=PATIENCE_S):
             last = error
         if time.monotonic() > deadline:
             raise AssertionError(f"timed out after {timeout_s} s waiting until {expectation}; last result: {last!r}")
-        time.sleep(0.02)  # the polling interval
+        time.sleep(0.02)
 
 
 CRASH_MARKERS = ("ERROR: AddressSanitizer", "runtime error: ", "invariant broken", "terminate called")
@@ -101,7 +101,6 @@ class Member:
         self.process.send_signal(number)
 
     def kill(self):
-        """Kills the process with SIGKILL."""
         self.process.kill()
         self.process.wait()
         self.process = None
@@ -171,7 +170,7 @@ class Replica(Member):
         return [self.program, "registry"]
 
     def start(self, *options, wait=True, env=None, prefix=(), **overrides):
-        """Starts the process. With `wait` it returns once the replica serves."""
+        """Starts the process. If `wait` is true, returns only once the replica serves."""
         self._launch([*prefix, *self.command()], self.configuration(**overrides), options, env)
         if wait:
             self.wait_serving()
@@ -197,7 +196,7 @@ class Replica(Member):
         return {name: float(value) for name, value in lines}
 
     def wait_phase(self, *phases, timeout_s=PATIENCE_S):
-        """Waits until the replica reports one of these phases."""
+        """Waits until the field "phase" of the replica's /health report has one of these values."""
         def is_in_phase():
             self._assert_running()
             return self.health()["phase"] in phases
@@ -205,7 +204,7 @@ class Replica(Member):
         return self
 
     def wait_serving(self, timeout_s=PATIENCE_S):
-        """Waits until the client endpoint is open, and the replica is a serving master or an active slave."""
+        """Waits until the client endpoint is open, and the replica is a serving master or a caught-up slave."""
         deadline = time.monotonic() + timeout_s
         while True:
             if not self.is_running():
@@ -219,10 +218,9 @@ class Replica(Member):
                 pass
             if time.monotonic() > deadline:
                 raise AssertionError(f"{self.name} does not serve:\n{self.grid.last_logs()}")
-            time.sleep(0.02)  # the polling interval
+            time.sleep(0.02)
 
     def accepts_clients(self):
-        """Whether the client endpoint accepts connections."""
         try:
             with socket.create_connection(("127.0.0.1", self.client_port), timeout=1):
                 return True
@@ -231,7 +229,7 @@ class Replica(Member):
 
 
 class Grid:
-    """The replicas of one instance, in a temporary directory."""
+    """The replicas of one registry, in a temporary directory."""
 
     def __init__(self, instance=INSTANCE, protocol="tcp", properties=None):
         self.instance = instance
@@ -241,6 +239,7 @@ class Grid:
         self.replicas = []
 
     def add(self, name, **properties):
+        """In the names of properties, `__` stands for a dot."""
         replica = Replica(self, name, {key.replace("__", "."): value for key, value in properties.items()})
         self.replicas.append(replica)
         return replica
@@ -258,7 +257,6 @@ class Grid:
         return self.replicas
 
     def last_logs(self):
-        """The last log lines of each member."""
         return "\n".join(f"--- {member.name} {'runs' if member.is_running() else 'does not run'}:\n"
                          f"{member.log()[-3000:]}" for member in self.members() if os.path.exists(member.log_file))
 

@@ -1,4 +1,4 @@
-"""Clients and servers with the stock Python run time (python3-zeroc-ice)."""
+"""Creates communicators and administrative sessions with Ice for Python (python3-zeroc-ice)."""
 
 import contextlib
 

@@ -1,4 +1,4 @@
-"""Clusters of programs that use the library: processes of bin/test_member, whose source is in member/."""
+"""Clusters of programs that use the actor library: processes of bin/test_member, whose source is in member/."""
 
 import os
 import unittest
@@ -14,9 +14,10 @@ PATIENT = {"cluster.probe-timeout": "5s", "cluster.suspicion-time": "10s", "clus
 
 
 class Member(Node):
-    """One process of the cluster. `outcomes` counts the requests of its `load` command.
+    """One process of the cluster. After the command `load`, the process keeps sending requests to actors.
 
-    An answered request counts under the name of the responder, and a failed one under "failed: REASON".
+    `tally` adds their results to `outcomes`. An answered request counts under the name of the responder, and a failed
+    one under "failed: REASON".
     """
 
     def __init__(self, cluster: Cluster, name: str) -> None:

@@ -1,4 +1,4 @@
-"""The base class of the tests of nodes. With MUSTER_TEST_STOCK=1 they run IceGrid's own programs, for comparison."""
+"""The base class of the node daemon's tests. With MUSTER_TEST_STOCK=1 they run IceGrid, for comparison."""
 
 import contextlib
 import os
@@ -18,7 +18,7 @@ State = IceGrid.ServerState
 IS_ROOT = os.geteuid() == 0
 IS_SANITIZED = bool(os.environ.get("MUSTER_SANITIZED"))
 # The time limit for a step that must finish without waiting for any timeout. The limit is long enough for a busy
-# machine, and shorter than the timeouts of the programs.
+# machine, and shorter than the timeouts of the registry and the node.
 IMMEDIATE_S = 8 if IS_SANITIZED else 4
 
 
@@ -65,7 +65,7 @@ class NodeTest(unittest.TestCase):
         return self.grid.client(*replicas).getDefaultLocator()
 
     def ask(self, adapter: str, *replicas: Replica, property_name: str = "Ice.ProgramName") -> str:
-        """Calls an adapter or a replica group. Returns a property of the server that answers, by default its name."""
+        """Asks the server behind an adapter id or replica group id for a property, by default the server's name."""
         proxy = self.grid.client(*replicas).stringToProxy(f'any@"{adapter}"')
         return Ice.PropertiesAdminPrx.uncheckedCast(proxy).getProperty(property_name)
 
@@ -79,10 +79,10 @@ class NodeTest(unittest.TestCase):
         return self.admin.getServerPid(server)
 
     def wait_registered(self, server: str) -> None:
-        """Waits until the server has received the reply to its registration, and serves requests.
+        """Waits until the server has registered its adapter, has received the reply, and serves requests.
 
-        The server counts as active shortly before that reply arrives. So call this before the test kills or suspends a
-        replica or the node. Otherwise the reply may be lost, and the server exits or hangs.
+        Call this before the test kills or suspends a replica or the node. The state `Active` is not enough, because it
+        is reported shortly before the reply arrives. If the reply is lost, the server exits or hangs.
         """
         self.assertEqual(self.ask(f"{server}.Hello", self.master), server)
 

@@ -1,4 +1,4 @@
-"""A grid with nodes, and the clients that a test needs for it.
+"""A grid with node daemons, and the clients that a test needs for it.
 
 The grid runs either muster or IceGrid's own (*stock*) programs.
 """
@@ -43,8 +43,8 @@ def _dotted(properties: Mapping[str, Any]) -> dict[str, Any]:
 
 
 def _stop_stock(member: Member) -> int:
-    """Repeats SIGTERM every 2 s, because a stock program drops signals during its first moments of serving."""
-    # `terminate` returns None, so `wait` always runs. After 2 s it raises, and `wait_until` tries again.
+    """Repeats SIGTERM every 2 s, because a stock program misses signals just after it starts to serve."""
+    # `terminate` returns None, so `wait` always runs. After 2 s `wait` raises, and `wait_until` tries again.
     wait_until(lambda: member.process.terminate() or member.process.wait(2) is not None, f"{member.name} ends")
     return member.wait_end()
 
@@ -65,7 +65,7 @@ class StockReplica(Replica):
 
 
 class Node(Member):
-    """One node. In the names of properties, `__` stands for a dot; the value None removes a property."""
+    """One node daemon. In the names of properties, `__` stands for a dot; the value None removes a property."""
 
     def __init__(self, grid: "NodeGrid", name: str, properties: Mapping[str, Any]) -> None:
         super().__init__(grid, name, "node.conf", _dotted(properties))
@@ -86,7 +86,7 @@ class Node(Member):
 
     def start(self, *options: str, wait: bool = True, env: Mapping[str, str] | None = None, prefix: Sequence[str] = (),
               **overrides: Any) -> Self:
-        """Starts the process. With `wait` it returns once all running replicas reach the node."""
+        """Starts the process. If `wait` is true, returns only once all running replicas reach the node."""
         self._launch([*prefix, *self.command], self.configuration(**overrides), options, env)
         return self.wait_up() if wait else self
 
@@ -129,9 +129,9 @@ class Node(Member):
 class NodeGrid(Grid):
     """Replicas and nodes. Closing the grid also ends the servers.
 
-    Under root, servers run as the user `nobody`, who may be unable to read the source and build directories. So the
-    grid keeps copies of the test servers in its directory `programs`, and any user may write to its directory
-    `scratch`.
+    If the tests run as root, servers run as the user `nobody`, who may be unable to read the source and build
+    directories. So the grid copies the test servers to its directory `programs`. The servers write their files to its
+    directory `scratch`, which is writable for all users.
     """
 
     def __init__(self, is_stock: bool = False, **options: Any) -> None:
@@ -195,7 +195,7 @@ class NodeGrid(Grid):
         return locator_of(client).getLocalRegistry().createAdminSession("test", "any")
 
     def icegridadmin(self, *commands: str) -> str:
-        """Runs commands of the stock tool, which must succeed. Returns their output."""
+        """Runs these commands in IceGrid's `icegridadmin`, and returns their output. They must succeed."""
         result = subprocess.run(
             ["icegridadmin", f"--Ice.Default.Locator={self.locator}", "-u", "test", "-p", "any",
              *(word for command in commands for word in ("-e", command))],
@@ -204,7 +204,7 @@ class NodeGrid(Grid):
         return result.stdout
 
     def journal(self, server: str) -> list[str]:
-        """The events of all processes of a test server so far."""
+        """The events, such as "started", that a test server has recorded so far, across restarts."""
         file = self.scratch / f"{server}.journal"
         return file.read_text().splitlines() if file.exists() else []
 

@@ -53,7 +53,7 @@ def wait_active_slaves(master, count):
 
 
 class Stream:
-    """Adds objects, many at a time, until the `with` block ends or a call fails."""
+    """Keeps adding objects from a background thread, until the `with` block ends or a call fails."""
 
     def __init__(self, replica, prefix):
         self.replica = replica

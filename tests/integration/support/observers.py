@@ -1,4 +1,4 @@
-"""Observers that record their calls, and the sessions for them."""
+"""IceGrid observers that record the calls they receive."""
 
 from collections.abc import Callable
 from typing import Any
@@ -7,7 +7,7 @@ import Ice
 from support.grid import Replica, wait_until
 from support.ice_client import IceGrid
 
-# In the order of the parameters of `setObservers`.
+# The operations of each kind of observer. The kinds are in the order of the parameters of `AdminSession.setObservers`.
 OPERATIONS = {
     "Registry": ["registryInit", "registryUp", "registryDown"],
     "Node": ["nodeInit", "nodeUp", "nodeDown", "updateServer", "updateAdapter"],

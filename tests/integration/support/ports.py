@@ -5,7 +5,7 @@ import contextlib
 import random
 import socket
 
-# Below the range from which the kernel picks ports for outgoing connections (ip(7), ip_local_port_range).
+# The kernel picks only higher ports for outgoing connections: see ip_local_port_range in ip(7).
 _FIRST_PORT, _END_PORT = 15000, 32000
 _reservations = contextlib.ExitStack()
 atexit.register(_reservations.close)
@@ -14,8 +14,8 @@ atexit.register(_reservations.close)
 def free_ports(count):
     """Reserves `count` consecutive ports that are free for TCP and UDP on loopback, and returns the first.
 
-    To reserve a port, a process binds an abstract socket (unix(7)) named after the port, and holds it until it ends.
-    Only one process can bind a name. tests/support/free_port.hpp uses the same socket names.
+    To reserve a port, a process binds an abstract socket (unix(7)) named after the port. The socket stays open until
+    the process exits, and no other process can bind that name. tests/support/free_port.hpp uses the same names.
     """
     while True:
         first = random.randrange(_FIRST_PORT, _END_PORT - count)
@@ -30,5 +30,4 @@ def free_ports(count):
 
 
 def free_port():
-    """Reserves one port, like `free_ports`."""
     return free_ports(1)

@@ -15,8 +15,8 @@ import time
 
 from support.grid import MUSTER, PATIENCE_S, free_port, suspend
 
-# Short timeouts for detecting silent nodes keep the tests fast. If a busy machine exceeds these timeouts, the cluster
-# still reaches the expected state, only later.
+# With these short times, the cluster detects a failed node quickly, which keeps the tests fast. If a live node on a
+# busy machine answers too late, the cluster still reaches the expected state, only later.
 QUICK = {
     "cluster.probe-interval": "100ms",
     "cluster.probe-timeout": "100ms",
@@ -53,7 +53,7 @@ class Node:
         return f"{self.cluster.protocol} -h {self.host} -p {self.port}"
 
     def start(self, *options, seeds=None, wait=True, **overrides):
-        """Starts the process. With `wait` it returns once the node has joined the cluster."""
+        """Starts the process. If `wait` is true, returns only once the node has joined the cluster."""
         assert self.process is None, f"{self.name} is already running"
         seeds = [self.cluster.nodes[0]] if seeds is None else seeds
         settings = {**self.cluster.properties, **self.properties, **overrides}
@@ -133,12 +133,13 @@ class Node:
         return self.ask(f"register {key} {name}", "registered")
 
     def listing(self, key):
+        """Finds the actors under the key. The field "answers" names the command to which an event replies."""
         since = self.mark()
         self.tell(f"find {key}")
         return self.wait_event("listing", lambda event: event["answers"] == "find" and event["key"] == key, since=since)
 
     def subscribe(self, key):
-        """The subscription ends with the process, so repeat it after a restart."""
+        """After a restart of the node, the test must subscribe again."""
         self.ask(f"subscribe {key}", "listing")
 
     def wait_listing(self, key, refs, field="refs", since=0, timeout_s=PATIENCE_S):
@@ -233,7 +234,7 @@ def wait_met(*nodes, timeout_s=PATIENCE_S):
     deadline = time.monotonic() + timeout_s
     while any(members_of(node) != names for node in nodes):
         assert time.monotonic() < deadline, f"{names} have not met: {[members_of(node) for node in nodes]}"
-        time.sleep(0.02)  # the polling interval
+        time.sleep(0.02)
 
 
 def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
@@ -250,4 +251,4 @@ def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
                for listing in listings for field, expected in (("refs", refs), ("all_refs", all_refs))):
             return
         assert time.monotonic() < deadline, f"listings of {key} are not {refs} of {all_refs}: {listings}"
-        time.sleep(0.02)  # the polling interval
+        time.sleep(0.02)
