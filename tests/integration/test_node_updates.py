@@ -1,4 +1,4 @@
-"""Updates of an application whose servers run."""
+"""Updating an application while its servers are running."""
 
 import unittest
 
@@ -36,9 +36,9 @@ class UpdateTest(NodeTest):
         self.assertRaises(Ice.NotRegisteredException, self.ask, "a.Hello", self.slave)
 
     def test_only_changed_servers_stop_and_their_activation_mode_decides_whether_they_restart(self) -> None:
-        def servers(**change: object) -> list[IceGrid.ServerDescriptor]:
-            return [server("untouched"), server("idle", activation="manual", **change),
-                    *(server(mode, activation=mode, **change) for mode in ("manual", "always", "on-demand"))]
+        def servers(**changed_fields: object) -> list[IceGrid.ServerDescriptor]:
+            return [server("untouched"), server("idle", activation="manual", **changed_fields),
+                    *(server(mode, activation=mode, **changed_fields) for mode in ("manual", "always", "on-demand"))]
         self.deploy(*servers())
         old_pids = {**self.start_servers("untouched", "manual", "on-demand"), "always": self.wait_new_process("always")}
         self.sync(*servers(envs=["NEW=1"]))
@@ -64,7 +64,7 @@ class UpdateTest(NodeTest):
             self.assertEqual(self.pids(*old_pids), old_pids)
 
     def test_properties_that_change_during_activation_are_delivered(self) -> None:
-        self.deploy(server("a", {"Test.StartGate": GATE}))
+        self.deploy(server("a", {"Test.StartGate": GATE}))  # the server stays in activation until open_gate
         start_call = self.admin.startServerAsync("a")
         self.wait_event("a", "started")
         sync_call = self.admin.syncApplicationAsync(
@@ -132,7 +132,7 @@ class UpdateTest(NodeTest):
     def test_a_node_that_was_down_during_an_update_gets_it_later(self) -> None:
         self.deploy(server("a"))
         self.node.stop()
-        with self.takes():
+        with self.takes():  # checks that the update returns immediately
             self.sync(server("a", {"A": "1"}))
         self.node.start()
         self.assertEqual(self.ask("a.Hello", property_name="A"), "1")

@@ -1,4 +1,4 @@
-"""Well-known objects and `Admin`. The registry asks a new object for its type, without delaying other calls."""
+"""Adding, updating, removing and finding well-known objects, through `IceGrid::Admin` and `IceGrid::Query`."""
 
 import unittest
 
@@ -8,7 +8,7 @@ from support.ice_client import IceGrid, communicator
 from support.objects import TYPE, add, administration, dummy_proxy, duration_s, locate, wait_active_slaves
 from test_locate import Hello
 
-PROBE_TIMEOUT_MS = 1500
+PROBE_TIMEOUT_MS = 1500  # how long `addObject` waits for the new object to report its type
 
 
 class ObjectsTest(unittest.TestCase):

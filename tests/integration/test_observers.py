@@ -1,5 +1,5 @@
-"""Observers get the same calls as from the stock registry (icegridregistry), in order even under load. Failing
-observers are dropped.
+"""Muster makes the same calls to observers as the stock registry (ZeroC's icegridregistry). The calls arrive in order,
+even under load. Muster drops observers that fail.
 """
 
 import contextlib
@@ -16,7 +16,7 @@ from support.observers import Observers, admin_of, observe, open_session
 from test_glacier2 import ADMIN_SESSIONS, Glacier2, Router
 
 # These fields differ from run to run, so the test compares only whether they are set.
-VOLATILE = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
+VARYING_FIELDS = {"uuid", "createTime", "updateTime", "pid", "dataDir"}
 
 
 def comparable(value: Any) -> Any:
@@ -26,7 +26,7 @@ def comparable(value: Any) -> Any:
         return Ice.identityToString(value.ice_getIdentity())
     if isinstance(value, Ice.EnumBase) or not hasattr(value, "__dict__"):
         return str(value)
-    return {name: bool(field) if name in VOLATILE else comparable(field) for name, field in vars(value).items()}
+    return {name: bool(field) if name in VARYING_FIELDS else comparable(field) for name, field in vars(value).items()}
 
 
 def proxy(grid: NodeGrid, name: str, port: int = 1) -> Ice.ObjectPrx:
@@ -45,14 +45,14 @@ class LikeStockTest(unittest.TestCase):
         for name in ("kept", "brief"):
             admin.addObjectWithType(proxy(grid, name), "::T")
             registry.setReplicatedAdapterDirectProxy(name, f"{name}-group", proxy(grid, "dummy"))
-        admin.updateObject(proxy(grid, "brief", 2))
+        admin.updateObject(proxy(grid, "brief", port=2))
         admin.removeObject(Ice.Identity("brief"))
         admin.removeAdapter("brief-group")
-        registry.setAdapterDirectProxy("brief", proxy(grid, "dummy", 2))
+        registry.setAdapterDirectProxy("brief", proxy(grid, "dummy", port=2))
         registry.setAdapterDirectProxy("brief", None)
 
     def change_applications(self, session: IceGrid.AdminSessionPrx) -> None:
-        session.startUpdate()  # without the update lock, the stock registry records no user for a sync
+        session.startUpdate()  # takes the update lock; without it, the stock registry records no user for a sync
         admin = admin_of(session)
         gated_server = server("a", {"Test.StartGate": GATE})
         admin.addApplication(application(node1=[gated_server, server("b")]))
@@ -66,35 +66,36 @@ class LikeStockTest(unittest.TestCase):
     def start_server(self, grid: NodeGrid, observers: Observers) -> None:
         grid.admin().enableServer("b", False)
         grid.admin().startServerAsync("a")
-        observers.wait("Node", "updateServer", 2)
+        observers.wait("Node", "updateServer", count=2)
         grid.open_gate("a")
-        observers.wait("Node", "updateServer", 3)
+        observers.wait("Node", "updateServer", count=3)
 
     def record_calls(self, is_stock: bool) -> dict[str, Any]:
         with NodeGrid(is_stock) as grid:
             master = grid.add("Master").start()
-            early = observe(open_session(grid.client(), master))
+            early_observers = observe(open_session(grid.client(), master))
             self.change_objects_and_adapters(grid)
             node = grid.add_node("node1").start()
-            early.wait("Node", "nodeUp")
+            early_observers.wait("Node", "nodeUp")
             self.change_applications(open_session(grid.client(), master))
-            self.start_server(grid, early)
-            late = observe(open_session(grid.client(), master))
-            late.calls["Node"][0][1][0].servers.sort(key=lambda info: info.id)  # node1, as nodeInit reported it
+            self.start_server(grid, early_observers)
+            late_observers = observe(open_session(grid.client(), master))
+            # Sort the servers of node1 in the first call, nodeInit, so that their order does not affect the comparison.
+            late_observers.calls["Node"][0][1][0].servers.sort(key=lambda info: info.id)
             grid.admin().stopServer("a")
-            early.wait("Node", "updateServer", 5)
+            early_observers.wait("Node", "updateServer", count=5)
             node.stop()
-            early.wait("Node", "nodeDown")
+            early_observers.wait("Node", "nodeDown")
             grid.add("slave1").start().stop()
-            early.wait("Registry", "registryDown")
-            early.wait("Adapter", "adapterRemoved")
-            early.wait("Application", "applicationRemoved")
-            early.wait("Object", "objectRemoved", 3)
-            calls = {kind: comparable(recorded) for kind, recorded in early.calls.items()}
-            # After its fifth call, the object observer hears only of the registry's own objects. Those calls have no
-            # fixed order, and the stock registry also reports unchanged objects.
+            early_observers.wait("Registry", "registryDown")
+            early_observers.wait("Adapter", "adapterRemoved")
+            early_observers.wait("Application", "applicationRemoved")
+            early_observers.wait("Object", "objectRemoved", count=3)
+            calls = {kind: comparable(recorded) for kind, recorded in early_observers.calls.items()}
+            # The object observer's calls after the fifth concern the registry's own objects. Their order varies, and
+            # the stock registry also reports unchanged objects. So sort these calls and drop the duplicates.
             calls["Object"][5:] = sorted({str(call) for call in calls["Object"][5:]})
-            return calls | {f"late {kind}": comparable(recorded[0]) for kind, recorded in late.calls.items()}
+            return calls | {f"late {kind}": comparable(recorded[0]) for kind, recorded in late_observers.calls.items()}
 
     def test_observers_get_the_calls_that_the_stock_registry_makes(self) -> None:
         stock, ours = self.record_calls(is_stock=True), self.record_calls(is_stock=False)
@@ -104,7 +105,7 @@ class LikeStockTest(unittest.TestCase):
 
 
 class ObserverTest(NodeTest):
-    def session(self, replica: Replica, user: str = "test") -> IceGrid.AdminSessionPrx:
+    def new_session(self, replica: Replica, user: str = "test") -> IceGrid.AdminSessionPrx:
         return open_session(self.grid.client(), replica, user)
 
     def add_object(self, name: str) -> None:
@@ -120,7 +121,7 @@ class ObserverTest(NodeTest):
         for port in range(2, 601):
             self.admin.updateObjectAsync(proxy(self.grid, "counter", port))
             if port % 100 == 2:
-                observer_sets.append(observe(self.session(replicas[len(observer_sets) % 2])))
+                observer_sets.append(observe(self.new_session(replicas[len(observer_sets) % 2])))
         self.admin.removeObject(Ice.Identity("counter"))
         for observers in observer_sets:
             observers.wait("Object", "objectRemoved")
@@ -131,8 +132,8 @@ class ObserverTest(NodeTest):
 
     def test_an_observer_that_falls_behind_is_dropped_and_delays_no_other(self) -> None:
         master = self.grid.add("Master", Muster__Registry__ObserverQueueMax=5).start()
-        session = self.session(master, "sloth")
-        slow, fast = observe(session), observe(self.session(master))
+        session = self.new_session(master, "sloth")
+        slow, fast = observe(session), observe(self.new_session(master))
         slow.answer = Ice.Future()  # calls of these observers return only when this future completes
         self.addCleanup(slow.answer.set_result, None)
         for count in range(1, 11):
@@ -147,11 +148,11 @@ class ObserverTest(NodeTest):
 
     def test_a_silent_observer_and_a_missing_one_are_dropped(self) -> None:
         master = self.grid.add("Master", Muster__Registry__ObserverTimeout=2000).start()
-        silent = observe(self.session(master))
+        silent = observe(self.new_session(master))
         silent.answer = Ice.Future()
         self.addCleanup(silent.answer.set_result, None)
         self.add_object("o")
-        self.session(master).setObserversByIdentity(Ice.Identity("missing"), *[Ice.Identity()] * 4)
+        self.new_session(master).setObserversByIdentity(Ice.Identity("missing"), *[Ice.Identity()] * 4)
         master.wait_log("ObjectNotExistException")
         master.wait_log("InvocationTimeoutException")
         self.wait_observers(master, 4)
@@ -161,10 +162,11 @@ class ObserverTest(NodeTest):
 
     def test_observers_are_replaced_and_end_with_their_session(self) -> None:
         master = self.grid.add("Master").start()
-        session = self.session(master)
+        session = self.new_session(master)
         old_observers = observe(session)
         client = self.enterContext(communicator(self.grid.locator, A__AdapterId="A", A__Endpoints="tcp -h 127.0.0.1"))
         new_observers = Observers(client.createObjectAdapter("A"))
+        # The fifth proxy is the object observer.
         session.setObservers(None, None, None, None, new_observers.proxies[4].ice_encodingVersion(Ice.Encoding_1_0))
         self.add_object("o")
         new_observers.wait("Object", "objectAdded")
@@ -189,7 +191,7 @@ class ObserverTest(NodeTest):
 
     def test_a_slave_reports_a_lost_master_then_a_lost_node_and_then_the_return_of_the_master(self) -> None:
         self.start_grid(has_slave=True)
-        observers = observe(self.session(self.slave))
+        observers = observe(self.new_session(self.slave))
         self.master.kill()
         self.assertEqual(observers.wait("Registry", "registryDown"), ("Master",))
         self.node.kill()
@@ -203,7 +205,7 @@ class ObserverTest(NodeTest):
         self.start_grid()
         self.deploy(server("a", {"Test.StopGate": GATE}))
         self.admin.startServer("a")
-        observers = observe(self.session(self.master))
+        observers = observe(self.new_session(self.master))
         self.admin.removeApplicationAsync("app")
         self.assertNotEqual(observers.wait("Node", "updateServer")[1].pid, 0)
         self.assertNotIn(State.Destroyed, server_states(observers))
@@ -213,7 +215,7 @@ class ObserverTest(NodeTest):
     def test_a_removed_inactive_server_is_reported_as_destroyed_only_once(self) -> None:
         self.start_grid()
         self.deploy(server("a"))
-        observers = observe(self.session(self.master))
+        observers = observe(self.new_session(self.master))
         self.admin.removeApplication("app")
         self.node.stop()
         observers.wait("Node", "nodeDown")
@@ -222,7 +224,7 @@ class ObserverTest(NodeTest):
     def test_reports_that_reach_a_replica_together_are_not_merged(self) -> None:
         self.start_grid(has_slave=True)
         self.deploy(server("a"))
-        observers = observe(self.session(self.slave))
+        observers = observe(self.new_session(self.slave))
         enabled_states = [False, True] * 20
         self.slave.suspend()
         for is_enabled in enabled_states:
@@ -237,7 +239,7 @@ class ObserverTest(NodeTest):
         for replica in (self.master, self.slave):
             registry = IceGrid.LocatorPrx.checkedCast(self.locator(replica)).getLocalRegistry()
             self.assertGreater(registry.getACMTimeout(), 0)
-            session = self.session(replica)
+            session = self.new_session(replica)
             admin = admin_of(session)
             self.assertEqual(session.getReplicaName(), replica.name)
             self.assertEqual(admin.ice_getIdentity().category, self.grid.instance, "the tool's name for the grid")
@@ -251,7 +253,7 @@ class ObserverTest(NodeTest):
             admin.startServer(replica.name)
             expected = IceGrid.ServerDynamicInfo(replica.name, State.Active, admin.getServerPid(replica.name), True)
             wait_until(lambda: observers.calls["Node"][-1] == ("updateServer", "node1", expected), "the server runs")
-            # The graphical tool (IceGrid GUI) builds the proxy of a server's admin object itself.
+            # Build the proxy of the server's admin object by hand, as the graphical tool (IceGrid GUI) does.
             server_admin = admin.ice_identity(Ice.Identity(replica.name, admin.getServerAdminCategory()))
             properties = Ice.PropertiesAdminPrx.uncheckedCast(server_admin, "Properties").getPropertiesForPrefix("")
             self.assertEqual(properties["Ice.ProgramName"], replica.name)
@@ -262,8 +264,8 @@ class ObserverTest(NodeTest):
                     admin_object.ice_fixed(session.ice_getConnection()).ice_facet("Metrics").ice_ping()
 
     def test_start_update_returns_the_last_serial_that_application_observers_got(self) -> None:
-        # The graphical tool waits until its observer has got the serial that startUpdate returns.
-        session = self.session(self.grid.add("Master").start())
+        # IceGrid GUI calls startUpdate, and then waits until its observer has received the returned serial number.
+        session = self.new_session(self.grid.add("Master").start())
         self.admin.addApplication(application("first"))
         observers = observe(session)
         serial, _ = observers.wait("Application", "applicationInit")

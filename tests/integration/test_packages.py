@@ -12,8 +12,8 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
-# This program is small, so that it compiles quickly. But it uses the package: one of its static libraries, its headers,
-# and the headers that those include.
+# The tests build this program against the package libmuster-dev. It is small, so it compiles quickly. It still needs a
+# static library and headers from the package, and every header that these headers include.
 CONSUMER = """#include <muster/base/error.hpp>
 #include <muster/base/utf8.hpp>
 int main() { return muster::utf8_length("m") == 1 ? 0 : 1; }
@@ -29,7 +29,7 @@ WITHOUT_REGISTRY_DEPENDENCIES = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
 
 
 def run(*command, **options):
-    """Runs a command and returns its standard output. A failure raises an assertion with the whole output."""
+    """Runs a command and returns its standard output. If the command fails, raises an AssertionError."""
     result = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
     if result.returncode != 0:
         raise AssertionError(
@@ -163,8 +163,8 @@ class PackagesTest(unittest.TestCase):
         folder, = glob.glob(self.root + "/usr/lib/**/pkgconfig", recursive=True)
         return run("pkg-config", *arguments, env={**os.environ, "PKG_CONFIG_PATH": folder}).split()
 
-    def consumer(self, build_file: str = CONSUMER_BUILD) -> str:
-        """A new folder with the sources of a program."""
+    def write_consumer(self, build_file: str = CONSUMER_BUILD) -> str:
+        """Writes the CONSUMER program and its CMakeLists.txt into a new folder, and returns that folder."""
         folder = tempfile.mkdtemp(dir=self.folder)
         for name, text in (("main.cpp", CONSUMER), ("CMakeLists.txt", build_file)):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
@@ -172,7 +172,7 @@ class PackagesTest(unittest.TestCase):
         return folder
 
     def build_with_cmake(self, build_file: str, *options: str) -> None:
-        folder = self.consumer(build_file)
+        folder = self.write_consumer(build_file)
         build = os.path.join(folder, "build")
         run("cmake", "-S", folder, "-B", build, "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.root}/usr",
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *options)
@@ -180,7 +180,7 @@ class PackagesTest(unittest.TestCase):
         run(os.path.join(build, "consumer"))
 
     def test_each_pkg_config_module_lists_all_libraries_that_its_archives_need(self) -> None:
-        folder = self.consumer()
+        folder = self.write_consumer()
         for module, archive in (("muster", "-lmuster_runtime"), ("muster-registry", "-lmuster_registry")):
             run(os.environ["MUSTER_CXX"], "main.cpp", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
                 *self.pkg_config("--cflags", "--libs", module), "-o", module, cwd=folder)
@@ -197,9 +197,9 @@ class PackagesTest(unittest.TestCase):
 
     def test_without_dpkg_shlibdeps_packaging_fails_with_an_explanation(self):
         packages = os.path.join(self.folder, "none")
-        finds_nothing = ["-D", "CMAKE_FIND_USE_CMAKE_SYSTEM_PATH=0", "-D", "CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=0"]
-        result = subprocess.run([*CPACK, "-B", packages, *finds_nothing], capture_output=True, text=True, timeout=120,
-                                check=False)
+        no_search_paths = ["-D", "CMAKE_FIND_USE_CMAKE_SYSTEM_PATH=0", "-D", "CMAKE_FIND_USE_SYSTEM_ENVIRONMENT_PATH=0"]
+        result = subprocess.run([*CPACK, "-B", packages, *no_search_paths], capture_output=True, text=True,
+                                timeout=120, check=False)
         self.assertNotEqual(result.returncode, 0)
         self.assertIn("dpkg-shlibdeps and file are needed to find the package's dependencies. "
                       "Run: apt-get install dpkg-dev file", " ".join(result.stderr.split()))

@@ -1,4 +1,4 @@
-"""A singleton and entities on real processes that are killed, suspended, partitioned and restarted."""
+"""A singleton and entities (sharded actors) on real processes that are killed, suspended, partitioned and restarted."""
 
 import os
 import time
@@ -10,11 +10,12 @@ from support.grid import wait_until
 from support.members import PATIENT, Member, MemberTest, once_each
 
 MAJORITY_DELAY_S = 3
-IMPATIENT = {"cluster.keep-majority": "true", "cluster.majority-delay": f"{MAJORITY_DELAY_S}s",
-             "cluster.probe-timeout": "300ms", "cluster.suspicion-time": "1s", "cluster.removal-timeout": "15s"}
+FAST_FAILOVER = {"cluster.keep-majority": "true", "cluster.majority-delay": f"{MAJORITY_DELAY_S}s",
+                 "cluster.probe-timeout": "300ms", "cluster.suspicion-time": "1s", "cluster.removal-timeout": "15s"}
 
 
 def start_serving(members: list[Member], timeout_ms: int) -> None:
+    """Tells each member to host the singleton and entities, and to keep sending them requests with this timeout."""
     for member in members:
         member.do(f"host {timeout_ms}")
         member.do("load placed")
@@ -35,9 +36,10 @@ def wait_served(members: list[Member]) -> None:
 
 class PlacementTest(MemberTest):
     def assert_exclusive(self, max_late: int = 0) -> None:
-        """Checks that no actor has handled a message after a later actor with the same key has handled one.
+        """Checks that an instance of the singleton or of an entity handles no messages once its successor has begun.
 
-        Each actor is allowed `max_late` late messages, which it was handling when its process was suspended.
+        Each instance appends "KEY ACTOR" to a shared journal file for every message. A suspended process may finish a
+        message after it resumes, so `max_late` allows each instance that many late messages.
         """
         latest_actor: dict[str, str] = {}
         actors: set[str] = set()
@@ -54,27 +56,27 @@ class PlacementTest(MemberTest):
 
 class FaultTest(PlacementTest):
     def start(self, network: BadNetwork | None = None) -> list[Member]:
-        members = self.start_members(properties=IMPATIENT, network=network)
+        members = self.start_members(properties=FAST_FAILOVER, network=network)
         start_serving(members, timeout_ms=200)
         reachable_since = time.monotonic()
 
-        # A new cluster reliably survives the loss of a member only after all members have been reachable for
-        # `cluster.majority-delay`.
-        def is_established() -> bool:
+        # Wait until all members have been reachable for `cluster.majority-delay`. Before that, a new cluster may not
+        # survive the loss of a member.
+        def has_been_stable() -> bool:
             nonlocal reachable_since
             if any(member.do("reachable") != once_each(members) for member in members):
                 reachable_since = time.monotonic()
             return time.monotonic() > reachable_since + MAJORITY_DELAY_S + 1
 
-        wait_until(is_established, "the cluster is established")
+        wait_until(has_been_stable, "the cluster is established")
         wait_served(members)
-        members[-1].wait_answers("singleton on A", 1)
+        members[-1].wait_answers("singleton on A", count=1)
         return members
 
     def test_the_actors_of_a_killed_and_of_a_suspended_node_start_elsewhere(self) -> None:
         killed, suspended, *others = self.start()
         killed.kill()
-        others[0].wait_answers("singleton on B", 3)
+        others[0].wait_answers("singleton on B", count=3)
         suspended.suspend()
         wait_served(others)
         suspended.resume()
@@ -97,9 +99,9 @@ class LosslessTest(PlacementTest):
         for _ in range(len(members)):
             wait_served(members)
             oldest = members.pop(0)
-            members[0].wait_answers(f"singleton on {oldest.name}", 3)
-            oldest.do("rest")  # stops the load
-            oldest.tally()  # saves the outcomes before the process ends
+            members[0].wait_answers(f"singleton on {oldest.name}", count=3)
+            oldest.do("rest")  # the member stops sending requests
+            oldest.tally()  # fetches the outcomes of the member's requests before its process ends
             self.assertEqual(oldest.quit(), 0, oldest.errors())
             oldest.join()
             start_serving([oldest], timeout_ms=25_000)
@@ -113,8 +115,8 @@ class LosslessTest(PlacementTest):
     def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
         members = self.start_members("AB", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = os.environ["MUSTER_RELEASED"]
-        old_node.start(**{"cluster.drain-timeout": None})  # The released version does not have this property.
+        old_node.program = os.environ["MUSTER_RELEASED"]  # the `muster` program of an earlier release
+        old_node.start(**{"cluster.drain-timeout": None})  # That release does not have this property.
         start_serving(members, timeout_ms=25_000)
         wait_served(members)
         members[0].quit()

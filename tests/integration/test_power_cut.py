@@ -1,8 +1,8 @@
 """Real replicas on a disk that loses power. The power cut loses all unsynced writes, or a random part of them. Every
-acknowledged change must survive, on the master and on every active slave.
+acknowledged change must survive, on the master and on every active (caught-up) slave.
 
-A preloaded library simulates the disk (tests/support/power_cut.cpp). Once the trigger file exists, the library kills
-the replica at its next write, and writes the surviving content to a separate directory.
+A preloaded library simulates the disk (tests/support/power_cut.cpp). A test cuts the power by creating a trigger file.
+The library then kills the replica at its next write, and saves the data that survives in a separate directory.
 """
 
 import os
@@ -17,13 +17,13 @@ from support.ice_client import admin_session, communicator
 from support.objects import wait_active_slaves
 
 PRELOAD_LIBRARY = os.path.join(os.path.dirname(os.environ["MUSTER_CLIENTS"]), "tests", "libmuster_power_cut.so")
-IN_FLIGHT = 16
+CALLS_IN_FLIGHT = 16
 ACKNOWLEDGED_BEFORE_THE_CUT = 60
 TYPE = "::Test::Object"
 
 
 class SimulatedDisk:
-    """The disk of one replica. The seed picks the unsynced writes that survive a cut; with seed 0, none does."""
+    """The disk of one replica. The seed decides which unsynced writes survive a power cut. Seed 0 loses them all."""
 
     def __init__(self, replica, seed):
         self.replica = replica
@@ -69,7 +69,7 @@ class Adder:
         self.attempted = set()
         self.acknowledged = set()
         self.has_failed = threading.Event()
-        self.free_slots = threading.Semaphore(IN_FLIGHT)
+        self.free_slots = threading.Semaphore(CALLS_IN_FLIGHT)
 
     def start_add(self):
         name = f"{self.prefix}-{len(self.attempted)}"
@@ -86,22 +86,22 @@ class Adder:
 
         self.admin.addObjectWithTypeAsync(proxy, TYPE).add_done_callback(on_done)
 
-    def run(self, count, on_count):
-        """Adds objects until a call fails. Calls `on_count` once, as soon as `count` calls have succeeded."""
+    def run(self, count, on_count_reached):
+        """Adds objects until a call fails. Calls `on_count_reached` once, as soon as `count` calls have succeeded."""
         is_called = False
         deadline = time.monotonic() + PATIENCE_S
         while not self.has_failed.is_set():
             assert time.monotonic() < deadline, "no call has failed"
             if not is_called and len(self.acknowledged) >= count:
                 is_called = True
-                on_count()
+                on_count_reached()
             self.free_slots.acquire()
             try:
                 self.start_add()
             except Ice.Exception:
                 break
         # The other pending calls fail as well, because the connection is closed.
-        for _ in range(IN_FLIGHT - 1):
+        for _ in range(CALLS_IN_FLIGHT - 1):
             self.free_slots.acquire(timeout=PATIENCE_S)
 
 
@@ -121,18 +121,18 @@ def add_until_the_cut(replica, prefix, disk):
 
 class FailingDiskTest(unittest.TestCase):
     def test_a_master_whose_disk_fails_ends_and_loses_nothing(self):
-        # The single injected failure must hit the database. The event log is off, because a failed write to that log
-        # would not end the master.
+        # The test makes one disk operation fail, and that must be an operation on the database. So it turns off the
+        # event log: the master would survive a failed write to that log.
         with Grid(properties={"Muster.Registry.EventLogSizeMax": "0"}) as grid:
             master, slave = grid.add("Master"), grid.add("slave1")
-            # The 400th write or sync fails. The start needs fewer, so the failure happens during a change.
-            master.start(env={**SimulatedDisk(master, 0).environment(), "POWER_CUT_FAIL_AT": "400"})
+            # The 400th write or sync fails. Starting the master takes fewer, so the failure hits a change.
+            master.start(env={**SimulatedDisk(master, seed=0).environment(), "POWER_CUT_FAIL_AT": "400"})
             slave.start()
             wait_active_slaves(master, 1)
             with communicator(grid.locator_of(master), Ice__RetryIntervals="-1") as client, \
                     admin_session(client, INSTANCE) as admin:
                 adder = Adder(admin, client, "failing")
-                adder.run(1, lambda: None)
+                adder.run(count=1, on_count_reached=lambda: None)
             self.assertEqual(master.wait_end(), 1)
             self.assertIn("event=storage_failed", master.log())
             self.assertEqual(adder.acknowledged - object_names(slave), set())
@@ -141,7 +141,7 @@ class FailingDiskTest(unittest.TestCase):
 
 
 class PowerCutTest(unittest.TestCase):
-    def check(self, replica, adder, earlier_names):
+    def check_objects(self, replica, adder, earlier_names):
         names = object_names(replica)
         self.assertEqual(adder.acknowledged - names, set(), "acknowledged objects are lost")
         self.assertEqual(earlier_names - names, set(), "objects of earlier rounds are lost")
@@ -158,7 +158,7 @@ class PowerCutTest(unittest.TestCase):
                 adder = add_until_the_cut(master, f"round{seed}", disk)
                 disk.use_surviving_database()
                 master.start()
-                earlier_names = self.check(master, adder, earlier_names)
+                earlier_names = self.check_objects(master, adder, earlier_names)
                 master.stop()
 
     def test_a_promoted_slave_has_every_acknowledged_change(self):
@@ -169,13 +169,13 @@ class PowerCutTest(unittest.TestCase):
                 master.start(env=disks[0].environment())
                 slave.start(env=disks[1].environment())
                 wait_until(lambda: master.metrics()["muster_active_slaves"] == 1, "the slave is active")
-                # The master's power is cut first. Otherwise it could acknowledge changes after the slave has ended.
+                # The master's power is cut first. If the slave died first, the master could acknowledge changes alone.
                 adder = add_until_the_cut(master, "both", disks[0])
                 for disk in disks:
                     disk.use_surviving_database()
-                slave.replica_name = "Master"
+                slave.replica_name = "Master"  # promotes the slave
                 slave.start(**{"Ice.Default.Locator": grid.locator})
-                self.check(slave, adder, set())
+                self.check_objects(slave, adder, earlier_names=set())
 
 
 if __name__ == "__main__":

@@ -1,4 +1,4 @@
-"""A slave that replaces a lost master, and the ways in which the old master may return."""
+"""Promoting a slave to replace a lost master, and what happens when the old master returns."""
 
 import glob
 import os
@@ -40,8 +40,8 @@ def content(replica):
 class PromotionTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(Grid())
-        self.old = self.grid.add("Master")
-        self.new = self.grid.add("slave1")
+        self.old = self.grid.add("Master")  # the old master, which the tests replace
+        self.new = self.grid.add("slave1")  # becomes the new master
         self.old.start()
         self.new.start()
         wait_active_slaves(self.old, 1)
@@ -54,10 +54,9 @@ class PromotionTest(unittest.TestCase):
         self.new.start(**{"Ice.Default.Locator": self.grid.locator})
 
     def lose_a_tail_and_promote(self, make_changes=lambda old: add(old, "tail"), disable_master=lambda old: old.kill()):
-        """Makes changes on the master while the slave is down. Then kills or suspends the master, and promotes the
-        slave.
+        """Makes changes on the master while the slave is down, kills or suspends the master, and promotes the slave.
 
-        The changes that only the old master has are its *tail*.
+        Only the old master has these changes. They are the *tail* of its log.
         """
         self.new.stop()
         wait_until(lambda: self.old.metrics()["muster_active_slaves"] == 0, "the slave is inactive")
@@ -179,8 +178,8 @@ class PromotionTest(unittest.TestCase):
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
-        # The old master is now a slave. The new master waits 5 s for that suspended slave, so applying the first change
-        # takes longer than the 2 s timeout of the command's session.
+        # Suspend the old master, which is now a slave. The new master then waits 5 s for it to acknowledge the first
+        # change. The admin session of `muster db diverged` must outlast that wait, although its timeout is only 2 s.
         self.old.suspend()
         result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
                                  f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
@@ -189,8 +188,8 @@ class PromotionTest(unittest.TestCase):
         self.assertEqual(object_names(self.new), ["acknowledged", "one", "two"])
 
     def test_a_master_that_resumes_after_a_promotion_accepts_no_changes(self):
-        # After this restart the master has a connection to the slave, from its search for other replicas. That
-        # connection closes while the master is suspended, so the master needs a new one to learn of the promotion.
+        # Restart the master, because a starting master opens its own connection to the slave. The promotion closes that
+        # connection while the master is suspended. When the master resumes, it must reconnect to learn of the new term.
         self.old.stop()
         self.old.start(**{"Muster.Registry.MasterSilenceTimeout": "1000"})
         wait_active_slaves(self.old, 1)
@@ -241,7 +240,7 @@ class PromotionTest(unittest.TestCase):
             wait_until(lambda: "slave2" in self.old.log(), "the master's log names the refused slave")
             self.assertEqual(object_names(foreign_slave), ["of-another-grid"])
 
-            # These are the steps that the log recommends.
+            # Follow the advice in the refused slave's log: replace its database with a copy of the master's.
             foreign_slave.stop()
             foreign_slave.start("--initdb-from-replica", "Master",
                                 **{"Ice.Default.Locator": self.grid.locator_of(self.old)})

@@ -1,4 +1,4 @@
-"""The protocol between replicas, tested with hand-made messages: those of older and newer peers, and malformed ones.
+"""The protocol between replicas, tested with hand-made messages. Some claim other versions, and some are malformed.
 
 docs/protocols/replication.md describes the messages. The handshake is the same in all versions of the protocol, except
 that later versions may append fields.
@@ -22,10 +22,10 @@ Ice.loadSlice(f"-I{SLICE} -I{Ice.getSliceDir()} --all {SLICE}/Muster/Replica.ice
 import Muster  # noqa: E402  pylint: disable=wrong-import-position
 
 HANDSHAKE_VERSION = 0
-OPEN, REFUSED, OPENED = 2, 3, 4
-FOLLOW = 0
-NO_COMMON_VERSION = 2
-UNFRAGMENTED = b"\x00"
+OPEN, REFUSED, OPENED = 2, 3, 4  # kinds of message
+FOLLOW = 0  # the `purpose` field of an `open` message: the sender wants to be the receiver's slave
+NO_COMMON_VERSION = 2  # the `reason` field of a `refused` message
+UNFRAGMENTED = b"\x00"  # the first byte of a frame that holds a whole message
 ATTEMPT = 4711  # an arbitrary number for the `open` message; the answer repeats it
 
 
@@ -39,16 +39,16 @@ MASTER, SLAVE = 0, 1
 
 
 def encode_description(name, version_range, role=SLAVE):
-    """The description of a replica that has never had a copy of the database."""
+    """Encodes the part of a handshake message that describes its sender: here, a replica without a database."""
     phase_searching = 5
-    # No database id and no terms. The three serials (last, acknowledged and replicated) are 0.
+    # An empty `replication::history`: a zero database id, an empty list of terms, and three serial numbers that are 0.
     no_history = bytes(16) + bytes(1) + bytes(3)
     return (bytes(version_range) + encode_string(name) + uuid.uuid4().bytes + bytes([role, phase_searching]) +
             no_history + encode_string(""))  # "": no endpoints
 
 
 def encode_open(name, version_range, role=SLAVE):
-    """The message that asks for a session as a slave. The 0 after FOLLOW is the field `wants_snapshot`."""
+    """Encodes `open`, a slave's request for a session. The 0 after FOLLOW is the field `wants_snapshot`."""
     return (bytes([HANDSHAKE_VERSION, OPEN]) + struct.pack("<Q", ATTEMPT) + bytes([FOLLOW, 0]) +
             encode_description(name, version_range, role))
 
@@ -110,7 +110,7 @@ class Peer(Muster.Replica):
         self.remote.deliver(UNFRAGMENTED + content)
 
     def open(self, version_range, extra_fields=b""):
-        """Asks for a session as a slave. Returns the version and kind of the answer, and a reader for the rest."""
+        """Asks the replica for a session. Returns the answer's version, its kind, and a Reader for its other fields."""
         self.send(encode_open(self.name, version_range) + extra_fields)
         answer = Reader(self.answers.get(timeout=PATIENCE_S))
         assert answer.take(1) == UNFRAGMENTED
@@ -128,13 +128,14 @@ class VersionTest(unittest.TestCase):
         return self.enterContext(Peer(self.master, name))
 
     def test_a_newer_peer_gets_a_session_in_the_protocol_version_that_both_speak(self):
-        _, kind, answer = self.peer("newer").open((1, 9))
+        _, kind, answer = self.peer("newer").open(version_range=(1, 9))
         self.assertEqual(kind, OPENED)
-        answer.u64()  # the session
-        self.assertEqual(answer.u8(), 1)  # the version
+        answer.u64()  # skips the session id
+        self.assertEqual(answer.u8(), 1)  # the protocol version that the master has chosen
 
     def test_fields_that_a_newer_handshake_appends_are_ignored(self):
-        _, kind, _ = self.peer("newer").open((1, 9), extra_fields=b"something that we do not know yet")
+        _, kind, _ = self.peer("newer").open(version_range=(1, 9),
+                                             extra_fields=b"something that we do not know yet")
         self.assertEqual(kind, OPENED)
 
     def refusal_message(self, name, version_range):
@@ -176,17 +177,17 @@ class StrangerTest(unittest.TestCase):
         self.assertEqual(self.master.metrics()["muster_active_slaves"], 1)
 
     def test_a_wrong_sequence_size_crashes_no_replica(self):
-        def sized(content):
+        def with_size(content):
             return bytes([len(content)]) + content
 
         # These parameters announce a sequence of 2^31 - 1 bytes, but contain only 50.
         parameters = b"\xff\xff\xff\xff\x7f" + b"x" * 50
-        for operation, prefix in ((b"deliver", b""), (b"setAdapter", sized(b"id") + sized(b"")),
-                                  (b"setServerProcess", sized(b"id"))):
+        for operation, prefix in ((b"deliver", b""), (b"setAdapter", with_size(b"id") + with_size(b"")),
+                                  (b"setServerProcess", with_size(b"id"))):
             for encoding in (b"\x01\x00", b"\x01\x01"):
-                body = (struct.pack("<i", 0) + sized(b"MusterReplica") + sized(INSTANCE.encode()) + b"\x00" +
-                        sized(operation) + b"\x00\x00" + struct.pack("<i", 6 + len(prefix + parameters)) + encoding +
-                        prefix + parameters)
+                body = (struct.pack("<i", 0) + with_size(b"MusterReplica") + with_size(INSTANCE.encode()) + b"\x00" +
+                        with_size(operation) + b"\x00\x00" + struct.pack("<i", 6 + len(prefix + parameters)) +
+                        encoding + prefix + parameters)
                 request = b"IceP\x01\x00\x01\x00\x00\x00" + struct.pack("<i", 14 + len(body)) + body
                 for replica in (self.master, self.slave):
                     with socket.create_connection(("127.0.0.1", replica.internal_port), PATIENCE_S) as connection:
@@ -199,7 +200,7 @@ class StrangerTest(unittest.TestCase):
 
     def test_a_slave_that_opens_a_session_and_falls_silent_delays_no_change(self):
         with Peer(self.master, "silent") as peer:
-            _, kind, _ = peer.open((1, 1))
+            _, kind, _ = peer.open(version_range=(1, 1))
             self.assertEqual(kind, OPENED)
             for number in range(3):
                 self.assertLess(duration_s(lambda index=number: add(self.master, f"object{index}")), 1)
@@ -227,7 +228,7 @@ class CertificateTest(unittest.TestCase):
         authority = Authority(grid.directory, "ours")
         master = grid.add("Master").start(**authority.issue("Master"))
         with Peer(master, "slave1", **authority.issue("slave1")) as slave:
-            self.assertEqual(slave.open((1, 1))[1], OPENED)
+            self.assertEqual(slave.open(version_range=(1, 1))[1], OPENED)
         with Peer(master, "slave1", **authority.issue("slave1")) as false_master:
             with contextlib.suppress(Ice.ConnectionLostException, Ice.CloseConnectionException):
                 false_master.send(encode_open("slave1", (1, 1), role=MASTER))

@@ -12,22 +12,23 @@ from support.receptionists import QUICK, Cluster, members_of, ref_names, wait_eq
 
 # The time limit for steps that take tens of milliseconds. Sanitizers and a busy machine slow everything down.
 IMMEDIATE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
-# Nodes notice a kill -9 within milliseconds, because the connections close. With the default timings, the failure
-# detector needs more than a second: it pings the node, asks other nodes to ping it, and then waits for the suspicion
-# time. So a result below 300 ms shows that the nodes reacted to the closed connections.
+# The time limit for noticing that a node was killed with kill -9. The node's connections close, so the other nodes
+# should notice within milliseconds. With the default timings, the SWIM failure detector needs more than a second. So a
+# time below 300 ms shows that the nodes reacted to the closed connections.
 KILL_NOTICED_MS = 10_000 if os.environ.get("MUSTER_SANITIZED") else 300
 
 
 def now_us():
-    """The current time, on the same clock as the field `t_us` of events."""
+    """The current time, on the clock that the nodes use for the field `t_us` of the events that they print."""
     return time.monotonic_ns() // 1000
 
 
 def kill_three_times(test, survivors, victim):
     """Kills the victim with SIGKILL three times, and restarts it in between.
 
-    Each time, all survivors must immediately drop the victim's actor from `refs` (the reachable actors) of their
-    listings, but keep it in `all_refs`. The listings must be equal, including the incarnations and the order.
+    A listing has the reachable actors of a key in `refs`, and all its actors in `all_refs`. After each kill, every
+    survivor must immediately drop the victim's actor from `refs`, but keep it in `all_refs`. All survivors must list
+    the same actors in the same order.
     """
     surviving_actors = [f"{node.name}/user/of-{node.name}" for node in survivors]
     all_actors = [*surviving_actors, f"{victim.name}/user/of-{victim.name}"]
@@ -58,7 +59,7 @@ def kill_three_times(test, survivors, victim):
 
 
 class KillTest(unittest.TestCase):
-    """These nodes use the default timings: the value None unsets each property of QUICK."""
+    """These nodes use the default timings. `dict.fromkeys(QUICK)` unsets the short timeouts that other tests use."""
 
     def test_kill_9_immediately_shrinks_refs_equally_at_all_survivors(self):
         cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
@@ -317,14 +318,14 @@ class MembersTest(unittest.TestCase):
                          and "B/user/four" in ref_names(event["refs"]))
         self.assertEqual([event for event in a.events("listing")
                           if event.get("subscriber", {}).get("path") == "/user/three"], [])
-        # A subscriber that stops without unsubscribing immediately stops counting towards the limits.
+        # As soon as a subscriber stops, it no longer counts towards the limits. It does not have to unsubscribe.
         a.ask("stop one", "terminated")
         a.tell("subscribe work three")
         a.wait_event("listing", lambda event: event.get("subscriber", {}).get("path") == "/user/three")
 
     def test_the_limit_per_key_applies_to_each_node_separately(self):
-        # The console, which runs the commands from standard input, counts as one subscriber of a key even if it
-        # subscribes twice.
+        # A `subscribe` command that names no actor subscribes the node's console actor. Each console subscribes to
+        # "one" twice, but counts as a single subscriber.
         self.cluster.properties["cluster.receptionist.max-subscribers-per-key"] = "1"
         a, b = self.cluster.start("A", "B")
         for node in (a, b):
@@ -387,7 +388,7 @@ class StartTest(unittest.TestCase):
         self.assertEqual(result.stderr.count("\n"), 1, result.stderr)
         return result.stderr
 
-    def write(self, text, name="node.conf"):
+    def write_config(self, text, name="node.conf"):
         path = os.path.join(self.cluster.directory, name)
         with open(path, "w", encoding="utf-8") as file:
             file.write(text)
@@ -397,10 +398,10 @@ class StartTest(unittest.TestCase):
         for options, expected in (
                 ((), "--name (cluster.node-name) is not set"),
                 (("--name", "A", "--nme", "B"), "--nme: no such option"),
-                (("--name", "A", "--config", self.write("cluster {\n  name = ${x}\n}\n")),
+                (("--name", "A", "--config", self.write_config("cluster {\n  name = ${x}\n}\n")),
                  "node.conf, line 2, column 10: substitutions"),
                 (("--name", "A", "--config", "/none"), "/none"),
-                (("--name", "A", "--config", self.write("clustr.name = shop\n", "slip.conf")),
+                (("--name", "A", "--config", self.write_config("clustr.name = shop\n", "slip.conf")),
                  "clustr.name is 'shop'; only properties below"),
                 (("--name", "A", "--cluster.probe-intervall=1s"), "cluster.probe-intervall"),
                 (("--name", "A", "--cluster.probe-interval=soon"), "cluster.probe-interval"),
@@ -422,7 +423,7 @@ class StartTest(unittest.TestCase):
     def test_a_configuration_file_can_replace_the_command_line_options(self):
         a, = self.cluster.start("A")
         port = free_port()
-        path = self.write(f"""# A node of the tests.
+        path = self.write_config(f"""# A node of the tests.
 cluster {{
   node-name = B
   listen = "tcp -h 127.0.0.1 -p {port}"

@@ -1,4 +1,5 @@
-"""Ten nodes with default timings. An actor receives messages from the moment it is listed until its node has left."""
+"""Message delivery in a cluster of up to ten nodes. An actor must receive messages from the moment that the
+receptionist lists it until its node has left the cluster."""
 
 import os
 import signal
@@ -7,15 +8,16 @@ import unittest
 from support.conversations import KEY, Sender, wait_all_arrived
 from support.receptionists import QUICK, Cluster, wait_equal, wait_met
 
-# Arrival takes milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
+# A message arrives within milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
 ARRIVES_WITHIN_S = 60 if os.environ.get("MUSTER_SANITIZED") else 10
-JOINS = 5
-VISITS = 10
+NEWCOMER_COUNT = 5
+VISITOR_COUNT = 10
 
 
 class TenNodesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))  # unsets the timings of QUICK
+        # Unset the short timeouts that other tests use (QUICK), so that the nodes run with the default timings.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
         self.senders = []
 
     def start(self, name, port=None):
@@ -33,7 +35,7 @@ class TenNodesTest(unittest.TestCase):
         nodes = [self.start(name).node for name in "ABCDEFGHI"]
         self.wait_all_listed(*nodes)
         wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
-        for join in range(JOINS):
+        for join in range(NEWCOMER_COUNT):
             newcomer = self.start(f"newcomer-{join}")
             self.wait_all_listed(*nodes, newcomer.node)
             wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
@@ -48,7 +50,7 @@ class TenNodesTest(unittest.TestCase):
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
         self.wait_all_listed(*(sender.node for sender in self.senders))
         for sender in (first, second):
-            sender.is_busy.set()
+            sender.is_busy.set()  # makes it send continuously
         for sender in others:
             since = first.node.mark()
             sender.stop()
@@ -65,7 +67,7 @@ class TenNodesTest(unittest.TestCase):
         nodes = self.cluster.start(*"ABCDE")
         for node in nodes:
             node.register(KEY, f"of-{node.name}")
-        for visit in range(VISITS):
+        for visit in range(VISITOR_COUNT):
             visitor = self.cluster.add(f"visitor-{visit}").start()
             visitor.subscribe(KEY)
             visitor.wait_listing(KEY, [f"{node.name}/user/of-{node.name}" for node in nodes])

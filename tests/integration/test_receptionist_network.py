@@ -16,7 +16,8 @@ class NetworkTest(unittest.TestCase):
         properties = {f"cluster.{name.replace('_', '-')}": value for name, value in properties.items()}
         cluster = self.enterContext(Cluster(properties={"cluster.silence-timeout": "2s", **properties}))
         nodes = [cluster.add(name) for name in "ABC"]
-        seed = [self.network.add(node) for node in nodes][0]  # adds all nodes; the seed is A's endpoint
+        # `network.add` returns the endpoint at which the other nodes reach the added node. All nodes join through A.
+        seed = [self.network.add(node) for node in nodes][0]
         for node in nodes:
             node.start(seeds=[seed])
         wait_met(*nodes)
@@ -39,7 +40,7 @@ class LossTest(NetworkTest):
 
 
 class PartitionTest(NetworkTest):
-    """Partitions the nodes with `BadNetwork`, whose TCP proxies need no privileges."""
+    """Simulates partitions with `BadNetwork`, which puts TCP proxies between the nodes. This needs no root rights."""
 
     @staticmethod
     def make_network():
@@ -91,10 +92,10 @@ class PartitionTest(NetworkTest):
 
 
 class PartitionOfNamespacesTest(PartitionTest):
-    """The same tests with a real partition, made with network namespaces.
+    """The tests of `PartitionTest` with a real partition, made with network namespaces.
 
-    If this process cannot create namespaces, the tests print a note and use `BadNetwork`. With
-    MUSTER_NAMESPACES=required they fail instead.
+    If this process cannot create namespaces, the tests print a note and use `BadNetwork`. If the environment
+    has MUSTER_NAMESPACES=required, they fail instead.
     """
 
     @classmethod
