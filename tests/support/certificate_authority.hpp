@@ -23,7 +23,7 @@ class certificate_authority {
                         directory_path(), name));
   }
 
-  /// The IceSSL properties for a new certificate with this subject and these alternative names, which may be empty.
+  /// Creates a key and a certificate. Returns the IceSSL properties to use them and to trust this authority.
   [[nodiscard]] properties issue(const std::string& subject, const std::string& alternative_names = {}) {
     const std::string file = fmt::format("{}/{}", directory_path(), ++issued_count_);
     new_key(std::to_string(issued_count_));

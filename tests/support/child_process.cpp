@@ -74,8 +74,7 @@ child_process::child_process(std::vector<std::string> command, const std::map<st
     ::close(output_);
     throw std::runtime_error{"cannot run " + command.front()};
   }
-  // With SIGPIPE ignored, `write_line` returns false if the program has ended. Otherwise the signal would kill the
-  // test.
+  // If the program has ended, the write in `write_line` raises SIGPIPE, which by default would kill the test.
   ::signal(SIGPIPE, SIG_IGN);
 }
 

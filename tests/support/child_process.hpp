@@ -14,7 +14,7 @@ namespace muster::tests {
 /// A program that a test runs, and controls with lines of text. The destructor kills the program if it still runs.
 class child_process {
  public:
-  /// This is longer than any answer takes, even on a busy machine.
+  /// The default timeout of `read_line`. It is long enough for a busy machine.
   static constexpr std::chrono::seconds answer_timeout{60};
 
   /// Starts `command` (a path and its arguments). The program gets the test's environment plus `environment`, and

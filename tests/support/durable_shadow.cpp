@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::uint64_t sector_bytes = 512;
 
-/// Splitmix64. This file is part of a library that is preloaded into the programs under test and does not link
-/// Muster's libraries, so it cannot use their random number generator.
+/// The random number generator Splitmix64. Muster's own generator is not available here, because this file belongs to
+/// an LD_PRELOAD library that links none of Muster's libraries.
 class random_bits {
  public:
   explicit random_bits(std::uint64_t seed) noexcept : state_{seed} {}
@@ -32,7 +32,7 @@ class random_bits {
   std::uint64_t state_;
 };
 
-// These two functions use direct system calls, because power_cut.cpp replaces functions such as open and write.
+// `read_file` and `write_file` make direct system calls, because power_cut.cpp replaces libc's open, write and close.
 
 std::vector<std::uint8_t> read_file(const std::string& path) {
   std::vector<std::uint8_t> out;
@@ -81,8 +81,8 @@ void shadow_file::write(std::uint64_t offset, std::span<const std::uint8_t> cont
 }
 
 void shadow_file::write_durably(std::uint64_t offset, std::span<const std::uint8_t> content) {
-  // The write is also added to the pending writes. Otherwise the next sync would overwrite it with an earlier pending
-  // write to the same place.
+  // The next sync replays `pending_`, which may hold an older write to the same place. This write therefore goes into
+  // `pending_` too, so that the older one does not undo it.
   write(offset, content);
   apply(pending_.back(), durable_);
 }

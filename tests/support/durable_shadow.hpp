@@ -16,7 +16,7 @@ class shadow_file {
   explicit shadow_file(std::vector<std::uint8_t> durable);
 
   void write(std::uint64_t offset, std::span<const std::uint8_t> content);
-  /// A write to a file opened with O_DSYNC. It is durable when it returns, even if earlier writes are not.
+  /// Simulates a write with O_DSYNC: this write is durable immediately, even if earlier writes are not.
   void write_durably(std::uint64_t offset, std::span<const std::uint8_t> content);
   void truncate(std::uint64_t length);
   /// Makes the file at least `length` long. With `takes_blocks`, the first `length` bytes count as used disk space (see
@@ -28,9 +28,9 @@ class shadow_file {
   /// of the later writes has reached the disk as well, in whole sectors.
   [[nodiscard]] std::vector<std::uint8_t> after_power_cut(std::uint64_t seed) const;
 
-  /// `blocks` counts the blocks that were written or allocated. `new_blocks` counts the extra blocks that a write
-  /// needs.
+  /// The number of disk blocks that the file occupies, because they were written or allocated.
   [[nodiscard]] std::uint64_t blocks() const noexcept { return used_blocks_; }
+  /// The number of additional blocks that a write to this range needs.
   [[nodiscard]] std::uint64_t new_blocks(std::uint64_t offset, std::uint64_t length) const noexcept;
 
   static constexpr std::uint64_t block_bytes = 4096;
@@ -51,8 +51,8 @@ class shadow_file {
   std::uint64_t used_blocks_ = 0;
 };
 
-/// Tracks which entries of a directory survive a power cut. The creation, change or removal of an entry becomes durable
-/// when the directory is synced.
+/// Tracks which entries of a directory survive a power cut. Creating, renaming or removing a file becomes durable when
+/// the directory is synced.
 class shadow_directory {
  public:
   /// The existing content of the directory counts as durable. A missing directory counts as empty.
@@ -66,7 +66,8 @@ class shadow_directory {
   void sync();
   [[nodiscard]] std::uint64_t blocks() const noexcept;
 
-  /// Creates the directory `to`, and writes into it all files as they would be after a power cut.
+  /// Creates the directory `to`, and writes into it all files as they would be after a power cut. With seed 0 only
+  /// synced changes survive. Any other seed adds a random part of the unsynced changes.
   void write_after_power_cut(const std::string& to, std::uint64_t seed) const;
 
  private:

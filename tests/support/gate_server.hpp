@@ -8,7 +8,7 @@
 
 namespace muster::tests {
 
-/// An Ice server with one object, which counts its calls.
+/// An Ice server with one object of the test interface `MusterTest::Gate`. `opened` counts the calls of `Gate::open`.
 class gate_server {
  public:
   gate_server() : communicator_{Ice::initialize()} {

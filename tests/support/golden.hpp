@@ -18,7 +18,7 @@ namespace muster::tests {
 [[nodiscard]] inline std::string as_hex(byte_view content) { return fmt::format("{:02x}", fmt::join(content, " ")); }
 
 /// Reads tests/golden/NAME.hex, which has the encoded messages of one version of a protocol. All later versions of the
-/// program must be able to read them. A line `[name]` begins a message, whose bytes follow as pairs of hexadecimal
+/// program must be able to decode them. A line `[name]` begins a message, whose bytes follow as pairs of hexadecimal
 /// digits. Comments begin with #.
 [[nodiscard]] inline std::map<std::string, bytes> golden(const std::string& name) {
   std::map<std::string, bytes> out;

@@ -9,12 +9,12 @@
 
 namespace muster::tests {
 
-/// Returns the commits of one step in a fixed sequence that uses every operation of a store. Most steps are one commit.
-/// Every ninth step has three commits, which build a replacement for the store's whole content and swap it in. Step n
-/// writes `state <n>` to the meta record, so a store's content shows how many steps were applied.
+/// Returns the commits of step `number` of a fixed test workload, which uses every kind of commit. Most steps are one
+/// commit. Every ninth step has three, which build a replacement for the store's whole content and swap it in. Step n
+/// stores the text `state <n>` as the store's metadata (`meta`), which thus shows how many steps were applied.
 inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   using replication::commit;
-  const auto content = [number](std::uint64_t key) {
+  const auto make_value = [number](std::uint64_t key) {
     const std::uint64_t size = key % 7 == 0 ? 20'000 : 40 + key % 200;
     return bytes(size, static_cast<std::uint8_t>(number + key));
   };
@@ -25,9 +25,9 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
   if (number % 9 != 0) {
     commit& part = out.front();
     // Each row is {table, key, value}. A row without a value erases the key.
-    part.rows = {{1, number, content(number)}, {2, number % 3, content(number + 1)}};
+    part.rows = {{1, number, make_value(number)}, {2, number % 3, make_value(number + 1)}};
     if (number > 4) part.rows.push_back({1, number - 4, std::nullopt});
-    part.log_append = {{replication::serial{number}, replication::shared_bytes{content(number + 2)}}};
+    part.log_append = {{replication::serial{number}, replication::shared_bytes{make_value(number + 2)}}};
     part.log_trim_below = replication::serial{number > 6 ? number - 6 : 0};
     return out;
   }
@@ -37,10 +37,10 @@ inline std::vector<replication::commit> numbered_step(std::uint64_t number) {
     out[i].replacement_begins = i == 0;
     out[i].meta = meta;
     for (std::uint64_t key = 10; key > 0; --key) {
-      out[i].rows.push_back({1, number * 100 + key * 10 + i, content(key)});
+      out[i].rows.push_back({1, number * 100 + key * 10 + i, make_value(key)});
     }
   }
-  out.back().log_append = {{replication::serial{number}, replication::shared_bytes{content(number)}}};
+  out.back().log_append = {{replication::serial{number}, replication::shared_bytes{make_value(number)}}};
   return out;
 }
 

@@ -1,20 +1,20 @@
-// A library for LD_PRELOAD that simulates a disk which loses power, is full or fails. It affects the files of one
-// directory in the program that loads it, and needs no privileges. The program sees its files as usual. The library
+// A library for LD_PRELOAD that simulates a disk which loses power, is full or fails. It intercepts a program's
+// operations on the files of one directory, and needs no privileges. The program sees its files as usual. The library
 // tracks which content would survive a power cut. At the cut it writes that content to another directory. Below, an
-// "event" is a write, a sync, or a change of a file's name or length.
+// "event" is a write, a sync, or the creation, renaming, resizing or removal of a file.
 //
 // Environment:
-//   POWER_CUT_DIR      the directory; only files directly in it are affected (required)
+//   POWER_CUT_DIR      the directory on the simulated disk; its subdirectories are not affected (required)
 //   POWER_CUT_SHADOW   the directory for the surviving content, written at the cut or when the program ends (required)
-//   POWER_CUT_AT       cut before the n-th event; the process gets SIGKILL
-//   POWER_CUT_TRIGGER  a path; cut at the first event after this file exists
+//   POWER_CUT_AT       a number n; cut the power before the n-th event; the process gets SIGKILL
+//   POWER_CUT_TRIGGER  a path; once this file exists, cut the power at the next event
 //   POWER_CUT_SEED     if not 0, a random part of the unsynced content survives as well
 //   POWER_CUT_COUNT    a path; the number of events is written to this file when the program ends
 //   POWER_CUT_SPACE    a path; this file holds the disk's size in bytes (a full disk causes ENOSPC and short writes)
-//   POWER_CUT_NO_FALLOCATE  the file system cannot reserve space
-//   POWER_CUT_SPARSE   reserving space reports success but reserves none, as on some file systems
-//   POWER_CUT_LIES     syncs report success but do nothing (to prove that a test would notice)
-//   POWER_CUT_FAIL_AT  the n-th event fails with EIO
+//   POWER_CUT_NO_FALLOCATE  if set, fallocate(2) fails with EOPNOTSUPP
+//   POWER_CUT_SPARSE   if set, fallocate(2) reports success but reserves no space, as on some file systems
+//   POWER_CUT_LIES     if set, syncs report success but do nothing (to prove that a test notices lost data)
+//   POWER_CUT_FAIL_AT  a number n; the n-th event fails with EIO
 
 #include <fcntl.h>
 #include <sys/mman.h>
@@ -55,7 +55,7 @@ std::uint64_t env_number(const char* variable) {
   return text.empty() ? 0 : std::strtoull(text.c_str(), nullptr, 10);
 }
 
-/// Reads a number from a file, with direct system calls.
+/// Reads a number from a file, with direct system calls that bypass the replacements of open and close below.
 std::optional<std::uint64_t> read_number(const std::string& path) {
   const long fd = path.empty() ? -1 : ::syscall(SYS_openat, AT_FDCWD, path.c_str(), O_RDONLY | O_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
@@ -66,7 +66,7 @@ std::optional<std::uint64_t> read_number(const std::string& path) {
 }
 
 struct open_file {
-  std::shared_ptr<shadow_file> file;  ///< null for the directory itself
+  std::shared_ptr<shadow_file> shadow;  ///< null if the descriptor refers to POWER_CUT_DIR itself
   bool durable_writes = false;
   bool appends = false;
 };
@@ -75,7 +75,7 @@ class disk {
  public:
   disk()
       : directory_{env_text("POWER_CUT_DIR")},
-        shadow_path_{env_text("POWER_CUT_SHADOW")},
+        surviving_content_path_{env_text("POWER_CUT_SHADOW")},
         trigger_path_{env_text("POWER_CUT_TRIGGER")},
         count_path_{env_text("POWER_CUT_COUNT")},
         space_path_{env_text("POWER_CUT_SPACE")},
@@ -88,10 +88,10 @@ class disk {
   disk(const disk&) = delete;
   disk& operator=(const disk&) = delete;
 
-  void finish() {
+  void write_results() {
     const std::lock_guard lock{mutex};
     if (!is_active()) return;
-    directory_.write_after_power_cut(shadow_path_, seed_);
+    directory_.write_after_power_cut(surviving_content_path_, seed_);
     if (!count_path_.empty()) {
       const std::string text = std::to_string(event_count_);
       const long fd =
@@ -101,9 +101,11 @@ class disk {
     }
   }
 
-  [[nodiscard]] bool is_active() const noexcept { return !directory_.path().empty() && !shadow_path_.empty(); }
+  [[nodiscard]] bool is_active() const noexcept {
+    return !directory_.path().empty() && !surviving_content_path_.empty();
+  }
 
-  /// Returns the name of a file in POWER_CUT_DIR, or nullopt for other paths.
+  /// If `path` lies directly in POWER_CUT_DIR, returns its last component. Otherwise returns nullopt.
   [[nodiscard]] std::optional<std::string> name_of(const char* path) const {
     if (!is_active() || path == nullptr) return std::nullopt;
     const std::string text = path;
@@ -126,7 +128,7 @@ class disk {
   /// Counts an event, and cuts the power if the cut is due. Returns true if the event must fail with EIO.
   [[nodiscard]] bool count_event() {
     if (is_time_to_cut()) {
-      directory_.write_after_power_cut(shadow_path_, seed_);
+      directory_.write_after_power_cut(surviving_content_path_, seed_);
       ::syscall(SYS_kill, ::syscall(SYS_getpid), SIGKILL);
     }
     if (++event_count_ == fail_at_event_) {
@@ -147,7 +149,7 @@ class disk {
     const std::uint64_t limit = space ? *space / shadow_file::block_bytes : UINT64_MAX;
     return limit - std::min(limit, directory_.blocks());
   }
-  [[nodiscard]] bool is_limited() const { return read_number(space_path_).has_value(); }
+  [[nodiscard]] bool has_size_limit() const { return read_number(space_path_).has_value(); }
   [[nodiscard]] bool can_reserve() const noexcept { return can_reserve_; }
   [[nodiscard]] bool is_sparse() const noexcept { return is_sparse_; }
   [[nodiscard]] bool ignores_syncs() const noexcept { return ignores_syncs_; }
@@ -170,7 +172,7 @@ class disk {
 
  private:
   shadow_directory directory_;
-  std::string shadow_path_;
+  std::string surviving_content_path_;
   std::string trigger_path_;
   std::string count_path_;
   std::string space_path_;
@@ -191,7 +193,7 @@ disk& instance() {
 
 /// Constructs the disk before `main`, so that it reads the directory's files before the program can change them.
 [[gnu::constructor]] void on_load() { instance(); }
-[[gnu::destructor]] void on_unload() { instance().finish(); }
+[[gnu::destructor]] void on_unload() { instance().write_results(); }
 
 open_file* find(disk& disk, int fd) {
   const auto found = disk.files.find(fd);
@@ -218,16 +220,16 @@ int open_path(int dir_fd, const char* path, int flags, unsigned mode) {
   if (fd < 0 || ::fstat(fd, &info) != 0 || !S_ISREG(info.st_mode)) return fd;
   if (!file) file = disk.directory().create(*name);
   if (truncates) file->truncate(0);
-  disk.files[fd] = {file, (flags & (O_SYNC | O_DSYNC)) != 0, (flags & O_APPEND) != 0};
+  disk.files[fd] = {file, /*durable_writes=*/(flags & (O_SYNC | O_DSYNC)) != 0, /*appends=*/(flags & O_APPEND) != 0};
   return fd;
 }
 
-/// Writes to a file in POWER_CUT_DIR. For other files, each `simulate_` function does nothing and returns nullopt.
+/// This and the other `simulate_` functions do nothing and return nullopt if the file is not in POWER_CUT_DIR.
 std::optional<ssize_t> simulate_write(int fd, const void* content, std::size_t length, std::optional<off_t> offset) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) return std::nullopt;
+  if (file == nullptr || !file->shadow) return std::nullopt;
   const auto bytes = static_cast<const std::uint8_t*>(content);
   std::uint64_t position = 0;
   if (offset && !file->appends) {
@@ -237,10 +239,10 @@ std::optional<ssize_t> simulate_write(int fd, const void* content, std::size_t l
   }
   if (disk.is_time_to_cut()) {
     // The cut happens during this write, so a part of it may reach the disk.
-    file->file->write(position, {bytes, length});
+    file->shadow->write(position, {bytes, length});
   }
   if (disk.count_event()) return -1;
-  const std::uint64_t writable = disk.bytes_that_fit(*file->file, position, length);
+  const std::uint64_t writable = disk.bytes_that_fit(*file->shadow, position, length);
   if (writable == 0 && length != 0) {
     errno = ENOSPC;
     return -1;
@@ -250,9 +252,9 @@ std::optional<ssize_t> simulate_write(int fd, const void* content, std::size_t l
   if (written > 0) {
     const std::span written_bytes{bytes, static_cast<std::size_t>(written)};
     if (file->durable_writes) {
-      file->file->write_durably(position, written_bytes);
+      file->shadow->write_durably(position, written_bytes);
     } else {
-      file->file->write(position, written_bytes);
+      file->shadow->write(position, written_bytes);
     }
   }
   return written;
@@ -262,7 +264,7 @@ std::optional<ssize_t> simulate_writev(int fd, const iovec* parts, int count, st
   {
     disk& disk = instance();
     const std::lock_guard lock{disk.mutex};
-    if (const open_file* const file = find(disk, fd); file == nullptr || !file->file) return std::nullopt;
+    if (const open_file* const file = find(disk, fd); file == nullptr || !file->shadow) return std::nullopt;
   }
   std::string joined;
   for (int i = 0; i < count; ++i) {
@@ -278,8 +280,8 @@ std::optional<int> simulate_sync(int fd) {
   if (file == nullptr) return std::nullopt;
   if (disk.count_event()) return -1;
   if (disk.ignores_syncs()) return 0;
-  if (file->file) {
-    file->file->sync();
+  if (file->shadow) {
+    file->shadow->sync();
   } else {
     disk.directory().sync();
   }
@@ -290,10 +292,10 @@ std::optional<int> simulate_truncate(int fd, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) return std::nullopt;
+  if (file == nullptr || !file->shadow) return std::nullopt;
   if (disk.count_event()) return -1;
   const auto status = static_cast<int>(::syscall(SYS_ftruncate, fd, length));
-  if (status == 0) file->file->truncate(static_cast<std::uint64_t>(length));
+  if (status == 0) file->shadow->truncate(static_cast<std::uint64_t>(length));
   return status;
 }
 
@@ -301,7 +303,7 @@ std::optional<int> simulate_allocate(int fd, off_t offset, off_t length) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
   open_file* const file = find(disk, fd);
-  if (file == nullptr || !file->file) return std::nullopt;
+  if (file == nullptr || !file->shadow) return std::nullopt;
   if (!disk.can_reserve()) {
     errno = EOPNOTSUPP;
     return -1;
@@ -309,7 +311,7 @@ std::optional<int> simulate_allocate(int fd, off_t offset, off_t length) {
   if (disk.count_event()) return -1;
   const auto from = static_cast<std::uint64_t>(offset);
   const auto size = static_cast<std::uint64_t>(length);
-  if (!disk.is_sparse() && disk.bytes_that_fit(*file->file, from, size) < size) {
+  if (!disk.is_sparse() && disk.bytes_that_fit(*file->shadow, from, size) < size) {
     errno = ENOSPC;
     return -1;
   }
@@ -317,7 +319,7 @@ std::optional<int> simulate_allocate(int fd, off_t offset, off_t length) {
   if (::fstat(fd, &info) == 0 && info.st_size < offset + length && ::syscall(SYS_ftruncate, fd, offset + length) != 0) {
     return -1;
   }
-  file->file->allocate(from + size, /*takes_blocks=*/!disk.is_sparse());
+  file->shadow->allocate(from + size, /*takes_blocks=*/!disk.is_sparse());
   return 0;
 }
 
@@ -348,7 +350,7 @@ template <typename Stat>
 void limit_free_space(int fd, Stat* out) {
   disk& disk = instance();
   const std::lock_guard lock{disk.mutex};
-  if (find(disk, fd) != nullptr && disk.is_limited()) {
+  if (find(disk, fd) != nullptr && disk.has_size_limit()) {
     const std::uint64_t free = disk.free_blocks() * shadow_file::block_bytes / out->f_frsize;
     out->f_bavail = std::min<std::uint64_t>(out->f_bavail, free);
     out->f_bfree = std::min<std::uint64_t>(out->f_bfree, free);
@@ -403,13 +405,13 @@ int close(int fd) {
 }
 
 ssize_t write(int fd, const void* content, size_t length) {
-  const auto handled = simulate_write(fd, content, length, std::nullopt);
-  return handled ? *handled : ::syscall(SYS_write, fd, content, length);
+  const auto simulated = simulate_write(fd, content, length, std::nullopt);
+  return simulated ? *simulated : ::syscall(SYS_write, fd, content, length);
 }
 
 ssize_t pwrite(int fd, const void* content, size_t length, off_t offset) {
-  const auto handled = simulate_write(fd, content, length, offset);
-  return handled ? *handled : ::syscall(SYS_pwrite64, fd, content, length, offset);
+  const auto simulated = simulate_write(fd, content, length, offset);
+  return simulated ? *simulated : ::syscall(SYS_pwrite64, fd, content, length, offset);
 }
 
 ssize_t pwrite64(int fd, const void* content, size_t length, off64_t offset) {
@@ -417,49 +419,49 @@ ssize_t pwrite64(int fd, const void* content, size_t length, off64_t offset) {
 }
 
 ssize_t writev(int fd, const iovec* parts, int count) {
-  const auto handled = simulate_writev(fd, parts, count, std::nullopt);
-  return handled ? *handled : ::syscall(SYS_writev, fd, parts, count);
+  const auto simulated = simulate_writev(fd, parts, count, std::nullopt);
+  return simulated ? *simulated : ::syscall(SYS_writev, fd, parts, count);
 }
 
 ssize_t pwritev(int fd, const iovec* parts, int count, off_t offset) {
-  const auto handled = simulate_writev(fd, parts, count, offset);
-  return handled ? *handled : ::syscall(SYS_pwritev, fd, parts, count, offset, 0);
+  const auto simulated = simulate_writev(fd, parts, count, offset);
+  return simulated ? *simulated : ::syscall(SYS_pwritev, fd, parts, count, offset, 0);
 }
 
 ssize_t pwritev64(int fd, const iovec* parts, int count, off64_t offset) { return ::pwritev(fd, parts, count, offset); }
 
 int fsync(int fd) {
-  const auto handled = simulate_sync(fd);
-  return handled ? *handled : static_cast<int>(::syscall(SYS_fsync, fd));
+  const auto simulated = simulate_sync(fd);
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_fsync, fd));
 }
 
 int fdatasync(int fd) {
-  const auto handled = simulate_sync(fd);
-  return handled ? *handled : static_cast<int>(::syscall(SYS_fdatasync, fd));
+  const auto simulated = simulate_sync(fd);
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_fdatasync, fd));
 }
 
 int ftruncate(int fd, off_t length) noexcept {
-  const auto handled = simulate_truncate(fd, length);
-  return handled ? *handled : static_cast<int>(::syscall(SYS_ftruncate, fd, length));
+  const auto simulated = simulate_truncate(fd, length);
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_ftruncate, fd, length));
 }
 
 int ftruncate64(int fd, off64_t length) noexcept { return ::ftruncate(fd, length); }
 
 int fallocate(int fd, int mode, off_t offset, off_t length) {
-  const auto handled = mode == 0 ? simulate_allocate(fd, offset, length) : std::nullopt;
-  return handled ? *handled : static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, length));
+  const auto simulated = mode == 0 ? simulate_allocate(fd, offset, length) : std::nullopt;
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_fallocate, fd, mode, offset, length));
 }
 
 int fallocate64(int fd, int mode, off64_t offset, off64_t length) { return ::fallocate(fd, mode, offset, length); }
 
 int rename(const char* from, const char* to) noexcept {
-  const auto handled = simulate_rename(from, to);
-  return handled ? *handled : static_cast<int>(::syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to));
+  const auto simulated = simulate_rename(from, to);
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to));
 }
 
 int unlink(const char* path) noexcept {
-  const auto handled = simulate_unlink(path);
-  return handled ? *handled : static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
+  const auto simulated = simulate_unlink(path);
+  return simulated ? *simulated : static_cast<int>(::syscall(SYS_unlinkat, AT_FDCWD, path, 0));
 }
 
 int fstatvfs(int fd, struct statvfs* out) noexcept {

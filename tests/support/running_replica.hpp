@@ -91,7 +91,7 @@ class isolated_transport final : public registry::transport {
   registry::service* service_{nullptr};
 };
 
-/// Pretends to save a diverged tail, and writes no file.
+/// Writes no file when the replica saves a diverged tail (changes that it must drop because its master lacks them).
 class no_tail_files final : public registry::diverged_tail_files {
  public:
   result<std::string> save(const replication::save_tail& tail) override { return tail.suggested_name; }
@@ -180,8 +180,8 @@ class running_replica {
     return answer.get_future().get();
   }
 
-  /// Returns the text of a proxy to an object at the replica's client endpoints, for use with any communicator. The
-  /// next two functions do the same for the server endpoints and the internal endpoints.
+  /// Returns a stringified proxy to the object `identity` at the replica's client endpoints. `server_proxy` and
+  /// `internal_proxy` do the same for the server endpoints and the internal endpoints.
   [[nodiscard]] std::string client_proxy(const std::string& identity) const {
     return proxy_text(identity, host_->endpoints().published.client);
   }

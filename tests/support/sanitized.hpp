@@ -17,12 +17,12 @@
 
 namespace muster::tests {
 
-/// Whether this is a build with a sanitizer. Such a build is many times slower, and a few runs are enough for the
-/// sanitizer, so randomized tests make fewer runs. For property tests, cmake/testing.cmake sets how many.
+/// Whether this is a build with a sanitizer. Such a build is many times slower, so randomized tests make fewer runs; a
+/// sanitizer finds its errors in the first few. cmake/testing.cmake sets the number of runs of RapidCheck tests.
 inline constexpr bool sanitized = MUSTER_SANITIZED;
 
-/// Whether the sanitizer is ThreadSanitizer, which is the slowest. The protocol state machines are single-threaded, so
-/// their randomized tests need only one run under it.
+/// Whether the sanitizer is ThreadSanitizer, which is the slowest. It looks for data races, so a randomized test of
+/// single-threaded code needs only one run under it.
 #ifdef MUSTER_THREADS_SANITIZED
 inline constexpr bool threads_sanitized = true;
 #else

@@ -11,12 +11,12 @@
 
 namespace muster::tests {
 
-/// The content of a store as plain values. A test either loads it from a store, or computes the expected content by
-/// applying commits to it.
+/// The content of a store as plain values. A test gets the actual content of a store with `content_reader`, and
+/// computes the expected content with `apply`.
 struct store_content {
-  bytes meta;
-  std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;
-  std::map<std::uint64_t, bytes> log;
+  bytes meta;                                                    ///< the replica's metadata
+  std::map<std::pair<std::uint8_t, std::uint64_t>, bytes> rows;  ///< by table and key
+  std::map<std::uint64_t, bytes> log;                            ///< the changes, by serial number
 
   friend bool operator==(const store_content&, const store_content&) = default;
 

@@ -1,14 +1,14 @@
-// A program that writes to a store. It reads commands from standard input, and reports on standard output which writes
-// are durable. Tests kill it, cut its power and fill its disk.
+// A program that writes to an LMDB store. It reads commands from standard input, and reports on standard output which
+// writes are durable. Tests kill the program, or run it on a simulated disk that loses power or is full.
 //
 //   store_writer DIRECTORY [MAP_LIMIT_MIB]
 //
-//   steps N   applies the next N numbered steps             -> "ack NUMBER" for each, then "done N"
+//   steps N   applies the next N steps of a fixed workload  -> "ack NUMBER" for each, then "done N"
 //   fill B    adds rows of B bytes until one is refused     -> "full ROWS CODE MESSAGE"
 //   erase N   erases N of the added rows, one per commit    -> "erased N"
 //   add N B   adds N rows of B bytes                        -> "added N"
 //
-// numbered_steps.hpp defines the commits of each step.
+// MAP_LIMIT_MIB limits the size of LMDB's memory map. numbered_steps.hpp defines the commits of each step.
 // A command that fails prints "refused CODE MESSAGE". The program exits at the end of its input.
 
 #include <charconv>
@@ -52,21 +52,21 @@ class writer {
     }
   }
 
-  result<std::string> perform(const std::string& command, std::uint64_t first, std::uint64_t second) {
-    if (command == "steps") return apply_steps(first);
+  result<std::string> perform(const std::string& command, std::uint64_t first_argument, std::uint64_t second_argument) {
+    if (command == "steps") return apply_steps(first_argument);
     if (command == "fill") {
-      auto outcome = add(first);
+      auto outcome = add_row(first_argument);
       while (outcome) {
-        outcome = add(first);
+        outcome = add_row(first_argument);
       }
       return fmt::format("full {} {}", added_keys_.size(), error_text(outcome.error()));
     }
-    if (command == "erase") return erase(first);
+    if (command == "erase") return erase(first_argument);
     if (command == "add") {
-      for (std::uint64_t i = 0; i < first; ++i) {
-        if (auto outcome = add(second); !outcome) return fail(std::move(outcome).error());
+      for (std::uint64_t i = 0; i < first_argument; ++i) {
+        if (auto outcome = add_row(second_argument); !outcome) return fail(std::move(outcome).error());
       }
-      return fmt::format("added {}", first);
+      return fmt::format("added {}", first_argument);
     }
     return fail(errc::invalid_argument, "no such command: '{}'", command);
   }
@@ -83,22 +83,22 @@ class writer {
     return fmt::format("done {}", count);
   }
 
-  result<void> add(std::uint64_t size) {
+  result<void> add_row(std::uint64_t size) {
     const std::uint64_t key = added_keys_.empty() ? 1 : added_keys_.back() + 1;
-    replication::commit step;
-    step.rows = {{fill_table, key, bytes(size, static_cast<std::uint8_t>(key))}};
-    step.meta = meta_;
-    auto outcome = store_.commit(std::move(step));
+    replication::commit transaction;
+    transaction.rows = {{fill_table, key, bytes(size, static_cast<std::uint8_t>(key))}};
+    transaction.meta = meta_;
+    auto outcome = store_.commit(std::move(transaction));
     if (outcome) added_keys_.push_back(key);
     return outcome;
   }
 
   result<std::string> erase(std::uint64_t count) {
     for (std::uint64_t i = 0; i < count && !added_keys_.empty(); ++i) {
-      replication::commit step;
-      step.rows = {{fill_table, added_keys_.back(), std::nullopt}};
-      step.meta = meta_;
-      if (auto outcome = store_.commit(std::move(step)); !outcome) return fail(std::move(outcome).error());
+      replication::commit transaction;
+      transaction.rows = {{fill_table, added_keys_.back(), std::nullopt}};
+      transaction.meta = meta_;
+      if (auto outcome = store_.commit(std::move(transaction)); !outcome) return fail(std::move(outcome).error());
       added_keys_.pop_back();
     }
     return fmt::format("erased {}", count);
@@ -132,10 +132,10 @@ int run(const std::string& directory, std::uint64_t limit_mib) {
   while (std::getline(std::cin, line)) {
     std::istringstream words{line};
     std::string command;
-    std::uint64_t first = 0;
-    std::uint64_t second = 0;
-    words >> command >> first >> second;
-    const auto answer = commands.perform(command, first, second);
+    std::uint64_t first_argument = 0;
+    std::uint64_t second_argument = 0;
+    words >> command >> first_argument >> second_argument;
+    const auto answer = commands.perform(command, first_argument, second_argument);
     print_line(answer ? *answer : "refused " + error_text(answer.error()));
   }
   return 0;

@@ -27,13 +27,13 @@ class Terminal(contextlib.AbstractContextManager):
         os.write(self._fd, keys.encode())
 
     def shows(self, text: str, within_s: float = PATIENCE_S) -> bool:
-        """Whether the text appears in the unread output. Gives up when the program prints nothing for `within_s`."""
+        """Waits for the text without consuming any output. Returns False if the program is silent for `within_s`."""
         while text not in self._unread and select.select([self._fd], [], [], within_s)[0]:
             self._unread += os.read(self._fd, 65536).decode(errors="replace").replace("\r", "")
         return text in self._unread
 
     def read_until(self, text: str) -> str:
-        """Waits for the text, and returns the output before it."""
+        """Waits for the text, consumes the output up to the end of the text, and returns the part before the text."""
         assert self.shows(text), f"the terminal does not show {text!r}, but {self._unread!r}"
         before, _, self._unread = self._unread.partition(text)
         return before
