@@ -258,7 +258,7 @@ os::health registry_process::health() const {
 }
 
 std::string registry_process::metrics_text() {
-  const auto usage = store_->measure();
+  const auto usage = store_->current_usage();
   metrics_.map_used_bytes.set_count(usage.used_bytes);
   metrics_.map_bytes.set_count(usage.map_bytes);
   metrics_.map_limit_bytes.set_count(usage.map_limit_bytes);
@@ -274,7 +274,7 @@ registry_process::~registry_process() {
   http_.reset();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.
-  if (service_ && has_started_) service_->allocator().stop();
+  if (service_ && has_started_) service_->allocation_manager().stop();
   if (host_) host_->close();
   if (service_ && has_started_) {
     auto promise = std::make_shared<std::promise<void>>();

@@ -37,7 +37,7 @@ std::string ratio_or_dash(const std::vector<double>& samples, const std::vector<
   return value ? fmt::format("{:.2f}", *value) : "–";
 }
 
-std::string to_text(const target& goal, const std::string& unit, const side_names& names) {
+std::string to_text(const target& goal, const std::string& unit, const baseline_names& names) {
   const auto* sign = goal.direction == target::bound::at_least ? "≥" : "≤";
   switch (goal.basis) {
     case target::kind::of_stock: return fmt::format("{} {:g} × {}", sign, goal.value, names.stock);
@@ -73,7 +73,7 @@ boost::json::value samples_to_json(const std::vector<double>& samples) {
                              {"samples", boost::json::array(samples.begin(), samples.end())}};
 }
 
-boost::json::object to_json(const row& line, const side_names& names) {
+boost::json::object to_json(const row& line, const baseline_names& names) {
   boost::json::object out{{"measurement", line.measurement},
                           {"what", line.label},
                           {"unit", line.unit},
@@ -135,7 +135,7 @@ std::optional<bool> is_met(const row& line, const target& goal) {
   return goal.direction == target::bound::at_least ? *value >= goal.value : *value <= goal.value;
 }
 
-std::string as_line(const row& line, const side_names& names) {
+std::string as_line(const row& line, const baseline_names& names) {
   std::string text = fmt::format("{}:", line.label);
   const auto add = [&](std::string_view name, const std::vector<double>& samples) {
     if (!samples.empty()) text += fmt::format(" {} {}", name, format_number(median(samples)));
@@ -146,7 +146,7 @@ std::string as_line(const row& line, const side_names& names) {
   return fmt::format("{} {}", text, line.unit);
 }
 
-std::string as_table(const std::vector<row>& rows, const side_names& names) {
+std::string as_table(const std::vector<row>& rows, const baseline_names& names) {
   std::string text = fmt::format(
       "| what (medians) | unit | {0} | muster | muster / {0} | {1} | muster / {1} | must be | holds |\n"
       "| --- | --- | ---: | ---: | ---: | ---: | ---: | --- | --- |\n",
@@ -167,7 +167,7 @@ std::string as_table(const std::vector<row>& rows, const side_names& names) {
   return text;
 }
 
-std::string as_json(const std::vector<row>& rows, const std::string& command, int rounds, const side_names& names) {
+std::string as_json(const std::vector<row>& rows, const std::string& command, int rounds, const baseline_names& names) {
   boost::json::array json_rows;
   for (const auto& line : rows) json_rows.push_back(to_json(line, names));
   const auto now = std::chrono::system_clock::to_time_t(std::chrono::system_clock::now());

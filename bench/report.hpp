@@ -12,12 +12,12 @@ namespace muster::bench {
 [[nodiscard]] double quantile(std::vector<double> samples, double fraction);
 
 /// Muster's figures are compared with two baselines. These are the headings of their columns.
-struct side_names {
+struct baseline_names {
   std::string stock = "stock";        ///< the competing product, such as IceGrid
   std::string constant = "constant";  ///< a yardstick, such as a server that always gives the same answer
 };
 
-/// The goal for Muster's figure in a row: a ratio to one of the two baselines (`side_names`), or an absolute value.
+/// The goal for Muster's figure in a row: a ratio to one of the two baselines (`baseline_names`), or an absolute value.
 /// `at_least(0.9)` means at least 0.9 times the figure in the column `stock`.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
@@ -53,11 +53,11 @@ struct row {
 [[nodiscard]] std::optional<bool> is_met(const row& line, const target& goal);
 
 /// A row's medians on one line, for progress output.
-[[nodiscard]] std::string as_line(const row& line, const side_names& names = {});
+[[nodiscard]] std::string as_line(const row& line, const baseline_names& names = {});
 /// The rows as a Markdown table.
-[[nodiscard]] std::string as_table(const std::vector<row>& rows, const side_names& names = {});
+[[nodiscard]] std::string as_table(const std::vector<row>& rows, const baseline_names& names = {});
 /// The rows as JSON, with all samples, the machine and the versions.
 [[nodiscard]] std::string as_json(const std::vector<row>& rows, const std::string& command, int rounds,
-                                  const side_names& names = {});
+                                  const baseline_names& names = {});
 
 }  // namespace muster::bench

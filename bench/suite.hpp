@@ -24,7 +24,7 @@ struct suite {
   std::string file_prefix{};     ///< the default result file is build/bench/<file_prefix>TIME.json
   std::filesystem::path json{};  ///< the result file; empty for the default
   int rounds{0};
-  side_names names{};
+  baseline_names names{};
   std::vector<task> tasks{};
 };
 

@@ -17,8 +17,8 @@
 
 namespace {
 
-using muster::message::testing::content_of;
-using muster::message::testing::message_of;
+using muster::message::testing::decode_message;
+using muster::message::testing::encode_message;
 using muster::message::testing::sample;
 
 struct nested_message {
@@ -39,17 +39,17 @@ struct proxy_list {
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   static muster::testing::test_system env{"fuzz"};
-  const auto decoded = message_of<nested_message>({data, size}, &env.system);
+  const auto decoded = decode_message<nested_message>({data, size}, &env.system);
   if (decoded) {
-    const auto round_trip = message_of<nested_message>(content_of(*decoded), &env.system);
+    const auto round_trip = decode_message<nested_message>(encode_message(*decoded), &env.system);
     MUSTER_INVARIANT(round_trip.has_value(), "a decoded message survives a round trip");
     MUSTER_INVARIANT(round_trip->reply_to == decoded->reply_to && round_trip->subject == decoded->subject,
                      "refs stay the same");
   }
   // Also decode a `sample` alone, so that its decoder gets inputs that are too short for a `nested_message`.
-  (void)message_of<sample>({data, size});
-  (void)message_of<muster::placement::status>({data, size});
-  if (const auto list = message_of<proxy_list>({data, size})) {
+  (void)decode_message<sample>({data, size});
+  (void)decode_message<muster::placement::status>({data, size});
+  if (const auto list = decode_message<proxy_list>({data, size})) {
     for (const auto& proxy : list->proxies) {
       MUSTER_INVARIANT(proxy == nullptr, "without a communicator only null proxies decode");
     }

@@ -17,10 +17,10 @@ std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, 
     for (const std::string& warning : loaded->warnings) out.warn(warning);
     for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
     if (!expanded.problems.empty()) {
-      // The nth part (a server, for example) is where the nth problem was found. `locate` puts the part's
+      // The nth part (a server, for example) is where the nth problem was found. `with_position_of` puts the part's
       // `file:line:column` before the problem's message.
       for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
-        out.add_error({errc::invalid_argument, loaded->sources.locate(part, expanded.problems.at(index++))});
+        out.add_error({errc::invalid_argument, loaded->sources.with_position_of(part, expanded.problems.at(index++))});
       }
       continue;
     }

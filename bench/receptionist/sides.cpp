@@ -42,7 +42,7 @@ std::vector<std::string> muster_command(const std::string& program, std::string_
 
 std::string_view to_text(side contender) noexcept { return contender == side::pg ? "pg" : "muster"; }
 
-side_names names_of_sides() { return {.stock = "pg", .constant = "limit"}; }
+baseline_names names_of_sides() { return {.stock = "pg", .constant = "limit"}; }
 
 pg_environment::pg_environment(work_directory& folder, const std::filesystem::path& source)
     : beam_folder_{compile(folder, source)},

@@ -21,7 +21,7 @@ enum class side : std::uint8_t { pg, muster };
 [[nodiscard]] std::string_view to_text(side contender) noexcept;
 
 /// In the table, `row::stock` is the column "pg", and `row::constant` is the column "limit".
-[[nodiscard]] side_names names_of_sides();
+[[nodiscard]] baseline_names names_of_sides();
 [[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
   return contender == side::pg ? line.stock : line.muster;
 }

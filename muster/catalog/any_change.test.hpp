@@ -14,7 +14,7 @@ namespace muster::catalog::sample {
 namespace descriptors = descriptor::sample;
 
 /// A direct proxy with one tcp endpoint, 127.0.0.1 at `port`, in Ice's encoding.
-[[nodiscard]] inline encoded_proxy direct(identity_view id, std::uint16_t port) {
+[[nodiscard]] inline encoded_proxy direct_proxy(identity_view id, std::uint16_t port) {
   // Type (2 bytes), size of the encapsulation (4), encoding 1.1, host, port (4), timeout of 60 s (4), no compression.
   const bytes endpoint{1,
                        0,
@@ -61,7 +61,7 @@ namespace descriptors = descriptor::sample;
   const auto name = *any_name();
   const auto port = *rc::gen::inRange<std::uint16_t>(1, 4);
   if (*rc::gen::inRange(0, 4) == 0) return encoded_proxy::indirect({name, ""}, *any_name_or_none());
-  return direct({name, ""}, port);
+  return direct_proxy({name, ""}, port);
 }
 
 /// An application named "app1" or "app2". Its groups, servers, adapters and objects get their names from `any_name`.

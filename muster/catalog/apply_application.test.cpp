@@ -12,7 +12,7 @@
 namespace muster::catalog {
 namespace {
 
-using sample::direct;
+using sample::direct_proxy;
 namespace descriptors = sample::descriptors;
 
 [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> share(IceGrid::ApplicationDescriptor definition) {
@@ -119,8 +119,8 @@ TEST_F(applications, cannot_use_the_names_of_another_application) {
 }
 
 TEST_F(applications, cannot_use_dynamically_registered_names) {
-  ASSERT_TRUE(apply(set_adapter{"A", "G", direct({"dummy", ""}, /*port=*/1)}));
-  ASSERT_TRUE(apply(add_object{"::T", direct({"o", ""}, /*port=*/1)}));
+  ASSERT_TRUE(apply(set_adapter{"A", "G", direct_proxy({"dummy", ""}, /*port=*/1)}));
+  ASSERT_TRUE(apply(add_object{"::T", direct_proxy({"o", ""}, /*port=*/1)}));
   expect_refused(add_change(other_application("S", "A")), errc::already_exists,
                  server_prefix + "adapter `A' is already registered dynamically");
   expect_refused(add_change(other_application("S", "G")), errc::already_exists,
@@ -135,7 +135,7 @@ TEST_F(applications, reserve_the_identities_of_allocatable_objects_without_publi
   ASSERT_TRUE(apply(add_change(with_allocatable)));
   EXPECT_EQ(state_.find_object({"seat", ""}), nullptr);
   EXPECT_NE(state_.find_allocatable({"seat", ""}), nullptr);
-  expect_refused(add_object{"::T", direct({"seat", ""}, /*port=*/1)}, errc::already_exists,
+  expect_refused(add_object{"::T", direct_proxy({"seat", ""}, /*port=*/1)}, errc::already_exists,
                  "object `seat' is already registered");
   ASSERT_TRUE(apply(remove_application{"other"}));
   EXPECT_EQ(state_.find_allocatable({"seat", ""}), nullptr);
@@ -216,9 +216,9 @@ TEST_F(applications, apply_each_update_to_the_result_of_the_previous_one) {
 
 TEST_F(applications, protect_their_objects_and_adapters_from_direct_changes) {
   const std::string suffix = " is not allowed: the object was added with the application descriptor `app'";
-  expect_refused(add_object{"::T", direct({"app-single", ""}, /*port=*/1)}, errc::already_exists,
+  expect_refused(add_object{"::T", direct_proxy({"app-single", ""}, /*port=*/1)}, errc::already_exists,
                  "object `app-single' is already registered");
-  expect_refused(update_object{direct({"app-single", ""}, /*port=*/1)}, errc::conflict,
+  expect_refused(update_object{direct_proxy({"app-single", ""}, /*port=*/1)}, errc::conflict,
                  "updating object `app-single'" + suffix);
   expect_refused(remove_object{{"app-single", ""}}, errc::conflict, "removing object `app-single'" + suffix);
   for (const auto* id : {"app-adapter1", "app-group"}) {
@@ -235,7 +235,7 @@ TEST_F(applications, protect_their_objects_and_adapters_from_direct_changes) {
 
 TEST_F(applications, keep_dynamic_adapters_out_of_their_groups) {
   for (const auto* id : {"app-group", "app-adapter1"}) {
-    expect_refused(set_adapter{"A", id, direct({"dummy", ""}, /*port=*/1)}, errc::conflict,
+    expect_refused(set_adapter{"A", id, direct_proxy({"dummy", ""}, /*port=*/1)}, errc::conflict,
                    "registering adapter `A' with the replica group `" + std::string{id} +
                        "' is not allowed: the replica group was added with the application descriptor `app', and only "
                        "adapters specified in an application descriptor can be members of it");

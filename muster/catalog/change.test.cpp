@@ -19,7 +19,7 @@ RC_GTEST_PROP(change, is_decoded_as_it_was_encoded, ()) {
 }
 
 TEST(change, keeps_every_field_through_encoding_and_decoding) {
-  const auto proxy = sample::direct({"name", "category"}, /*port=*/10);
+  const auto proxy = sample::direct_proxy({"name", "category"}, /*port=*/10);
   const auto object = std::get<add_object>(decode(encode(add_object{"::Type", proxy})).value());
   EXPECT_EQ(object.type, "::Type");
   EXPECT_EQ(object.proxy, proxy);
@@ -65,7 +65,7 @@ TEST(change, encodes_names_with_any_characters) {
 }
 
 TEST(change, refuses_truncated_input_and_trailing_bytes) {
-  const auto encoded = encode(set_adapter{"id", "group", sample::direct({"name", ""}, /*port=*/10)});
+  const auto encoded = encode(set_adapter{"id", "group", sample::direct_proxy({"name", ""}, /*port=*/10)});
   for (std::size_t size = 0; size != encoded.size(); ++size) {
     const auto refused = decode(byte_view{encoded}.first(size));
     ASSERT_FALSE(refused) << "cut to " << size;
@@ -86,7 +86,7 @@ TEST(change, of_an_unknown_version_or_kind_is_incompatible) {
 }
 
 TEST(change, refuses_a_malformed_proxy) {
-  auto encoded = encode(update_object{sample::direct({"name", ""}, /*port=*/10)});
+  auto encoded = encode(update_object{sample::direct_proxy({"name", ""}, /*port=*/10)});
   encoded[encoded.size() - 27] = 77;  // the endpoint's type; the endpoint is the last 27 bytes
   encoded[encoded.size() - 24] = 77;  // the endpoint's size
   EXPECT_EQ(decode(encoded).error().code, errc::corrupt);
@@ -105,7 +105,7 @@ RC_GTEST_PROP(change, reads_any_bytes_without_harm, (const bytes& content)) {
 }
 
 TEST(change, is_described_in_one_line) {
-  EXPECT_EQ(describe(add_object{"::T", sample::direct({"o", "c"}, /*port=*/1)}),
+  EXPECT_EQ(describe(add_object{"::T", sample::direct_proxy({"o", "c"}, /*port=*/1)}),
             "add object `c/o' at tcp -h 127.0.0.1 -p 1 of type `::T'");
   EXPECT_EQ(describe(update_object{encoded_proxy::indirect({"o", ""}, "A")}), "update object `o' @ `A'");
   EXPECT_EQ(describe(set_adapter{"A", "G", {}}), "register adapter `A' of replica group `G' as null");

@@ -169,10 +169,10 @@ TEST(loader, refuses_tables_and_versions_that_it_does_not_know) {
 
 TEST(loader, refuses_the_same_record_twice) {
   loader row_loader;
-  const auto object = row_of(*object::make(interned::make("::T"), sample::direct({"o", ""}, 1).content(), 1));
+  const auto object = row_of(*object::make(interned::make("::T"), sample::direct_proxy({"o", ""}, 1).content(), 1));
   ASSERT_TRUE(row_loader.add(object.table, /*key=*/1, *object.value));
   EXPECT_EQ(row_loader.add(object.table, /*key=*/2, *object.value).error().code, errc::corrupt);
-  const auto adapter = row_of(*adapter::make("A", "", sample::direct({"o", ""}, 1).content(), 1));
+  const auto adapter = row_of(*adapter::make("A", "", sample::direct_proxy({"o", ""}, 1).content(), 1));
   ASSERT_TRUE(row_loader.add(adapter.table, /*key=*/1, *adapter.value));
   EXPECT_EQ(row_loader.add(adapter.table, /*key=*/2, *adapter.value).error().code, errc::corrupt);
 }
@@ -190,7 +190,7 @@ TEST(loader, refuses_two_applications_with_one_name) {
 }
 
 RC_GTEST_PROP(loader, reads_damaged_rows_without_harm, ()) {
-  auto damaged = row_of(*adapter::make("A", "G", sample::direct({"o", ""}, 1).content(), 1)).value.value();
+  auto damaged = row_of(*adapter::make("A", "G", sample::direct_proxy({"o", ""}, 1).content(), 1)).value.value();
   damaged[*rc::gen::inRange<std::size_t>(0, damaged.size())] = *rc::gen::arbitrary<std::uint8_t>();
   loader row_loader;
   const auto added = row_loader.add(*rc::gen::inRange<std::uint8_t>(0, 5), /*key=*/1, damaged);
@@ -203,7 +203,7 @@ TEST(row_cursor, reads_its_own_copy_while_the_catalog_changes) {
   state current;
   std::vector<row> rows;
   for (std::uint64_t i = 1; i <= 100; ++i) {
-    ASSERT_TRUE(apply(current, add_object{"::T", sample::direct({std::to_string(i), ""}, 1)}, i, rows));
+    ASSERT_TRUE(apply(current, add_object{"::T", sample::direct_proxy({std::to_string(i), ""}, 1)}, i, rows));
   }
   row_cursor cursor{current};
   std::set<std::uint64_t> keys;
@@ -220,7 +220,7 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
   state current;
   std::vector<row> rows;
   for (std::uint64_t i = 0; i != 200; ++i) {
-    ASSERT_TRUE(apply(current, set_adapter{std::to_string(i), "G", sample::direct({"d", ""}, 1)}, i + 1, rows));
+    ASSERT_TRUE(apply(current, set_adapter{std::to_string(i), "G", sample::direct_proxy({"d", ""}, 1)}, i + 1, rows));
   }
   constexpr int rounds = 50;
   for (int round = 0; round != rounds; ++round) {
@@ -234,7 +234,7 @@ TEST(state, is_read_by_other_threads_while_it_changes) {
     }};
     for (std::uint64_t i = 0; i != 20; ++i) {
       const auto port = static_cast<std::uint16_t>(round * 20 + static_cast<int>(i));
-      EXPECT_TRUE(apply(current, set_adapter{std::to_string(i * 7), "G", sample::direct({"d", ""}, port)},
+      EXPECT_TRUE(apply(current, set_adapter{std::to_string(i * 7), "G", sample::direct_proxy({"d", ""}, port)},
                         /*serial=*/1'000, rows));
     }
     reader.join();

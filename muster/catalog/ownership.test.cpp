@@ -79,9 +79,9 @@ TEST_F(clashes, end_when_the_application_that_owns_the_name_is_removed) {
 
 TEST_F(clashes, with_dynamic_registrations_end_when_the_registrations_are_removed) {
   apply_logged(templated_application("app", "S"));
-  const set_adapter registration{"A", "", sample::direct({"dummy", ""}, 1)};
+  const set_adapter registration{"A", "", sample::direct_proxy({"dummy", ""}, 1)};
   EXPECT_FALSE(propose(registration));
-  apply_logged(add_object{"::T", sample::direct({"o", ""}, 1)});
+  apply_logged(add_object{"::T", sample::direct_proxy({"o", ""}, 1)});
   apply_logged(registration);
   EXPECT_TRUE(problem_of("app").ends_with("adapter `A' is already registered dynamically"));
   ASSERT_TRUE(propose(unset_adapter{"A"}));

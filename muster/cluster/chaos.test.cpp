@@ -45,7 +45,8 @@ class chaos {
   }
 
   void expect_equal_registrations(std::uint64_t seed) {
-    EXPECT_TRUE(cluster_.run_until([&] { return cluster_.all_joined() && cluster_.all_equal(); }, minutes{3}))
+    EXPECT_TRUE(
+        cluster_.run_until([&] { return cluster_.all_joined() && cluster_.all_see_same_registrations(); }, minutes{3}))
         << "seed " << seed;
     // Exactly the registrations of the running processes must be visible.
     std::multiset<std::string> expected_keys;

@@ -7,14 +7,14 @@ namespace {
 
 using kind = member_event_kind;
 
-// `everywhere("api", 1)` is true if every node sees exactly one reachable registration of the key "api".
+// `all_see_actor_count("api", 1)` is true if every node sees exactly one reachable registration of the key "api".
 // `view_of("A").rows` holds all registrations that node A knows. "at-A" is A's address, and "shop" the cluster's name.
 
 TEST(node, without_peers_serves_its_own_registrations_immediately) {
   test_cluster cluster;
   cluster.start("A");
   cluster.add("A", "api");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, milliseconds{1}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, milliseconds{1}));
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joined; }, seconds{1}));
 }
 
@@ -26,10 +26,10 @@ TEST_P(cluster_of, shows_a_registration_everywhere_within_one_hop) {
   cluster.start_all(GetParam());
   cluster.run(seconds{2});
   cluster.add("B", "api");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); },
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); },
                                 cluster.network.link_faults.delay_max + milliseconds{1}));
   cluster.remove("B", "api");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 0); },
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 0); },
                                 cluster.network.link_faults.delay_max + milliseconds{1}));
 }
 
@@ -39,7 +39,8 @@ TEST_P(cluster_of, forms_one_cluster_when_all_nodes_start_together_with_the_same
   for (std::size_t i = 0; i < GetParam(); ++i) names.push_back(test_cluster::name_of(i));
   for (const auto& name : names) cluster.start(name, names);
   for (const auto& name : names) cluster.add(name, "key of " + name);
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, seconds{20}));
+  EXPECT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_same_registrations(); }, seconds{20}));
   EXPECT_EQ(cluster.view_of("A").rows.size(), GetParam());
 }
 
@@ -49,16 +50,16 @@ TEST(node, registration_from_before_joining_survives) {
   cluster.add("A", "early");
   cluster.start("B", {"A"});
   cluster.add("B", "early");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("early", 2); }, seconds{5}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("early", 2); }, seconds{5}));
 }
 
 TEST(node, that_is_killed_becomes_unreachable_immediately_and_is_removed_later) {
   test_cluster cluster;
   cluster.start_all(3);
   cluster.add("C", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   cluster.kill("C");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 0); }, milliseconds{100}))
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 0); }, milliseconds{100}))
       << "connections to it break and new ones are refused";
   EXPECT_EQ(cluster.view_of("A").rows.size(), 1U) << "it is not removed yet";
   EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("A").rows.empty() && cluster.view_of("B").rows.empty(); },
@@ -71,7 +72,7 @@ TEST(node, that_stops_responding_is_detected_by_probes) {
   test_cluster cluster;
   cluster.start_all(3);
   cluster.add("C", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   cluster.split({"C"});
   EXPECT_TRUE(cluster.run_until([&] { return cluster.view_of("A").reachable_keys().empty(); }, seconds{3}));
 }
@@ -94,14 +95,15 @@ TEST(node, restarted_at_the_same_address_is_a_new_member_without_stale_registrat
   test_cluster cluster;
   cluster.start_all(3);
   cluster.add("C", "old");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("old", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("old", 1); }, seconds{1}));
   const auto before = cluster.at("C").handle->self();
   cluster.kill("C", /*quietly=*/true);
   cluster.start("C", {"A"});
   cluster.add("C", "new");
   EXPECT_GT(cluster.at("C").handle->self().incarnation, before.incarnation);
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.everywhere("new", 1); }, seconds{1}));
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_equal(); }, seconds{1}));
+  EXPECT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_actor_count("new", 1); }, seconds{1}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_same_registrations(); }, seconds{1}));
   for (const std::string name : {"A", "B", "C"}) {
     EXPECT_EQ(cluster.view_of(name).rows.size(), 1U) << name << " has no registration of the previous incarnation";
   }
@@ -111,7 +113,7 @@ TEST(node, short_partition_heals_and_nothing_is_lost) {
   test_cluster cluster;
   cluster.start_all(5);
   cluster.add("A", "before");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("before", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("before", 1); }, seconds{1}));
   cluster.split({"A", "B"});
   cluster.run(seconds{5});
   cluster.add("A", "left");
@@ -121,8 +123,10 @@ TEST(node, short_partition_heals_and_nothing_is_lost) {
   EXPECT_EQ(cluster.view_of("B").reachable_keys().count("left"), 1U) << "both sides keep serving";
   EXPECT_EQ(cluster.view_of("D").reachable_keys().count("right"), 1U);
   cluster.network.heal_all();
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, seconds{30}));
-  EXPECT_TRUE(cluster.everywhere("left", 1) && cluster.everywhere("right", 1) && cluster.everywhere("before", 0));
+  EXPECT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_same_registrations(); }, seconds{30}));
+  EXPECT_TRUE(cluster.all_see_actor_count("left", 1) && cluster.all_see_actor_count("right", 1) &&
+              cluster.all_see_actor_count("before", 0));
   EXPECT_EQ(cluster.inspect("A", [](const node_core& core) { return core.counters().rejoins; }), 0U);
 }
 
@@ -137,7 +141,9 @@ TEST(node, long_partition_heals_with_equal_registrations) {
   EXPECT_EQ(cluster.view_of("C").rows.size(), 3U);
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").rows.size() == 5; },
+      [&] {
+        return cluster.all_joined() && cluster.all_see_same_registrations() && cluster.view_of("A").rows.size() == 5;
+      },
       minutes{1}));
   EXPECT_EQ(cluster.view_of("C").rows.size(), 5U);
 }
@@ -149,7 +155,8 @@ TEST(node, that_rejoins_from_a_minority_does_not_force_the_majority_to_rejoin) {
   cluster.split({"E"});
   cluster.run(cluster.settings.membership.removal_timeout + seconds{10});
   cluster.network.heal_all();
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, minutes{1}));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_same_registrations(); }, minutes{1}));
   cluster.run(seconds{30});
   EXPECT_TRUE(cluster.all_joined());
   for (const auto* const name : {"A", "B", "C", "D"}) {
@@ -162,7 +169,8 @@ TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejo
   test_cluster cluster;
   cluster.start_all(4);
   for (const auto& name : cluster.running()) cluster.add(name, "of " + name);
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, seconds{5}));
+  ASSERT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_same_registrations(); }, seconds{5}));
   const auto rejoins = [&](const std::string& name) {
     return cluster.inspect(name, [](const node_core& core) { return core.counters().rejoins; });
   };
@@ -175,7 +183,9 @@ TEST(node, cut_off_again_right_after_rejoining_does_not_force_the_others_to_rejo
   EXPECT_EQ(cluster.view_of("D").rows.size(), 1U) << "D has dropped the peers that it did not meet again";
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("D").rows.size() == 4; },
+      [&] {
+        return cluster.all_joined() && cluster.all_see_same_registrations() && cluster.view_of("D").rows.size() == 4;
+      },
       minutes{1}));
   for (const auto* const name : {"A", "B", "C"}) EXPECT_EQ(rejoins(name), 0U) << name;
 }
@@ -184,13 +194,16 @@ TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   test_cluster cluster;
   cluster.start_all(3);
   cluster.add("C", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   const auto before = cluster.at("C").handle->self();
   cluster.split({"C"});
   cluster.run(cluster.settings.membership.removal_timeout + seconds{10});
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.everywhere("api", 1) && cluster.all_equal(); }, minutes{1}));
+      [&] {
+        return cluster.all_joined() && cluster.all_see_actor_count("api", 1) && cluster.all_see_same_registrations();
+      },
+      minutes{1}));
   EXPECT_GT(cluster.at("C").handle->self().incarnation, before.incarnation);
   EXPECT_EQ(cluster.system("C").node(), cluster.at("C").handle->self())
       << "the actor system uses the new incarnation too";
@@ -203,12 +216,15 @@ TEST(node, cut_off_for_longer_than_removals_are_remembered_is_a_member_again) {
   cluster.settings.membership.removed_horizon = seconds{20};
   cluster.start_all(3);
   cluster.add("C", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   cluster.split({"C"});
   cluster.run(cluster.settings.membership.removal_timeout + minutes{2});
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.everywhere("api", 1) && cluster.all_equal(); }, minutes{2}));
+      [&] {
+        return cluster.all_joined() && cluster.all_see_actor_count("api", 1) && cluster.all_see_same_registrations();
+      },
+      minutes{2}));
 }
 
 TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
@@ -220,8 +236,8 @@ TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
     cluster.start_all(4);
     cluster.add("A", "of A");
     cluster.add("B", "of B");
-    ASSERT_TRUE(
-        cluster.run_until([&] { return cluster.everywhere("of A", 1) && cluster.everywhere("of B", 1); }, seconds{1}));
+    ASSERT_TRUE(cluster.run_until(
+        [&] { return cluster.all_see_actor_count("of A", 1) && cluster.all_see_actor_count("of B", 1); }, seconds{1}));
     cluster.split({"A", "C"});
     cluster.run(cluster.settings.membership.removal_timeout + seconds{5});
     cluster.kill("C");
@@ -233,7 +249,9 @@ TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
     cluster.run(seconds{20});
     cluster.network.link_faults.lost_percent = 0;
     EXPECT_TRUE(cluster.run_until(
-        [&] { return cluster.all_joined() && cluster.all_equal() && cluster.view_of("A").rows.size() == 2; },
+        [&] {
+          return cluster.all_joined() && cluster.all_see_same_registrations() && cluster.view_of("A").rows.size() == 2;
+        },
         minutes{1}))
         << "seed " << seed;
   }
@@ -243,13 +261,15 @@ TEST(node, rejoins_when_a_member_refuses_its_incarnation) {
   test_cluster cluster;
   cluster.start_all(3);
   cluster.add("C", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   const auto before = cluster.at("C").handle->self();
-  cluster.refuse(/*target=*/"C", /*sender=*/"A");
+  cluster.refuse_incarnation(/*target=*/"C", /*sender=*/"A");
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.at("C").handle->self() != before && cluster.all_joined() && cluster.all_equal(); },
+      [&] {
+        return cluster.at("C").handle->self() != before && cluster.all_joined() && cluster.all_see_same_registrations();
+      },
       seconds{5}));
-  EXPECT_TRUE(cluster.everywhere("api", 1));
+  EXPECT_TRUE(cluster.all_see_actor_count("api", 1));
 }
 
 TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer) {
@@ -264,12 +284,13 @@ TEST(node, that_rejoined_ignores_stale_news_of_an_earlier_incarnation_of_a_peer)
   ASSERT_TRUE(cluster.run_until([&] { return last_event.contains(next); }, milliseconds{300}));
   cluster.network.heal("at-B", "at-A");
   const auto before = cluster.at("A").handle->self();
-  cluster.refuse(/*target=*/"A", /*sender=*/"B");
+  cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").handle->self() != before; }, seconds{1}));
   ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joined; }, seconds{1}));
   cluster.run(milliseconds{200});
   cluster.network.heal_all();
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined() && cluster.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(
+      cluster.run_until([&] { return cluster.all_joined() && cluster.all_see_same_registrations(); }, seconds{30}));
   EXPECT_TRUE(std::ranges::none_of(cluster.at("A").events, [&](const member_event& event) {
     return event.node == next && event.kind == member_event_kind::removed;
   })) << "B's news of the earlier incarnation is stale";
@@ -292,7 +313,7 @@ std::pair<actor_node, actor_node> rejoin_knowing_a_dead_later_incarnation(test_c
   cluster.add("C", "api");
   EXPECT_LT(alive.incarnation, dead.incarnation);
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("B").last_event.contains(alive); }, seconds{1}));
-  cluster.refuse(/*target=*/"A", /*sender=*/"B");
+  cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joining; }, seconds{1}));
   cluster.network.heal("at-A", "at-B");
   EXPECT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joined; }, seconds{2}));
@@ -311,7 +332,10 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_when_the_higher_o
   EXPECT_EQ(last_event.at(dead), kind::removed);
   EXPECT_EQ(last_event.at(alive), kind::up);
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.everywhere("api", 1); }, seconds{5}));
+      [&] {
+        return cluster.all_joined() && cluster.all_see_same_registrations() && cluster.all_see_actor_count("api", 1);
+      },
+      seconds{5}));
 }
 
 TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_unreachable) {
@@ -326,7 +350,10 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_
   EXPECT_EQ(last_event.at(alive), kind::unreachable);
   cluster.network.heal_all();
   EXPECT_TRUE(cluster.run_until(
-      [&] { return cluster.all_joined() && cluster.all_equal() && cluster.everywhere("api", 1); }, minutes{1}));
+      [&] {
+        return cluster.all_joined() && cluster.all_see_same_registrations() && cluster.all_see_actor_count("api", 1);
+      },
+      minutes{1}));
 }
 
 // Sequence numbers start again with a node's new incarnation. If a message went out under the new incarnation with an
@@ -343,7 +370,7 @@ TEST(node, that_sends_while_rejoining_loses_no_later_message) {
     cluster.network.link_faults = {.delay_max = milliseconds{20}, .in_order = false};
     const auto before = cluster.at("A").handle->self();
     remote.tell({"meanwhile"});
-    cluster.refuse(/*target=*/"A", /*sender=*/"B");
+    cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
     ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").handle->self() != before && cluster.all_joined(); },
                                   seconds{5}));
     for (int i = 0; i < 20; ++i) remote.tell({std::to_string(i)});
@@ -388,7 +415,7 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   test_cluster cluster;
   cluster.start_all(4);
   cluster.add("D", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   bool has_left = false;
   cluster.at("D").handle->leave([&] { has_left = true; });
   EXPECT_TRUE(
@@ -414,7 +441,7 @@ TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_a_kept_
   const muster::testing::probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
   cluster.add("B", "api");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("api", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
   const duration interval = cluster.settings.drain_quiet / 4;
   const auto keep_sending_for = [&](duration span) {
     for (duration elapsed{}; elapsed < span; elapsed += interval) {

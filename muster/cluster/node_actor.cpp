@@ -330,7 +330,7 @@ void node_actor::apply_effects(context& self, ready effects) {
     self.write(event);
   }
   publish(self, effects);
-  if (effects.is_quiet) finish_drain(self);
+  if (effects.is_drain_over) finish_drain(self);
 }
 
 void node_actor::send(const std::vector<outgoing>& frames) {

@@ -188,8 +188,8 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
 
 void node_core::handle_drain(instant now) {
   if (phase_ == phase::ended || drain_) {
-    // The node has ended or is already draining. If the wait is over, set `is_quiet` again for this caller.
-    out_.is_quiet = out_.is_quiet || phase_ == phase::ended || is_quiet_reported_;
+    // The node has ended or is already draining. If the wait is over, set `is_drain_over` again for this caller.
+    out_.is_drain_over = out_.is_drain_over || phase_ == phase::ended || is_quiet_reported_;
     return;
   }
   // Before it leaves, this node waits for messages that peers may still send to its actors. Peers find these actors

@@ -73,8 +73,8 @@ class node_core {
   // --- from the driver ---
 
   /// Prepares a leave. The node refuses new registrations, and the driver withdraws the existing ones. The node sets
-  /// `ready::is_quiet` when the peers have confirmed the withdrawal and no actor message has been sent or received for
-  /// `options::drain_quiet`, or after `options::drain_timeout`. If peers cannot find any of its actors (through a
+  /// `ready::is_drain_over` when the peers have confirmed the withdrawal and no actor message has been sent or received
+  /// for `options::drain_quiet`, or after `options::drain_timeout`. If peers cannot find any of its actors (through a
   /// registration or a path router), the quiet time starts at the last message that the node has sent.
   void handle_drain(instant now);
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within

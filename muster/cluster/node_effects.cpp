@@ -21,7 +21,7 @@ ready node_core::poll_ready(instant now) {
   introduced_.clear();
   if (drain_ && !is_quiet_reported_ && drain_->is_over(now)) {
     is_quiet_reported_ = true;
-    out_.is_quiet = true;
+    out_.is_drain_over = true;
   }
   out_.members_changed = std::exchange(members_changed_, false);
   return std::exchange(out_, {});

@@ -69,11 +69,11 @@ struct ready {
   bool members_changed{false};
   std::vector<event> log;
   /// The wait for the last actor messages (see `node_core::handle_drain`) is over, so this node can leave the cluster.
-  bool is_quiet{false};
+  bool is_drain_over{false};
 
   [[nodiscard]] bool empty() const noexcept {
     return !renamed && frames.empty() && deliveries.empty() && watches.empty() && stops.empty() && terminated.empty() &&
-           lost_messages.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_quiet;
+           lost_messages.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_drain_over;
   }
 };
 

@@ -23,9 +23,9 @@ TEST(registrar, commits_changes_as_one_batch) {
   EXPECT_EQ(cluster.view_of("B").update_count, before) << "nothing is sent before the commit";
   registrar.commit();
   registrar.commit();
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("two", 1); }, milliseconds{10}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("two", 1); }, milliseconds{10}));
   EXPECT_EQ(cluster.view_of("B").update_count, before + 1);
-  EXPECT_TRUE(cluster.everywhere("one", 0));
+  EXPECT_TRUE(cluster.all_see_actor_count("one", 0));
 }
 
 TEST(registrar, checks_per_node_bounds_immediately) {
@@ -49,7 +49,7 @@ TEST(registrar, reports_cluster_wide_bounds_through_the_callback) {
   cluster.settings.gossip.keys_max = 2;
   cluster.start_all(2);
   cluster.add("B", "theirs");
-  ASSERT_TRUE(cluster.run_until([&] { return cluster.everywhere("theirs", 1); }, seconds{1}));
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("theirs", 1); }, seconds{1}));
   std::vector<std::string> refused_keys;
   registrar registrar{cluster.at("A").handle, [&](const gossip::registration& registration, const error& reason) {
                         EXPECT_EQ(reason.code, errc::limit_exceeded);

@@ -269,7 +269,7 @@ std::size_t remote_actors::watch_count() const {
   return out;
 }
 
-std::size_t remote_actors::watched_count() const {
+std::size_t remote_actors::incoming_watch_count() const {
   std::size_t out = 0;
   for (const auto& [peer, peer_state] : conversations_) {
     out += peer_state.watched_by.size();

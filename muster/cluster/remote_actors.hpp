@@ -101,7 +101,7 @@ class remote_actors {
   /// The number of remote actors that this node watches.
   [[nodiscard]] std::size_t watch_count() const;
   /// The number of (local actor, watching node) pairs.
-  [[nodiscard]] std::size_t watched_count() const;
+  [[nodiscard]] std::size_t incoming_watch_count() const;
   /// Whether another node watches a local path with this prefix.
   [[nodiscard]] bool is_prefix_watched(std::string_view prefix) const;
 

@@ -415,11 +415,11 @@ TEST(remote_watch, that_was_cancelled_reports_nothing_and_leaves_no_state) {
   const auto remote = cluster.remote_ref_to("A", target.ref());
   observer.watch(remote);
   cluster.run(seconds{1});
-  EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().watched_count(); }), 1U);
+  EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().incoming_watch_count(); }), 1U);
   observer.unwatch(remote);
   cluster.run(seconds{1});
   EXPECT_EQ(cluster.inspect("A", [](const node_core& core) { return core.actors().watch_count(); }), 0U);
-  EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().watched_count(); }), 0U);
+  EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().incoming_watch_count(); }), 0U);
   cluster.system("B").stop(target.ref());
   cluster.run(seconds{5});
   EXPECT_TRUE(observer.terminations().empty());
@@ -477,7 +477,7 @@ TEST(remote_watch, ends_if_the_watching_node_rejoins_and_does_not_find_the_other
   // Isolate A, and fake a message in which B refuses A's incarnation. A rejoins, but cannot find B again. A then
   // reports B as removed, although the cluster has never removed B.
   cluster.split({"A"});
-  cluster.refuse(/*target=*/"A", /*sender=*/"B");
+  cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
   ASSERT_TRUE(
       cluster.run_until([&] { return cluster.at("A").count(kind::removed, "B") == 1; },
                         cluster.settings.reunion_timeout + cluster.settings.membership.removal_timeout + seconds{1}));
@@ -540,7 +540,7 @@ TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_
   cluster.run(seconds{2});
   const auto watch_count = [&](const std::string& name) {
     return cluster.inspect(
-        name, [](const node_core& core) { return core.actors().watch_count() + core.actors().watched_count(); });
+        name, [](const node_core& core) { return core.actors().watch_count() + core.actors().incoming_watch_count(); });
   };
   EXPECT_EQ(watch_count("A"), 0U);
   EXPECT_EQ(watch_count("B"), 0U) << "B missed the last unwatch";
@@ -574,7 +574,7 @@ TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {
     std::ranges::sort(terminations);
     std::ranges::sort(expected);
     EXPECT_EQ(terminations, expected) << "seed " << seed;
-    EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().watched_count(); }), 0U)
+    EXPECT_EQ(cluster.inspect("B", [](const node_core& core) { return core.actors().incoming_watch_count(); }), 0U)
         << "seed " << seed;
   }
 }

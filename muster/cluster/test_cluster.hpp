@@ -247,7 +247,7 @@ class test_cluster {
     });
   }
   /// Whether all nodes see the same registrations, all from running nodes.
-  [[nodiscard]] bool all_equal() const {
+  [[nodiscard]] bool all_see_same_registrations() const {
     std::set<actor_node> alive;
     for (const auto& [name, process] : nodes_) alive.insert(process->handle->self());
     const auto& first = nodes_.begin()->second->view->rows;
@@ -255,13 +255,13 @@ class test_cluster {
            std::ranges::all_of(first, [&](const auto& item) { return alive.contains(std::get<1>(item)); });
   }
   /// Whether every node sees exactly `count` reachable registrations of `key`.
-  [[nodiscard]] bool everywhere(const std::string& key, std::size_t count) const {
+  [[nodiscard]] bool all_see_actor_count(const std::string& key, std::size_t count) const {
     return std::ranges::all_of(
         nodes_, [&](const auto& entry) { return entry.second->view->reachable_keys().count(key) == count; });
   }
 
   /// Tells node `target`, in the name of node `sender`, that its incarnation is refused and it must take a higher one.
-  void refuse(const std::string& target, const std::string& sender) {
+  void refuse_incarnation(const std::string& target, const std::string& sender) {
     const actor_node sender_node = at(sender).handle->self();
     network.inject(address_of(target),
                    encode_frame({.layer = channel::gossip,

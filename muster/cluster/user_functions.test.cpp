@@ -9,7 +9,7 @@ namespace {
 /// Checks that node A still accepts registrations and detects a killed peer.
 void expect_alive(test_cluster& cluster) {
   cluster.add("A", "still-here");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("still-here", /*count=*/1); }, seconds{1}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("still-here", /*count=*/1); }, seconds{1}));
   cluster.kill("C");
   EXPECT_TRUE(
       cluster.run_until([&] { return cluster.at("A").count(member_event_kind::unreachable, "C") == 1; }, seconds{1}));
@@ -39,7 +39,7 @@ TEST(an_observer, that_throws_leaves_the_node_and_other_observers_unharmed) {
   (void)cluster.at("A").handle->post(
       [](registrations& registrations) { registrations.observe(std::make_shared<throwing_observer>()); });
   cluster.add("B", "one");
-  EXPECT_TRUE(cluster.run_until([&] { return cluster.everywhere("one", /*count=*/1); }, seconds{1}));
+  EXPECT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("one", /*count=*/1); }, seconds{1}));
   EXPECT_FALSE(cluster.at("A").log.values("function_of_user_failed", "cause").empty());
   expect_alive(cluster);
 }

@@ -125,7 +125,7 @@ TEST_F(bounds, omitted_registrations_are_fetched_when_there_is_room_again) {
   for (int i = 0; i < 6; ++i) {
     net_.remove("A", fmt::format("k{}", i));
   }
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, minutes{2}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, minutes{2}));
   EXPECT_EQ(net_.gossip("B").registration_count(), 9U);
   EXPECT_TRUE(net_.gossip("B").status_of(node_id{"A"})->complete);
   EXPECT_EQ(net_.event_count("B", event_kind::within_bounds_again), 1U);
@@ -184,7 +184,7 @@ TEST_F(bounds, a_copy_of_an_origin_with_a_wrong_checksum_is_reported_and_fetched
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 1U);
   net_.add("A", "second");
   net_.add("A", "third");
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{10}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{10}));
   EXPECT_FALSE(net_.has_key("B", "wrong"));
   EXPECT_TRUE(net_.has_key("B", "second"));
 }
@@ -236,7 +236,7 @@ TEST_F(bounds, all_origins_arrive_although_concurrent_transfers_are_limited) {
     net_.pump(net_.at(name));
   }
   net_.join_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{60}));
   EXPECT_EQ(net_.gossip("A").registration_count(), 1800U);
 }
 

@@ -61,7 +61,7 @@ class random_faults {
     const bool has_converged = net_.run_until(
         [&] {
           reincarnate_refused();
-          return net_.all_equal() && net_.view(names_.front()) == expected_view();
+          return net_.all_see_same_registrations() && net_.view(names_.front()) == expected_view();
         },
         seconds{90});
     if (failure_.empty() && !has_converged) return "the nodes did not converge to the true registrations";

@@ -43,7 +43,7 @@ TEST_F(incarnations, the_registrations_of_a_removed_member_are_dropped_and_the_o
   EXPECT_TRUE(net_.has_key("B", "stays"));
   EXPECT_EQ(net_.event_count("A", event_kind::origin_forgotten), 1U);
   EXPECT_FALSE(net_.gossip("A").status_of(removed.node));
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(incarnations, a_late_message_about_a_forgotten_incarnation_changes_nothing) {
@@ -81,7 +81,7 @@ TEST_F(incarnations, a_peer_that_missed_the_removal_does_not_resend_the_entries)
   EXPECT_EQ(parts_about_removed, 0U);
   net_.gossip("B").forget(removed, net_.now());
   net_.run(seconds{1});
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(incarnations, a_forgotten_origin_that_still_runs_is_notified_and_returns_with_all_its_registrations) {
@@ -109,7 +109,7 @@ TEST_F(incarnations, a_forgotten_origin_that_still_runs_is_notified_and_returns_
     net_.gossip(name).for_each_entry(
         "two", [&](const origin_id& origin, const entry&) { EXPECT_EQ(origin, make_origin("C", 2)) << name; });
   }
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
   EXPECT_FALSE(net_.inconsistent);
 }
 
@@ -308,7 +308,7 @@ TEST_F(incarnations, no_old_registration_remains_after_all_nodes_restart_togethe
   for (auto& [name, node_entry] : net_.nodes()) {
     net_.add(name, "after");
   }
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{5}));
   EXPECT_EQ(net_.gossip("A").entry_count("before"), 0U);
   EXPECT_EQ(net_.gossip("E").entry_count("after"), 5U);
 }
@@ -321,7 +321,7 @@ TEST_F(incarnations, a_jump_of_the_clock_loses_nothing) {
   net_.resume("C");
   net_.add("B", "new");
   net_.run(seconds{5});
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
   EXPECT_EQ(net_.gossip("C").registration_count(), 2U);
 }
 
@@ -340,7 +340,7 @@ TEST_F(incarnations, reincarnating_keeps_a_large_state_complete_and_in_order) {
   net_.pump(net_.at("A"));
   net_.settle();
   EXPECT_EQ(net_.gossip("B").registration_count(), 5000U);
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
   int next = 0;
   net_.gossip("B").for_each_registration(node_id{"A"}, [&](const shared_text& key, const entry&) {
     EXPECT_EQ(key.view(), fmt::format("key-{}", next++));

@@ -253,12 +253,12 @@ void replicator::state::send_answer(const origin_id& to, origin_update part, std
   open_answer_bytes_ = part_bytes;
 }
 
-void replicator::state::heal(instant now) {
+void replicator::state::refetch_incomplete_copies(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
-  for (auto i = to_heal_.begin(); i != to_heal_.end();) {
+  for (auto i = to_refetch_.begin(); i != to_refetch_.end();) {
     const origin_record* const record = table_.find(i->first);
     if (record == nullptr || record->complete || !record->is_repairable) {
-      i = to_heal_.erase(i);
+      i = to_refetch_.erase(i);
       continue;
     }
     instant& not_before = (i++)->second;

@@ -44,7 +44,7 @@ TEST_F(repair, equal_states_cost_the_same_few_bytes_for_any_number_of_registrati
       net.add("A", fmt::format("key-{}", i));
     }
     net.run(seconds{3});
-    ASSERT_TRUE(net.all_equal());
+    ASSERT_TRUE(net.all_see_same_registrations());
     const std::size_t bytes_before = net.at("B").bytes_sent;
     const std::size_t messages_before = net.at("B").messages_sent;
     net.run(seconds{20});
@@ -105,7 +105,7 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.inject("B", net_.at("A").id, late_update);
   EXPECT_EQ(net_.at("B").changes, changes + 1);
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 0U);
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(repair, reordered_changes_are_applied_in_order) {
@@ -188,7 +188,7 @@ TEST_F(in_chunks, a_large_origin_arrives_in_bounded_messages_and_appears_atomica
   EXPECT_EQ(observed_counts, (std::set<std::size_t>{0, 3000}));
   EXPECT_GT(chunks, 10U);
   EXPECT_LE(net_.at("A").longest_message, 8192U);
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistently_and_then_catches_up) {
@@ -208,7 +208,7 @@ TEST_F(in_chunks, an_origin_that_changes_during_the_transfer_appears_consistentl
     const std::size_t visible_count = registrations_on("B");
     EXPECT_TRUE(visible_count == 0 || visible_count == 3000) << visible_count;
   }
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{5}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{5}));
 }
 
 TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
@@ -217,7 +217,8 @@ TEST_F(in_chunks, a_transfer_survives_loss_duplication_and_reordering) {
   net_.start("B");
   net_.link_faults = {.lost_percent = 20, .duplicated_percent = 20, .delay_max = milliseconds{20}, .in_order = false};
   net_.join_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal() && registrations_on("B") == 3000; }, seconds{60}));
+  EXPECT_TRUE(
+      net_.run_until([&] { return net_.all_see_same_registrations() && registrations_on("B") == 3000; }, seconds{60}));
 }
 
 TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
@@ -236,7 +237,7 @@ TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
   EXPECT_TRUE(net_.run_until([&] { return registrations_on("D") == 3000; }, seconds{30}));
   net_.resume("A");
   net_.run(seconds{5});
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
@@ -294,7 +295,7 @@ TEST_F(in_chunks, a_receiver_ahead_of_the_old_snapshot_gets_a_new_one) {
   }
   net_.add("A", "last");
   net_.link_faults.lost_percent = 0;
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{30}));
 }
 
 TEST_F(in_chunks, chunks_with_a_wrong_count_or_checksum_are_dropped_and_fetched_again) {
@@ -355,9 +356,9 @@ TEST_F(repair, a_long_partition_heals) {
     net_.add(i % 2 == 0 ? "A" : "C", fmt::format("k{}", i));
     net_.run(seconds{10});
   }
-  EXPECT_FALSE(net_.all_equal());
+  EXPECT_FALSE(net_.all_see_same_registrations());
   net_.heal_all();
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{20}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{20}));
   EXPECT_EQ(registrations_on("B"), 200U);
 }
 
@@ -368,7 +369,7 @@ TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
     net_.add(name, "everywhere");
   }
   net_.run(seconds{2});
-  ASSERT_TRUE(net_.all_equal());
+  ASSERT_TRUE(net_.all_see_same_registrations());
   add_silently("A", 0, 1);
   std::size_t lines_max = 0;
   std::size_t bucket_messages = 0;
@@ -376,7 +377,7 @@ TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
     if (const auto* const item = std::get_if<digest>(&content)) lines_max = std::max(lines_max, item->lines.size());
     bucket_messages += std::holds_alternative<buckets>(content) ? 1U : 0U;
   };
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{30}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{30}));
   EXPECT_GT(bucket_messages, 0U);
   EXPECT_LT(lines_max, 8U);
 }

@@ -198,7 +198,7 @@ void replicator::state::handle_tick(instant now) {
   snapshot_sender_.expire(now);
   std::erase_if(request_deadlines_, [&](const auto& entry) { return entry.second <= now; });
   remind_refused_members(now);
-  heal(now);
+  refetch_incomplete_copies(now);
   if (const auto peer = members_.pick(1, random_, self_, self_); !peer.empty()) compare_with(peer.front());
   // Vary the interval by up to 10%, so that the nodes do not all send at the same time.
   const auto interval = static_cast<std::uint64_t>(options_.gossip_interval.count());

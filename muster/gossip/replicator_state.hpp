@@ -80,8 +80,8 @@ class replicator::state {
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// Requests a new snapshot of each origin in `to_heal_`, once its registrations fit within this node's limits.
-  void heal(instant now);
+  /// Requests a new snapshot of each origin in `to_refetch_`, once its registrations fit within this node's limits.
+  void refetch_incomplete_copies(instant now);
 
   // admission.cpp: which updates are accepted
   //
@@ -127,7 +127,7 @@ class replicator::state {
   std::map<node_id, incarnation> refused_members_;
   /// The expiry of the pending request for each origin.
   std::map<node_id, instant> request_deadlines_;
-  std::map<node_id, instant> to_heal_;  ///< origins whose copy here is incomplete, and when to request a snapshot
+  std::map<node_id, instant> to_refetch_;  ///< origins whose copy here is incomplete, and when to request a snapshot
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.

@@ -212,7 +212,7 @@ class network {
   [[nodiscard]] bool has_key(const std::string& name, std::string_view key) {
     return gossip(name).entry_count(key) > 0;
   }
-  [[nodiscard]] bool all_equal() {
+  [[nodiscard]] bool all_see_same_registrations() {
     return std::ranges::all_of(nodes_, [&](const auto& entry) {
       return entry.second.gossip->root_hash() == nodes_.begin()->second.gossip->root_hash() &&
              view(entry.first) == view(nodes_.begin()->first);

@@ -76,7 +76,7 @@ TEST_F(trust, forged_registrations_are_not_shown) {
   net_.add("A", "next");
   net_.settle();
   EXPECT_TRUE(net_.has_key("B", "next"));
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(trust, forged_registrations_are_accepted_if_the_news_source_is_any_member) {
@@ -117,7 +117,7 @@ TEST_F(trust, many_registrations_of_one_node_come_in_chunks_and_only_from_that_n
       net_.run_until([&] { return registrations_on("B") == 3000 && registrations_on("C") == 3000; }, seconds{10}));
   EXPECT_GT(chunk_count_, 10U);
   EXPECT_EQ(relay_count_, 0U);
-  EXPECT_TRUE(net_.all_equal());
+  EXPECT_TRUE(net_.all_see_same_registrations());
 }
 
 TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
@@ -138,7 +138,7 @@ TEST_F(trust, a_newcomer_to_a_large_cluster_learns_from_the_first_comparison_whi
     net_.add(name, "key-of-" + name);
   }
   net_.settle();
-  ASSERT_TRUE(net_.all_equal());
+  ASSERT_TRUE(net_.all_see_same_registrations());
   net_.start("late");
   for (auto& [name, peer] : net_.nodes()) {
     if (name != "late") net_.introduce(name, "late");
@@ -163,7 +163,7 @@ TEST_F(trust, nodes_with_different_trust_settings_converge) {
     net_.add(name, fmt::format("key-{}", i % 7), static_cast<std::uint64_t>(1 + i % 3));
     net_.run(milliseconds{50});
   }
-  EXPECT_TRUE(net_.run_until([&] { return net_.all_equal(); }, seconds{60}));
+  EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{60}));
   EXPECT_FALSE(net_.inconsistent);
 }
 

@@ -77,7 +77,7 @@ void replicator::state::install_snapshot(const origin_id& from, const origin_id&
 
 void replicator::state::report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome,
                                        instant now) {
-  if (!origin.complete && origin.is_repairable) to_heal_.try_emplace(origin.id.node, now);
+  if (!origin.complete && origin.is_repairable) to_refetch_.try_emplace(origin.id.node, now);
   switch (outcome) {
     case origin_table::outcome::done: return;
     case origin_table::outcome::left_out:

@@ -49,7 +49,7 @@ struct extended {
 
 TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
   const after::order sent{"ann", {{"tea", 2, "hot"}, {"cake", 1, {}}}, 7, "USD", {{"a", "b"}}};
-  const auto decoded = message_of<before::order>(content_of(sent));
+  const auto decoded = decode_message<before::order>(encode_message(sent));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->customer, "ann");
   ASSERT_EQ(decoded->items.size(), 2U);
@@ -59,7 +59,7 @@ TEST(message_of_a_later_build, is_read_without_the_members_that_were_added) {
 
 TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
   const before::order sent{"ann", {{"tea"}, {"cake"}}, 7};
-  const auto decoded = message_of<after::order>(content_of(sent));
+  const auto decoded = decode_message<after::order>(encode_message(sent));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->customer, "ann");
   ASSERT_EQ(decoded->items.size(), 2U);
@@ -73,23 +73,23 @@ TEST(message_of_an_earlier_build, leaves_added_members_at_their_defaults) {
 }
 
 TEST(message_of_an_earlier_build, may_have_had_no_members_at_all) {
-  const auto decoded = message_of<after::extended>(content_of(before::empty{}));
+  const auto decoded = decode_message<after::extended>(encode_message(before::empty{}));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->product, "nothing");
-  EXPECT_TRUE(message_of<before::empty>(content_of(after::extended{"more"})));
+  EXPECT_TRUE(decode_message<before::empty>(encode_message(after::extended{"more"})));
 }
 
 TEST(message_of_a_later_build, with_an_unknown_content_version_is_rejected) {
-  bytes content = content_of(before::order{"ann", {}, 7});
+  bytes content = encode_message(before::order{"ann", {}, 7});
   content[0] = content_version + 1;
-  EXPECT_FALSE(message_of<before::order>(content));
+  EXPECT_FALSE(decode_message<before::order>(content));
 }
 
 TEST(message_of_an_earlier_build, is_rejected_if_it_ends_within_a_member) {
-  bytes content = content_of(before::order{"ann", {}, 7});
+  bytes content = encode_message(before::order{"ann", {}, 7});
   content.pop_back();
   --content[1];  // this byte is the size of the aggregate, which is now one byte shorter
-  EXPECT_FALSE(message_of<after::order>(content));
+  EXPECT_FALSE(decode_message<after::order>(content));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ struct large_containers {
 TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
   allocated_bytes = 0;
   // This message of 10 bytes claims that `longs` has 2^31 - 1 items.
-  EXPECT_FALSE(message_of<large_containers>(from_hex("01 08 ff ff ff ff 7f 01 02 03")));
+  EXPECT_FALSE(decode_message<large_containers>(from_hex("01 08 ff ff ff ff 7f 01 02 03")));
   EXPECT_EQ(allocated_bytes, 0U);
 }
 
@@ -59,7 +59,7 @@ TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_s
   bytes content{content_version};
   content.insert(content.end(), body.written().begin(), body.written().end());
   allocated_bytes = 0;
-  EXPECT_FALSE(message_of<large_containers>(content));
+  EXPECT_FALSE(decode_message<large_containers>(content));
   EXPECT_LT(allocated_bytes, 4 * content.size() * reader::memory_factor_max)
       << "the factor 4 allows for the vector's reallocations";
 }
@@ -81,31 +81,31 @@ struct constrained {
 bytes with_byte(std::size_t offset, std::uint8_t value) {
   // Offsets: 0 version, 1 block size, 2 `flag`, 3 `paint`, 4 `variant`, 9 `optional`, 10 `plain`, 14 `handle`,
   // 22 `rights`, 24 `map`, 29 `set`.
-  bytes content = content_of(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
+  bytes content = encode_message(constrained{true, colour::blue, 5, {}, two, {}, {}, {{1, 1}, {2, 2}}, {{1, 2}}});
   content.at(offset) = value;
   return content;
 }
 
 TEST(malformed_content, with_invalid_values_is_rejected) {
-  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/2, 1)));
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/2, 2))) << "a bool must be 0 or 1";
-  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/3, 3)));
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/3, 1))) << "between the enumerators";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/3, 5))) << "beyond the enumerators";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/4, 2))) << "no such alternative";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/9, 7))) << "the flag of an optional must be 0 or 1";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/10, 3)))
+  EXPECT_TRUE(decode_message<constrained>(with_byte(/*offset=*/2, 1)));
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/2, 2))) << "a bool must be 0 or 1";
+  EXPECT_TRUE(decode_message<constrained>(with_byte(/*offset=*/3, 3)));
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/3, 1))) << "between the enumerators";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/3, 5))) << "beyond the enumerators";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/4, 2))) << "no such alternative";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/9, 7))) << "the flag of an optional must be 0 or 1";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/10, 3)))
       << "beyond the enumerators of an enum without a fixed type";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/13, 0xff))) << "far beyond the enumerators";
-  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/14, 77))) << "an enum without enumerators is a number";
-  EXPECT_TRUE(message_of<constrained>(with_byte(/*offset=*/22, 7))) << "a bit set may have any value";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/27, 1))) << "duplicate key in a map";
-  EXPECT_FALSE(message_of<constrained>(with_byte(/*offset=*/31, 1))) << "duplicate item in a set";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/13, 0xff))) << "far beyond the enumerators";
+  EXPECT_TRUE(decode_message<constrained>(with_byte(/*offset=*/14, 77))) << "an enum without enumerators is a number";
+  EXPECT_TRUE(decode_message<constrained>(with_byte(/*offset=*/22, 7))) << "a bit set may have any value";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/27, 1))) << "duplicate key in a map";
+  EXPECT_FALSE(decode_message<constrained>(with_byte(/*offset=*/31, 1))) << "duplicate item in a set";
 }
 
 TEST(malformed_content, with_a_size_that_ice_would_not_write_is_rejected) {
-  EXPECT_FALSE(message_of<std::string>(from_hex("01 ff 02 00 00 00 68 69"))) << "not the shortest form";
-  EXPECT_FALSE(message_of<std::string>(from_hex("01 ff ff ff ff ff 68 69"))) << "negative size";
+  EXPECT_FALSE(decode_message<std::string>(from_hex("01 ff 02 00 00 00 68 69"))) << "not the shortest form";
+  EXPECT_FALSE(decode_message<std::string>(from_hex("01 ff ff ff ff ff 68 69"))) << "negative size";
 }
 
 struct deep {
@@ -120,10 +120,10 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     return out;
   };
   // `deep` and its `root` already take two levels.
-  EXPECT_TRUE(message_of<deep>(content_of(nested(nesting_max - 2))));
+  EXPECT_TRUE(decode_message<deep>(encode_message(nested(nesting_max - 2))));
   // Beyond the limit the writer fails, and writes bytes that every reader rejects.
-  EXPECT_EQ(hex(content_of(nested(nesting_max))), "00") << "the invalid version 0";
-  EXPECT_FALSE(message_of<deep>(content_of(nested(nesting_max))));
+  EXPECT_EQ(hex(encode_message(nested(nesting_max))), "00") << "the invalid version 0";
+  EXPECT_FALSE(decode_message<deep>(encode_message(nested(nesting_max))));
 
   // Build the bytes by hand, because another program's writer may have no limit on nesting.
   const auto nested_by_hand = [](int levels) {
@@ -142,9 +142,9 @@ TEST(malformed_content, that_is_nested_too_deeply_is_rejected) {
     content.insert(content.begin(), content_version);
     return content;
   };
-  EXPECT_TRUE(message_of<deep>(nested_by_hand(nesting_max - 2)));
-  EXPECT_FALSE(message_of<deep>(nested_by_hand(nesting_max - 1)));
-  EXPECT_FALSE(message_of<deep>(nested_by_hand(10'000)));
+  EXPECT_TRUE(decode_message<deep>(nested_by_hand(nesting_max - 2)));
+  EXPECT_FALSE(decode_message<deep>(nested_by_hand(nesting_max - 1)));
+  EXPECT_FALSE(decode_message<deep>(nested_by_hand(10'000)));
 }
 
 TEST(malformed_content, truncated_at_any_byte_is_rejected) {
@@ -153,12 +153,12 @@ TEST(malformed_content, truncated_at_any_byte_is_rejected) {
   message.points = {{1, 2}, {3, 4}};
   message.either = point{5, 6};
   message.root = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
-  const bytes content = content_of(message);
-  ASSERT_TRUE(message_of<sample>(content));
+  const bytes content = encode_message(message);
+  ASSERT_TRUE(decode_message<sample>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
     // Copy the bytes into a buffer of exactly this size, so that a sanitizer detects a read past the end.
     const bytes truncated(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
-    ASSERT_FALSE(message_of<sample>(truncated)) << size;
+    ASSERT_FALSE(decode_message<sample>(truncated)) << size;
   }
 }
 
@@ -168,7 +168,7 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
   message.points = {{1, 2}, {3, 4}};
   message.table = {{"a", "b"}, {}, {"c"}};
   message.root = {"a", {{"b", {}, {}}}, {{"c", {"d", {}, {}}}}};
-  const bytes valid = content_of(message);
+  const bytes valid = encode_message(message);
   std::size_t accepted_count = 0;
   for (int i = 0; i < 20'000; ++i) {
     bytes content = valid;
@@ -176,10 +176,10 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
       content[random.below(content.size())] = static_cast<std::uint8_t>(random());
     }
     if (random.below(4) == 0) content.resize(random.below(content.size()));
-    const auto decoded = message_of<sample>(content);
+    const auto decoded = decode_message<sample>(content);
     accepted_count += decoded ? 1U : 0U;
     // If a message is accepted, it must be possible to write it and read it again.
-    ASSERT_TRUE(!decoded || message_of<sample>(content_of(*decoded)).has_value());
+    ASSERT_TRUE(!decoded || decode_message<sample>(encode_message(*decoded)).has_value());
   }
   EXPECT_GT(accepted_count, 0U);
   EXPECT_LT(accepted_count, 20'000U);
@@ -187,7 +187,7 @@ TEST(malformed_content, with_random_bytes_is_read_safely) {
     bytes content(random.below(200));
     for (auto& octet : content) octet = static_cast<std::uint8_t>(random());
     if (!content.empty()) content[0] = content_version;
-    (void)message_of<sample>(content);
+    (void)decode_message<sample>(content);
   }
 }
 

@@ -68,33 +68,34 @@ IceGrid::AdapterDescriptor make_adapter() {
 
 TEST(slice_struct_in_a_message, is_encoded_as_a_size_followed_by_ices_encoding) {
   const Ice::Identity identity{"object", "category"};
-  EXPECT_EQ(hex(content_of(identity)), hex(expected_content(identity)));
+  EXPECT_EQ(hex(encode_message(identity)), hex(expected_content(identity)));
   const IceGrid::ServerDynamicInfo info{"server", IceGrid::ServerState::Active, 4711, true};
-  EXPECT_EQ(hex(content_of(info)), hex(expected_content(info)));
-  EXPECT_EQ(hex(content_of(make_adapter())), hex(expected_content(make_adapter()))) << "with structs within structs";
+  EXPECT_EQ(hex(encode_message(info)), hex(expected_content(info)));
+  EXPECT_EQ(hex(encode_message(make_adapter())), hex(expected_content(make_adapter())))
+      << "with structs within structs";
 }
 
 TEST(slice_struct_in_a_message, is_read_back) {
   const IceGrid::ServerDynamicInfo info{"server", IceGrid::ServerState::Activating, -1, true};
-  EXPECT_EQ(message_of<IceGrid::ServerDynamicInfo>(content_of(info)), info);
-  EXPECT_EQ(message_of<IceGrid::AdapterDescriptor>(content_of(make_adapter())), make_adapter());
+  EXPECT_EQ(decode_message<IceGrid::ServerDynamicInfo>(encode_message(info)), info);
+  EXPECT_EQ(decode_message<IceGrid::AdapterDescriptor>(encode_message(make_adapter())), make_adapter());
 }
 
 TEST(slice_struct_in_a_message, is_rejected_if_truncated_or_invalid) {
-  const bytes content = content_of(make_adapter());
+  const bytes content = encode_message(make_adapter());
   for (std::size_t size = 0; size < content.size(); ++size) {
-    ASSERT_FALSE(message_of<IceGrid::AdapterDescriptor>(byte_view{content}.first(size))) << size;
+    ASSERT_FALSE(decode_message<IceGrid::AdapterDescriptor>(byte_view{content}.first(size))) << size;
   }
-  bytes corrupted = content_of(IceGrid::ServerDynamicInfo{"s", IceGrid::ServerState::Active, 1, true});
+  bytes corrupted = encode_message(IceGrid::ServerDynamicInfo{"s", IceGrid::ServerState::Active, 1, true});
   corrupted[4] = 100;  // the byte that encodes `Active`
-  EXPECT_FALSE(message_of<IceGrid::ServerDynamicInfo>(corrupted)) << "there is no such state";
+  EXPECT_FALSE(decode_message<IceGrid::ServerDynamicInfo>(corrupted)) << "there is no such state";
 }
 
 TEST(slice_struct_in_a_message, may_have_more_or_fewer_members_at_its_end) {
   // Each input has the version, a size and the name "n". The second has extra bytes; the third lacks the category.
-  EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 03 01 6e 00")), (Ice::Identity{"n", ""}));
-  EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 05 01 6e 00 ff ff")), (Ice::Identity{"n", ""}));
-  EXPECT_EQ(message_of<Ice::Identity>(from_hex("01 02 01 6e")), (Ice::Identity{"n", ""}));
+  EXPECT_EQ(decode_message<Ice::Identity>(from_hex("01 03 01 6e 00")), (Ice::Identity{"n", ""}));
+  EXPECT_EQ(decode_message<Ice::Identity>(from_hex("01 05 01 6e 00 ff ff")), (Ice::Identity{"n", ""}));
+  EXPECT_EQ(decode_message<Ice::Identity>(from_hex("01 02 01 6e")), (Ice::Identity{"n", ""}));
 }
 
 /// An ordinary aggregate whose members contain Slice types.
@@ -106,8 +107,8 @@ struct located {
 };
 
 TEST(slice_struct_in_a_message, may_be_a_member) {
-  const auto decoded =
-      message_of<located>(content_of(located{{{"a", "b"}, {"c", "d"}}, {{"x", IceGrid::ServerState::Inactive}}, 9}));
+  const auto decoded = decode_message<located>(
+      encode_message(located{{{"a", "b"}, {"c", "d"}}, {{"x", IceGrid::ServerState::Inactive}}, 9}));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->identities, (std::vector<Ice::Identity>{{"a", "b"}, {"c", "d"}}));
   EXPECT_EQ(decoded->states.at("x"), IceGrid::ServerState::Inactive);
@@ -137,14 +138,14 @@ TEST(slice_type, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_po
 
 TEST(null_proxy_in_a_message, is_encoded_as_by_ice_and_needs_no_communicator) {
   using proxy = std::shared_ptr<MusterTest::GatePrx>;
-  EXPECT_EQ(hex(content_of(proxy{})), "01 02 00 00") << "a block with an empty identity";
-  const auto decoded = message_of<proxy>(from_hex("01 02 00 00"));
+  EXPECT_EQ(hex(encode_message(proxy{})), "01 02 00 00") << "a block with an empty identity";
+  const auto decoded = decode_message<proxy>(from_hex("01 02 00 00"));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(*decoded, nullptr);
 
   const MusterTest::Door door{"d", nullptr, nullptr, {nullptr, nullptr}, 7};
-  EXPECT_EQ(hex(content_of(door)), hex(expected_content(door)));
-  const auto decoded_door = message_of<MusterTest::Door>(content_of(door));
+  EXPECT_EQ(hex(encode_message(door)), hex(expected_content(door)));
+  const auto decoded_door = decode_message<MusterTest::Door>(encode_message(door));
   ASSERT_TRUE(decoded_door);
   EXPECT_EQ(decoded_door->name, "d");
   EXPECT_EQ(decoded_door->others.size(), 2U);
@@ -161,15 +162,15 @@ std::shared_ptr<MusterTest::Room> make_room(const std::string& name) {
 TEST(instance_in_a_message, is_encoded_in_ices_sliced_format) {
   const auto room = make_room("r");
   room->next = {make_room("s"), room, nullptr};  // a cycle
-  EXPECT_EQ(hex(content_of(room)), hex(expected_content(room)));
+  EXPECT_EQ(hex(encode_message(room)), hex(expected_content(room)));
   const MusterTest::House house{5, room, room, "street"};
-  EXPECT_EQ(hex(content_of(house)), hex(expected_content(house)));
+  EXPECT_EQ(hex(encode_message(house)), hex(expected_content(house)));
   room->next.clear();  // breaks the cycle, which would leak
 }
 
 TEST(instance_in_a_message, is_rejected_without_a_communicator) {
-  EXPECT_FALSE(message_of<std::shared_ptr<MusterTest::Room>>(content_of(make_room("r"))));
-  EXPECT_FALSE(message_of<MusterTest::House>(content_of(MusterTest::House{})));
+  EXPECT_FALSE(decode_message<std::shared_ptr<MusterTest::Room>>(encode_message(make_room("r"))));
+  EXPECT_FALSE(decode_message<MusterTest::House>(encode_message(MusterTest::House{})));
 }
 
 /// An ordinary aggregate whose members all have an equivalent in Slice.
@@ -188,7 +189,7 @@ struct reading {
 
 TEST(aggregate_in_a_message, is_readable_by_ice_streams) {
   const reading sent;
-  const bytes content = content_of(sent);
+  const bytes content = encode_message(sent);
   Ice::InputStream stream{Ice::Encoding_1_1, content};
   Ice::Byte version = 0;
   stream.read(version);

@@ -13,16 +13,16 @@ namespace muster::message::testing {
 
 /// Encodes a message as if it were sent to another node.
 template <sendable T>
-[[nodiscard]] bytes content_of(const T& message) {
+[[nodiscard]] bytes encode_message(const T& message) {
   byte_writer into;
   content_codec<T>::write(message, into);
   return std::move(into).take();
 }
 
-/// The inverse of `content_of`.
+/// The inverse of `encode_message`.
 template <sendable T>
-[[nodiscard]] std::optional<T> message_of(byte_view content, const actor_system* system = nullptr,
-                                          const ice_streams* streams = nullptr) {
+[[nodiscard]] std::optional<T> decode_message(byte_view content, const actor_system* system = nullptr,
+                                              const ice_streams* streams = nullptr) {
   reader from{content, system, streams};
   return content_codec<T>::read(from);
 }

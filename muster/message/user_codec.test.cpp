@@ -49,9 +49,9 @@ struct bill {
 };
 
 TEST(user_codec, writes_its_type_as_a_whole_message_and_as_a_member_of_other_types) {
-  EXPECT_EQ(hex(content_of(money{5})), "01 0c 05 00 00 00 00 00 00 00 03 45 55 52");
-  EXPECT_EQ(message_of<money>(content_of(money{5, "USD"})), (money{5, "USD"}));
-  const auto decoded = message_of<bill>(content_of(bill{{money{1}, money{2}}, money{3}, money{4}}));
+  EXPECT_EQ(hex(encode_message(money{5})), "01 0c 05 00 00 00 00 00 00 00 03 45 55 52");
+  EXPECT_EQ(decode_message<money>(encode_message(money{5, "USD"})), (money{5, "USD"}));
+  const auto decoded = decode_message<bill>(encode_message(bill{{money{1}, money{2}}, money{3}, money{4}}));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->items, (std::vector{money{1}, money{2}}));
   EXPECT_EQ(decoded->tip, money{3});
@@ -59,12 +59,12 @@ TEST(user_codec, writes_its_type_as_a_whole_message_and_as_a_member_of_other_typ
 }
 
 TEST(user_codec, may_read_less_or_more_than_another_build_writes) {
-  EXPECT_EQ(message_of<money>(from_hex("01 08 05 00 00 00 00 00 00 00")), money{5});
-  EXPECT_EQ(message_of<money>(from_hex("01 0d 05 00 00 00 00 00 00 00 03 45 55 52 ff")), money{5});
+  EXPECT_EQ(decode_message<money>(from_hex("01 08 05 00 00 00 00 00 00 00")), money{5});
+  EXPECT_EQ(decode_message<money>(from_hex("01 0d 05 00 00 00 00 00 00 00 03 45 55 52 ff")), money{5});
 }
 
 TEST(user_codec, that_throws_refuses_the_message) {
-  EXPECT_FALSE(message_of<money>(from_hex("01 08 ff ff ff ff ff ff ff ff")));
+  EXPECT_FALSE(decode_message<money>(from_hex("01 08 ff ff ff ff ff ff ff ff")));
 }
 
 }  // namespace

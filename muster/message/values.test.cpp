@@ -89,20 +89,20 @@ sample any_sample() {
 
 RC_GTEST_PROP(message_content, of_every_kind_is_read_as_it_was_written, ()) {
   const sample sent = any_sample();
-  const auto decoded = message_of<sample>(content_of(sent));
+  const auto decoded = decode_message<sample>(encode_message(sent));
   RC_ASSERT(decoded.has_value());
   RC_ASSERT(*decoded == sent);
   // Compare only the sizes, because unordered containers may be written in another order.
-  RC_ASSERT(content_of(*decoded).size() == content_of(sent).size());
+  RC_ASSERT(encode_message(*decoded).size() == encode_message(sent).size());
 }
 
 RC_GTEST_PROP(message_content, is_rejected_if_truncated_or_followed_by_extra_bytes, ()) {
-  bytes content = content_of(any_sample());
+  bytes content = encode_message(any_sample());
   const auto truncated_size =
       static_cast<std::size_t>(*rc::gen::inRange<std::int64_t>(0, static_cast<std::int64_t>(content.size())));
-  RC_ASSERT(!message_of<sample>(byte_view{content}.first(truncated_size)));
+  RC_ASSERT(!decode_message<sample>(byte_view{content}.first(truncated_size)));
   content.push_back(any<std::uint8_t>());
-  RC_ASSERT(!message_of<sample>(content));
+  RC_ASSERT(!decode_message<sample>(content));
 }
 
 // --- exact bytes (see docs/protocols/messages.md) ---
@@ -124,18 +124,18 @@ TEST(message_content, matches_the_golden_bytes) {
   const flat message{
       "/index", -2, true, colour::blue, 4070, "x", {{1, 2}}, {{"a", 1.5}}, std::chrono::milliseconds{500}};
   const bytes golden = tests::golden("content-1").at("flat");
-  EXPECT_EQ(hex(content_of(message)), hex(golden));
-  const auto decoded = message_of<flat>(golden);
+  EXPECT_EQ(hex(encode_message(message)), hex(golden));
+  const auto decoded = decode_message<flat>(golden);
   ASSERT_TRUE(decoded.has_value());
-  EXPECT_EQ(hex(content_of(*decoded)), hex(golden));
+  EXPECT_EQ(hex(encode_message(*decoded)), hex(golden));
 }
 
 TEST(message_content, of_a_single_value_is_not_wrapped_in_a_sized_block) {
-  EXPECT_EQ(hex(content_of(std::int32_t{7})), "01 07 00 00 00");
-  EXPECT_EQ(hex(content_of(true)), "01 01");
-  EXPECT_EQ(hex(content_of(std::string{"hi"})), "01 02 68 69");
-  EXPECT_EQ(hex(content_of(0.5)), "01 00 00 00 00 00 00 e0 3f");
-  EXPECT_EQ(message_of<std::int64_t>(content_of(std::int64_t{-9})), -9);
+  EXPECT_EQ(hex(encode_message(std::int32_t{7})), "01 07 00 00 00");
+  EXPECT_EQ(hex(encode_message(true)), "01 01");
+  EXPECT_EQ(hex(encode_message(std::string{"hi"})), "01 02 68 69");
+  EXPECT_EQ(hex(encode_message(0.5)), "01 00 00 00 00 00 00 e0 3f");
+  EXPECT_EQ(decode_message<std::int64_t>(encode_message(std::int64_t{-9})), -9);
 }
 
 struct text_message {
@@ -145,10 +145,10 @@ struct text_message {
 
 TEST(message_content, encodes_a_size_of_255_or_more_in_five_bytes) {
   for (const std::size_t size : {0U, 1U, 253U, 254U, 255U, 256U, 65'536U}) {
-    const bytes content = content_of(text_message{std::string(size, 'x')});
+    const bytes content = encode_message(text_message{std::string(size, 'x')});
     const std::size_t text_bytes = size + (size < 255 ? 1 : 5);
     EXPECT_EQ(content.size(), 1 + (text_bytes < 255 ? 1 : 5) + text_bytes) << size;
-    const auto decoded = message_of<text_message>(content);
+    const auto decoded = decode_message<text_message>(content);
     ASSERT_TRUE(decoded) << size;
     EXPECT_EQ(decoded->text.size(), size);
   }
@@ -203,7 +203,7 @@ TEST(sendable_messages, of_a_variant_use_the_name_and_content_of_the_held_altern
   EXPECT_EQ(content_codec<int_or_text>::name(message), "string");
   byte_writer into;
   content_codec<int_or_text>::write(message, into);
-  EXPECT_EQ(hex(std::move(into).take()), hex(content_of(std::string{"hi"})));
+  EXPECT_EQ(hex(std::move(into).take()), hex(encode_message(std::string{"hi"})));
 }
 
 }  // namespace

@@ -43,8 +43,8 @@ TEST(a_status, has_the_golden_bytes) {
                       /*wants_answer=*/true,
                       {/*is_host=*/true, /*members_hash=*/4, /*claimed=*/slot_set{5}.set(64), /*open=*/slot_set{1}}};
   const bytes content = tests::golden("placement-1").at("status");
-  EXPECT_EQ(tests::as_hex(message::testing::content_of(sample)), tests::as_hex(content));
-  EXPECT_EQ(message::testing::message_of<status>(content), sample);
+  EXPECT_EQ(tests::as_hex(message::testing::encode_message(sample)), tests::as_hex(content));
+  EXPECT_EQ(message::testing::decode_message<status>(content), sample);
 }
 
 /// Node A wants to run the singleton, and needs node B to confirm that claim. B claims nothing itself.

@@ -383,7 +383,7 @@ TEST(a_receptionist_that_is_stopped, can_be_replaced_by_a_new_one_on_its_node) {
   const auto first = nodes.at("A");
   nodes.cluster.system("A").stop(first.ref());
   ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
-  nodes.open("A");  // starts a new receptionist
+  nodes.start_receptionist("A");
   EXPECT_NE(nodes.at("A"), first);
   nodes.at("A").tell(register_{texts_key, survivor});
   EXPECT_TRUE(nodes.run_until_refs("B", {"A/user/kept"}, seconds{1}));
@@ -408,7 +408,7 @@ TEST(a_receptionist_that_is_stopped, withdraws_many_registrations_but_not_those_
   const auto first = nodes.at("A");
   nodes.cluster.system("A").stop(first.ref());
   ASSERT_TRUE(nodes.cluster.run_until([&] { return first.ref().is_stopped(); }, seconds{1}));
-  nodes.open("A");  // starts a new receptionist
+  nodes.start_receptionist("A");
   nodes.at("A").tell(register_{service_key<text_message>{"k17"}, service});
   EXPECT_TRUE(nodes.cluster.run_until([&] { return count_at("A") == 1 && count_at("B") == 1; }, seconds{5}));
   nodes.cluster.run(seconds{3});

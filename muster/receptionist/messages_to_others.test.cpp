@@ -86,8 +86,8 @@ TEST_F(message_by_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter)
 }
 
 TEST_F(message_by_key, may_hold_keys) {
-  const auto decoded = muster::message::testing::message_of<complaint>(
-      muster::message::testing::content_of(complaint{service_key<wish>{"wishes"}, any_key{"tea"}}));
+  const auto decoded = muster::message::testing::decode_message<complaint>(
+      muster::message::testing::encode_message(complaint{service_key<wish>{"wishes"}, any_key{"tea"}}));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->typed_key.id(), "wishes");
   EXPECT_EQ(decoded->untyped_key, any_key{"tea"});

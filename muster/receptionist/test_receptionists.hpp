@@ -37,10 +37,10 @@ class receptionists {
   void start(const std::string& name, const std::vector<std::string>& seeds = {}, const options& requested = {}) {
     drop_handles_and_probes(name);
     cluster.start(name, seeds);
-    open(name, requested);
+    start_receptionist(name, requested);
   }
   /// Starts the receptionist and the subscriber of a node that is already running.
-  void open(const std::string& name, const options& requested = {}) {
+  void start_receptionist(const std::string& name, const options& requested = {}) {
     handles_.insert_or_assign(name, receptionist::start(cluster.system(name), cluster.at(name).handle, requested));
     subscribers_.insert_or_assign(name, std::make_unique<probe<listing<text_message>>>(cluster.system(name)));
     at(name).tell(subscribe{texts_key, subscribers_.at(name)->ref()});

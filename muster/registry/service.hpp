@@ -100,7 +100,7 @@ class service {
   void register_process(process_registration registration, registration_done done);
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
-  [[nodiscard]] allocations& allocator() noexcept { return *allocations_; }
+  [[nodiscard]] allocations& allocation_manager() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
   [[nodiscard]] observer_registry& observers() noexcept { return observers_; }

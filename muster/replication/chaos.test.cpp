@@ -161,7 +161,7 @@ class chaos {
     // Readers see exactly the durable state.
     std::map<std::uint64_t, bytes> published_rows;
     for (const auto& [key, value] : node.machine->published) {
-      published_rows[value.written_at.value()] = row_of(key, value.value);
+      published_rows[value.written_at.value()] = encode_row(key, value.value);
     }
     std::map<std::uint64_t, bytes> stored_rows;
     for (const auto& [key, value] : node.disk.live_copy.rows) {

@@ -26,7 +26,7 @@ struct stored_value {
 };
 using key_values = std::map<std::string, stored_value>;
 
-inline bytes row_of(const std::string& key, const std::string& value) {
+inline bytes encode_row(const std::string& key, const std::string& value) {
   byte_writer out;
   out.string(key);
   out.string(value);
@@ -59,7 +59,7 @@ class key_value_machine final : public state_machine {
       staged.erase(key);
       return {};
     }
-    rows.push_back({/*table=*/1, number.value(), row_of(key, value)});
+    rows.push_back({/*table=*/1, number.value(), encode_row(key, value)});
     staged[key] = {number, std::move(value)};
     return {};
   }
@@ -113,7 +113,7 @@ class key_value_machine final : public state_machine {
         const serial written_at{in.size()};
         const std::string key{in.string()};
         const std::string value{in.string()};
-        rows.push_back({/*table=*/1, written_at.value(), row_of(key, value)});
+        rows.push_back({/*table=*/1, written_at.value(), encode_row(key, value)});
         built[key] = {written_at, value};
       }
       return in.finish("chunk");

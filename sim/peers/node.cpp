@@ -286,7 +286,7 @@ void node::turn() {
   }
   const std::uint64_t process_id = proc.id;
   const bool is_ended = proc.core->phase() == phase::ended;
-  if (effects.is_quiet && !is_ended) {  // the wait for the last actor messages is over
+  if (effects.is_drain_over && !is_ended) {
     post_to_node([this](process& process) { process.core->handle_leave(local_now()); });
   }
   apply_effects(effects);
@@ -419,28 +419,28 @@ void node::call(std::function<void(receptionist_driver&)> callback) {
 
 void node::end_receptionist_turn() {
   process& proc = *process_;
-  auto steps = proc.driver->end_turn();
+  auto changes = proc.driver->end_turn();
   for (const actor_address& address : proc.driver->take_newcomers()) {
     if (env_.settings.greets_newcomers) tell_listed(address);
   }
-  if (steps.empty()) return;
-  post_to_node([this, steps = std::move(steps)](process&) {
-    for (const auto& step : steps) apply_step(step);
+  if (changes.empty()) return;
+  post_to_node([this, changes = std::move(changes)](process&) {
+    for (const auto& change : changes) apply_change(change);
   });
 }
 
-void node::apply_step(const receptionist_driver::step& step) {
+void node::apply_change(const receptionist_driver::registration_change& change) {
   process& proc = *process_;
-  const auto& [key, entry] = step.registration;
-  if (step.removes) {
+  const auto& [key, entry] = change.registration;
+  if (change.removes) {
     if (proc.core->remove(key.view(), entry)) {
-      env_.checks.on_operation(index_, *proc.core, step.registration, /*removes=*/true);
+      env_.checks.on_operation(index_, *proc.core, change.registration, /*removes=*/true);
     }
     return;
   }
   const auto added = proc.core->add(key.view(), entry);
-  if (added && *added) env_.checks.on_operation(index_, *proc.core, step.registration, /*removes=*/false);
-  if (!added) post_to_receptionist([step](process& process) { process.driver->handle_refusal(step); });
+  if (added && *added) env_.checks.on_operation(index_, *proc.core, change.registration, /*removes=*/false);
+  if (!added) post_to_receptionist([change](process& process) { process.driver->handle_refusal(change); });
 }
 
 // --- actors ---

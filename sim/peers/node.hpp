@@ -113,7 +113,7 @@ class node {
   static void tell(process& sender, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& proc);
   [[nodiscard]] bool has_lossless_link(node_index other_host) const;
-  void apply_step(const receptionist_driver::step& step);
+  void apply_change(const receptionist_driver::registration_change& change);
   void end_process(bool host_answers);
   [[nodiscard]] bool sabotaged(sabotage defect) const noexcept { return env_.defect == defect; }
   [[nodiscard]] duration random_delay(duration limit);

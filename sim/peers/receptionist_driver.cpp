@@ -29,8 +29,8 @@ receptionist_driver::receptionist_driver(const scenario& settings, gossip::node_
 void receptionist_driver::add(const any_key& key, const gossip::entry& entry) {
   if (table_.has_own(key, entry) || own_.size() >= settings_.node_options.gossip.registrations_per_origin_max) return;
   const gossip::registration registration{key.text(), entry};
-  steps_.push_back({registration, /*removes=*/false, ++last_step_number_});
-  last_added_[registration] = last_step_number_;
+  changes_.push_back({registration, /*removes=*/false, ++last_change_number_});
+  last_added_[registration] = last_change_number_;
   own_.insert(registration);
   checker_.on_local_change(key, entry, /*is_withdrawn=*/false);
   (void)table_.add_own(key, entry);
@@ -42,14 +42,14 @@ void receptionist_driver::remove(const any_key& key, const gossip::entry& entry)
   checker_.on_local_change(key, entry, /*is_withdrawn=*/true);
   own_.erase(registration);
   if (defect_ == sabotage::forgets_withdrawals && random_.chance(1, 20)) return;
-  steps_.push_back({registration, /*removes=*/true, ++last_step_number_});
+  changes_.push_back({registration, /*removes=*/true, ++last_change_number_});
 }
 
-void receptionist_driver::handle_refusal(const step& step) {
-  // The registration may have been withdrawn, or registered again, since this step was passed to the cluster node.
-  if (last_added_[step.registration] != step.number || own_.erase(step.registration) == 0) return;
-  checker_.on_local_change(any_key{step.registration.key}, step.registration.entry, /*is_withdrawn=*/true);
-  (void)table_.remove_own(any_key{step.registration.key}, step.registration.entry);
+void receptionist_driver::handle_refusal(const registration_change& change) {
+  // The registration may have been withdrawn, or registered again, since this change was passed to the cluster node.
+  if (last_added_[change.registration] != change.number || own_.erase(change.registration) == 0) return;
+  checker_.on_local_change(any_key{change.registration.key}, change.registration.entry, /*is_withdrawn=*/true);
+  (void)table_.remove_own(any_key{change.registration.key}, change.registration.entry);
 }
 
 void receptionist_driver::subscribe(const any_key& key, subscriber_id subscriber) {
@@ -113,7 +113,7 @@ std::vector<actor_address> receptionist_driver::take_newcomers() {
   return out;
 }
 
-std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
+std::vector<receptionist_driver::registration_change> receptionist_driver::end_turn() {
   for (const listing_table::notice& notice : table_.poll_notices()) {
     for (const auto& [subscriber, previous] : notice.to) {
       if (defect_ == sabotage::withholds_listings && random_.chance(1, 50)) continue;
@@ -124,7 +124,7 @@ std::vector<receptionist_driver::step> receptionist_driver::end_turn() {
     }
   }
   checker_.on_turn(*published_);
-  return std::exchange(steps_, {});
+  return std::exchange(changes_, {});
 }
 
 }  // namespace muster::sim::peers

@@ -23,8 +23,8 @@ class receptionist_driver {
   receptionist_driver(const scenario& settings, gossip::node_id own_node, sabotage defect, prng& random,
                       listing_checker& checker);
 
-  /// A registration or deregistration for the cluster node, which applies the steps in order.
-  struct step {
+  /// A registration or deregistration for the cluster node, which applies the changes in order.
+  struct registration_change {
     gossip::registration registration;
     bool removes{false};
     std::uint64_t number{0};
@@ -42,8 +42,8 @@ class receptionist_driver {
   // --- inputs from the cluster node ---
 
   void handle(const receptionist::directory_update& update);
-  /// The cluster node has refused the registration in `step`, because a limit was reached.
-  void handle_refusal(const step& step);
+  /// The cluster node has refused the registration in `change`, because a limit was reached.
+  void handle_refusal(const registration_change& change);
 
   /// A random reachable remote actor under this key, if there is one. A non-empty `name` restricts the choice to the
   /// node of that name.
@@ -51,8 +51,8 @@ class receptionist_driver {
   /// Finds the nodes that have appeared in the listings since the last call, and returns one reachable actor of each.
   [[nodiscard]] std::vector<actor_address> take_newcomers();
 
-  /// Call after each input. Publishes the listings, notifies the subscribers, and returns the new steps.
-  [[nodiscard]] std::vector<step> end_turn();
+  /// Call after each input. Publishes the listings, notifies the subscribers, and returns the new changes.
+  [[nodiscard]] std::vector<registration_change> end_turn();
 
   [[nodiscard]] const std::set<gossip::registration>& own_registrations() const noexcept { return own_; }
   [[nodiscard]] const receptionist::snapshot_table& published() const noexcept { return *published_; }
@@ -68,10 +68,10 @@ class receptionist_driver {
   const std::shared_ptr<receptionist::snapshot_table> published_;
   receptionist::listing_table table_;
   std::set<gossip::registration> own_;
-  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the `step::number` of the latest addition
+  std::map<gossip::registration, std::uint64_t> last_added_;  ///< the `number` of the latest addition
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
-  std::vector<step> steps_;
-  std::uint64_t last_step_number_{0};
+  std::vector<registration_change> changes_;
+  std::uint64_t last_change_number_{0};
   std::set<gossip::origin_id> known_origins_;     ///< nodes that `take_newcomers` has already reported
   std::vector<gossip::change> remote_additions_;  ///< new remote registrations, for `take_newcomers`
 };

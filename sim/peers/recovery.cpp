@@ -219,7 +219,7 @@ void recovery::end_watches() {
     std::size_t out = 0;
     for (node_index i = 0; i < run_.size(); ++i) {
       const auto& remote_actors = run_.at(i).core()->actors();
-      out += remote_actors.watch_count() + remote_actors.watched_count();
+      out += remote_actors.watch_count() + remote_actors.incoming_watch_count();
     }
     return out;
   };

@@ -119,7 +119,7 @@ class AdminObjectTest(FacetTest):
         sender = Ice.RemoteLoggerPrx.uncheckedCast(self.grid.client().stringToProxy(str(callback)))
         calls = [sender.logAsync(Ice.LogMessage(message="x" * 1_000_000)) for _ in range(20)]
         self.assertRaises(Ice.ObjectNotExistException, calls[-1].result)
-        with self.takes(at_most_s=30):
+        with self.assert_duration(at_most_s=30):
             self.assertEqual(self.slave.stop(), 0)
 
     def test_a_node_shuts_down_although_the_replica_that_follows_its_log_is_suspended(self) -> None:
@@ -127,7 +127,7 @@ class AdminObjectTest(FacetTest):
         self.check_log_following(session.getAdmin(), follower, self.add_callback(session, follower))
         self.admin.stopServer("a")
         self.master.suspend()
-        with self.takes(at_most_s=30):
+        with self.assert_duration(at_most_s=30):
             self.assertEqual(self.node.stop(), 0)
 
     def test_only_a_connection_with_an_administrative_session_is_answered(self) -> None:

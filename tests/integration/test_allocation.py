@@ -38,25 +38,25 @@ class LikeStockTest(AllocationTest):
         self.assert_refused(self.bob.releaseObjectAsync(SEAT), "can't release object which is not allocated")
         for timeout_ms in (0, 200):
             self.bob.setAllocationTimeout(timeout_ms)
-            with self.takes(timeout_ms / 1000), self.assertRaises(IceGrid.AllocationTimeoutException):
+            with self.assert_duration(timeout_ms / 1000), self.assertRaises(IceGrid.AllocationTimeoutException):
                 self.bob.allocateObjectByType(TYPE)
 
     def test_an_object_goes_to_the_next_waiter_after_release_session_end_or_disconnect(self) -> None:
         self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
-        first, second = self.waiting(self.bob, SEAT), self.waiting(self.eve, TYPE)
+        first, second = self.start_allocating(self.bob, SEAT), self.start_allocating(self.eve, TYPE)
         self.ann.releaseObject(SEAT)
         self.assertEqual(granted(first), SEAT)
         self.bob.destroy()
         self.assertEqual(granted(second), SEAT)
-        third = self.waiting(self.ann, SEAT)
+        third = self.start_allocating(self.ann, SEAT)
         self.eve.ice_getConnection().close(Ice.ConnectionClose.Forcefully)
         self.assertEqual(granted(third), SEAT)
 
     def test_an_allocatable_server_belongs_to_one_session(self) -> None:
         self.deploy(server_with("a", SEAT, DESK, allocatable=True))
         self.ann.allocateObjectById(SEAT)
-        eve_request, bob_request = self.waiting(self.eve, DESK), self.waiting(self.bob, DESK)
+        eve_request, bob_request = self.start_allocating(self.eve, DESK), self.start_allocating(self.bob, DESK)
         self.sync(server_with("a", SEAT, DESK))  # Ann keeps the server, although it is no longer allocatable.
         self.eve.destroy()
         self.assert_refused(eve_request, "session destroyed")
@@ -72,7 +72,8 @@ class ChangeTest(AllocationTest):
         self.ann, self.bob = self.sessions("ann", "bob")
         self.deploy(server_with("a", SEAT))
         self.ann.allocateObjectById(SEAT)
-        by_id, first_by_type, second_by_type = (self.waiting(self.bob, target) for target in (SEAT, TYPE, TYPE))
+        by_id, first_by_type, second_by_type = (self.start_allocating(self.bob, target)
+                                                for target in (SEAT, TYPE, TYPE))
         self.sync(server_with("a", SEAT, deactivationTimeout="9"), server_with("b", DESK))
         self.assertEqual(granted(first_by_type), DESK)
         self.admin.removeApplication("app")
@@ -87,7 +88,7 @@ class ChangeTest(AllocationTest):
         self.admin.enableServer("b", False)
         ann, = self.sessions("ann")
         self.assertEqual(granted(ann.allocateObjectByTypeAsync(TYPE)), SEAT)
-        first, second = self.waiting(ann, TYPE), self.waiting(ann, TYPE)
+        first, second = self.start_allocating(ann, TYPE), self.start_allocating(ann, TYPE)
         self.admin.enableServer("b", True)
         self.assertEqual(granted(first), DESK)
         self.wait_metric("muster_allocations_waiting", 1)
@@ -118,7 +119,7 @@ class SessionActivationTest(AllocationTest):
         self.assertEqual(self.admin.getServerState("a"), State.Active)
         self.pid = self.admin.getServerPid("a")
         self.wait_registered("a")
-        self.bob_request = self.waiting(self.bob, DESK)
+        self.bob_request = self.start_allocating(self.bob, DESK)
 
     def wait_stopped(self) -> None:
         wait_until(lambda: not is_alive(self.pid), "the server of the ended session has stopped")
@@ -132,7 +133,7 @@ class SessionActivationTest(AllocationTest):
         self.assertFalse(is_alive(self.pid))
         self.assertEqual(owner_of(self.bob_request.result()), "bob")
         second_bob, = self.sessions("bob")
-        last_request = self.waiting(second_bob, SEAT)
+        last_request = self.start_allocating(second_bob, SEAT)
         self.bob.destroy()
         self.assertEqual(owner_of(last_request.result()), "bob")
         second_bob.releaseObject(SEAT)

@@ -58,10 +58,10 @@ class ScaleTest(AllocationTest):
         suspend(client)
         sessions[0].releaseObject(LAMP)
         for session in sessions:
-            with self.takes():  # fails if the block takes more than a few seconds
+            with self.assert_duration():  # fails if the block takes more than a few seconds
                 session.releaseObject(session.allocateObjectByType(TYPE).ice_getIdentity())
         self.wait_metric('muster_sessions{kind="client"}', 1000)
-        waiters = [self.waiting(sessions[1], identity) for identity in (DESK, LAMP)]
+        waiters = [self.start_allocating(sessions[1], identity) for identity in (DESK, LAMP)]
         client.kill()
         self.assertEqual([granted(call) for call in waiters], [DESK, LAMP])
 

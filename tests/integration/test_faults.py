@@ -14,7 +14,7 @@ import Ice
 from support.forgetful_firewall import ForgetfulFirewall
 from support.grid import MUSTER, PATIENCE_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import (TYPE, Stream, add, administration, dummy_proxy, duration_s, locate, object_names,
+from support.objects import (TYPE, ObjectAdder, add, administration, dummy_proxy, duration_s, locate, object_names,
                              wait_active_slaves)
 from test_stock_cpp import Pinger
 
@@ -176,11 +176,11 @@ class KilledMasterTest(unittest.TestCase):
             acknowledged, attempted = set(), set()
             for round_number in range(self.ROUNDS):
                 wait_active_slaves(master, 1)
-                with Stream(master, f"round{round_number}") as stream:
-                    stream.wait_acknowledged(100 + 70 * round_number)
+                with ObjectAdder(master, f"round{round_number}") as adder:
+                    adder.wait_acknowledged(100 + 70 * round_number)
                     master.kill()
-                acknowledged |= stream.acknowledged
-                attempted |= stream.attempted
+                acknowledged |= adder.acknowledged
+                attempted |= adder.attempted
                 self.assertEqual(acknowledged - object_names(slave), set(), "the slave has lost these objects")
                 master.start()
                 stored = object_names(master)
@@ -370,11 +370,11 @@ class BackupTest(unittest.TestCase):
         with Grid() as grid:
             master = grid.add("Master").start()
             copy = os.path.join(grid.directory, "copy")
-            with Stream(master, "live") as stream:
-                stream.wait_acknowledged(200)
-                before = stream.acknowledged_now()
+            with ObjectAdder(master, "live") as adder:
+                adder.wait_acknowledged(200)
+                before = adder.acknowledged_now()
                 self.db("backup", master.database, copy)
-                stream.wait_acknowledged(len(before) + 200)
+                adder.wait_acknowledged(len(before) + 200)
             for path in (master.database, copy):
                 self.db("check", path)
                 self.assertTrue(self.db("stat", path))
@@ -386,7 +386,7 @@ class BackupTest(unittest.TestCase):
             restored.start()
             stored = object_names(restored)
             self.assertEqual(before - stored, set(), "these objects are missing from the backup")
-            self.assertEqual(stored - stream.attempted, set())
+            self.assertEqual(stored - adder.attempted, set())
             add(restored, "after")
             self.assertIn("after", object_names(restored))
 

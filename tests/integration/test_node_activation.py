@@ -74,7 +74,7 @@ class OnDemandTest(NodeTest):
 
     def test_a_slow_server_is_located_as_a_null_proxy_at_its_timeout_and_serves_later(self) -> None:
         self.deploy(server("late", {"Test.StartGate": GATE}, activationTimeout="1"))
-        with self.takes(at_least_s=1):
+        with self.assert_duration(at_least_s=1):
             self.assertIsNone(self.locator(self.slave).findAdapterById("late.Hello"))
         self.wait_state("late", State.ActivationTimedOut)
         self.slave.wait_log("late.Hello")
@@ -117,7 +117,7 @@ class StartTest(NodeTest):
                     server("no-process", {"Ice.Admin.DelayCreation": "1"}))
         self.admin.startServer("whole")
         for name in ("no-adapter", "no-process"):
-            with self.takes(at_least_s=1):
+            with self.assert_duration(at_least_s=1):
                 self.assertRegex(self.start_failure(name), "timed out|timeout")
             self.assertEqual(self.admin.getServerState(name), State.ActivationTimedOut)
             self.admin.stopServer(name)
@@ -134,7 +134,7 @@ class StartTest(NodeTest):
         ]
         self.deploy(*(descriptor for descriptor, _ in cases))
         for descriptor, reason in cases:
-            with self.subTest(descriptor.id), self.takes():
+            with self.subTest(descriptor.id), self.assert_duration():
                 self.assertRegex(self.start_failure(descriptor.id), f"(?is){reason}")
                 self.assertEqual(self.admin.getServerState(descriptor.id), State.Inactive)
                 self.assertTrue(self.admin.isServerEnabled(descriptor.id))
@@ -203,7 +203,7 @@ class EnableTest(NodeTest):
     def test_a_failed_server_is_enabled_again_after_the_configured_time_which_is_logged(self) -> None:
         self.start_grid(IceGrid__Node__DisableOnFailure=2)
         self.deploy(server("a"))
-        with self.takes(at_least_s=2):
+        with self.assert_duration(at_least_s=2):
             self.crash("a")
             wait_until(lambda: self.ask("a.Hello"), "a starts again")
         self.assertRegex(self.node.log(), r"disabled.*\b2 ?s")

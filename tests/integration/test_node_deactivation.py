@@ -37,7 +37,7 @@ class ServerStopTest(DeactivationTest):
         self.deploy(server("usual"), server("none", NO_PROCESS_OBJECT), server("unreachable", unreachable_admin))
         for name, events in (("usual", BY_PROCESS_OBJECT), ("none", BY_SIGTERM), ("unreachable", BY_SIGTERM)):
             self.admin.startServer(name)
-            with self.subTest(name), self.takes():
+            with self.subTest(name), self.assert_duration():
                 self.admin.stopServer(name)
                 self.assertEqual(self.grid.journal(name), events)
 
@@ -54,7 +54,7 @@ class ServerStopTest(DeactivationTest):
             self.sync(server(name, **never_stops))
             self.admin.startServer(name)
             pid = self.admin.getServerPid(name)
-            with self.subTest(name), self.takes(at_least_s=1):
+            with self.subTest(name), self.assert_duration(at_least_s=1):
                 stop()
                 self.assertFalse(is_alive(pid))
                 self.assertEqual(self.grid.journal(name), ["started", "shutdown"])
@@ -62,14 +62,14 @@ class ServerStopTest(DeactivationTest):
     def test_a_server_that_refuses_to_stop_does_not_outlive_its_wrapper_script(self) -> None:
         self.run_server(script("a", WRAPPER, properties={**NO_PROCESS_OBJECT, "Test.StopGate": GATE},
                                deactivationTimeout="1"))
-        with self.takes(at_least_s=1):
+        with self.assert_duration(at_least_s=1):
             self.admin.stopServer("a")
         self.assertEqual(processes_configured_in(self.node.data), [])
 
     def test_a_suspended_server_is_killed_at_its_timeout(self) -> None:
         pid = self.run_server(server("a", deactivationTimeout="1"))
         self.admin.sendSignal("a", str(signal.SIGSTOP.value))
-        with self.takes(at_least_s=1):
+        with self.assert_duration(at_least_s=1):
             self.admin.stopServer("a")
         self.assertFalse(is_alive(pid))
 
@@ -88,7 +88,7 @@ class ServerStopTest(DeactivationTest):
         self.deploy(server("a", {"Test.StartGate": GATE}))
         start_call = self.admin.startServerAsync("a")
         self.wait_event("a", "started")
-        with self.takes():
+        with self.assert_duration():
             self.admin.stopServer("a")
             self.assertRaises(IceGrid.ServerStartException, start_call.result)
 
@@ -100,7 +100,7 @@ class ServerStopTest(DeactivationTest):
         stop_call = self.admin.stopServerAsync("a")
         self.wait_state("a", State.Deactivating)
         self.grid.open_gate("a")
-        with self.takes():
+        with self.assert_duration():
             stop_call.result()
 
     def test_signals_are_sent_by_name_or_number(self) -> None:
@@ -122,7 +122,7 @@ class NodeStopTest(DeactivationTest):
             self.wait_state("a", State.Deactivating, replica)
         self.assertIsNone(self.locator().findAdapterById("b.Hello"))
         self.grid.open_gate("a")
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.node.wait_end(), 0)
             self.node.wait_down()
         self.assertEqual((self.grid.journal("a"), self.grid.journal("b")), (BY_PROCESS_OBJECT, []))
@@ -134,7 +134,7 @@ class NodeStopTest(DeactivationTest):
         self.node.wait_log("test_server has registered")
         self.master.kill()
         self.slave.suspend()
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.node.stop(), 0)
         self.assertEqual(self.grid.journal("a"), BY_PROCESS_OBJECT)
 
@@ -172,7 +172,7 @@ class PredecessorTest(DeactivationTest):
     def test_an_old_process_that_refuses_to_stop_is_killed_at_its_own_timeout(self) -> None:
         old_pid = self.run_server(server("a", {"Test.StopGate": GATE}, deactivationTimeout="1"))
         self.kill_node()
-        with self.takes(at_least_s=1):
+        with self.assert_duration(at_least_s=1):
             self.node.start()
             self.assertEqual(self.ask("a.Hello"), "a")
         self.assertFalse(is_alive(old_pid))

@@ -24,7 +24,7 @@ class ReplicaFailureTest(NodeTest):
 
     def test_a_slave_activates_and_administers_servers_without_the_master(self) -> None:
         self.master.kill()
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.ask("demand.Hello"), "demand")
         self.admin.sendSignal("demand", "SIGHUP")
         self.wait_event("demand", "signal 1")
@@ -99,10 +99,10 @@ class ReplicaFailureTest(NodeTest):
             self.sync(server(other.name, {"Ice.Default.Locator": self.grid.locator_of(other),
                                           "Ice.Default.EndpointSelection": "Ordered"}))
             suspended.suspend()
-            with self.takes():
+            with self.assert_duration():
                 self.assertEqual(self.ask(f"{other.name}.Hello", other), other.name)
             self.node.kill_with_servers()
-            with self.takes():
+            with self.assert_duration():
                 self.node.start(wait=False).wait_up(other)
                 self.assertEqual(self.ask(f"{other.name}.Hello", other), other.name)
             suspended.resume()
@@ -149,7 +149,7 @@ class NodeFailureTest(NodeTest):
     def test_a_replica_group_resolves_to_its_other_member_while_a_node_is_dead(self) -> None:
         self.assertEqual(self.ask("group"), "a")
         self.node.kill_with_servers()
-        with self.takes():
+        with self.assert_duration():
             self.node.wait_down()
             for replica in self.grid.replicas:
                 self.assertEqual(self.ask("group", replica), "b")
@@ -164,13 +164,13 @@ class NodeFailureTest(NodeTest):
         self.wait_event("idle", "started")
         locate_call = self.locator().findAdapterByIdAsync("idle.Hello")
         self.node.kill()
-        with self.takes():
+        with self.assert_duration():
             self.assertIsNone(locate_call.result())
             self.assertRaises(IceGrid.NodeUnreachableException, start_call.result)
 
     def test_every_query_is_answered_within_its_bound_while_a_node_is_suspended(self) -> None:
         self.node.suspend()
-        with self.takes(at_most_s=SILENCE_TIMEOUT_S + IMMEDIATE_S):
+        with self.assert_duration(at_most_s=SILENCE_TIMEOUT_S + IMMEDIATE_S):
             commands = [self.admin.startServerAsync("idle"), self.admin.sendSignalAsync("a", "SIGHUP"),
                         self.admin.enableServerAsync("a", True)]
             ping, locate = self.admin.pingNodeAsync("node1"), self.locator().findAdapterByIdAsync("idle.Hello")
@@ -181,7 +181,7 @@ class NodeFailureTest(NodeTest):
             for command in commands:
                 self.assertRaises(IceGrid.NodeUnreachableException, command.result)
             self.assertEqual((ping.result(), locate.result()), (False, None))
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual((self.ask("a.Hello"), self.ask("b.Hello")), ("a", "b"))
         self.node.resume()
         self.node.wait_up()

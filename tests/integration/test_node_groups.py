@@ -79,7 +79,7 @@ class GroupTest(NodeTest):
                     member("c", priority="3", exe="/no/such/program"), member("d", priority="4"),
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("1"))])
         self.admin.enableServer("a", False)
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.locate_members(), "d")
         self.assertEqual(self.grid.journal("a"), [])
 
@@ -87,7 +87,7 @@ class GroupTest(NodeTest):
         self.deploy(member("a", {"Test.StartGate": GATE}, priority="1"), member("b", priority="2"),
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
         self.admin.startServer("b")
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.locate_members(), "b")
         self.grid.open_gate("a")
         self.wait_state("a", State.Active)

@@ -118,7 +118,7 @@ class CollocatedTest(NodeTest):
             self.start("--deploy", str(self.file), *targets)
             self.assertEqual(self.ask("a.Hello", property_name="Volume"), volume)
             pid = self.admin.getServerPid("a")
-            with self.takes():
+            with self.assert_duration():
                 self.assertEqual(self.node.stop(), 0)
             self.assertFalse(is_alive(pid))
 

@@ -49,7 +49,7 @@ class FindingTest(NodeTest):
         self.start_grid()
         self.deploy(server("a"))
         slave = self.grid.add("slave1").start()
-        with self.takes():
+        with self.assert_duration():
             self.assertEqual(self.ask("a.Hello", slave), "a")
 
     def test_replicas_are_found_again_at_new_internal_ports(self) -> None:
@@ -90,7 +90,7 @@ class SessionTest(NodeTest):
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.node.suspend()
-        with self.takes(at_least_s=1):
+        with self.assert_duration(at_least_s=1):
             wait_until(lambda: self.locator(self.master).findAdapterById("a.Hello") is None, "the session has ended")
         self.node.resume()
         self.node.wait_up()
@@ -105,14 +105,14 @@ class SessionTest(NodeTest):
 
     def test_a_node_whose_connection_went_silent_returns_and_gets_the_missed_update(self) -> None:
         self.start_behind_firewall(IceGrid__Registry__NodeSessionTimeout=2).forget()
-        with self.takes(at_least_s=1, at_most_s=20):
+        with self.assert_duration(at_least_s=1, at_most_s=20):
             self.deploy(server("a", activation="always"))
             self.wait_new_process("a")
 
     def test_the_session_of_a_dead_node_is_replaced_long_before_its_timeout(self) -> None:
         self.start_behind_firewall().forget()
         self.node.kill()
-        with self.takes(at_most_s=15):
+        with self.assert_duration(at_most_s=15):
             self.node.start()
 
     def test_a_second_node_of_the_same_name_is_refused_with_the_address_of_the_first(self) -> None:

@@ -132,7 +132,7 @@ class UpdateTest(NodeTest):
     def test_a_node_that_was_down_during_an_update_gets_it_later(self) -> None:
         self.deploy(server("a"))
         self.node.stop()
-        with self.takes():  # checks that the update returns immediately
+        with self.assert_duration():  # checks that the update returns immediately
             self.sync(server("a", {"A": "1"}))
         self.node.start()
         self.assertEqual(self.ask("a.Hello", property_name="A"), "1")

@@ -8,7 +8,7 @@ import unittest
 
 from support.certificates import Authority
 from support.grid import MUSTER, free_port, wait_until
-from support.receptionists import QUICK, Cluster, members_of, ref_names, wait_equal, wait_met
+from support.receptionists import QUICK, Cluster, members_of, ref_names, wait_same_listing, wait_all_reachable
 
 # The time limit for steps that take tens of milliseconds. Sanitizers and a busy machine slow everything down.
 IMMEDIATE_S = 10 if os.environ.get("MUSTER_SANITIZED") else 1
@@ -39,9 +39,9 @@ def kill_three_times(test, survivors, victim):
     for attempt in range(3):
         if attempt:
             victim.start()
-            wait_met(*survivors, victim)
+            wait_all_reachable(*survivors, victim)
         victim.register("work", f"of-{victim.name}")
-        wait_equal("work", [*survivors, victim], all_actors)
+        wait_same_listing("work", [*survivors, victim], all_actors)
         marks = [node.mark() for node in survivors]
         start_us = now_us()
         victim.kill()
@@ -49,7 +49,7 @@ def kill_three_times(test, survivors, victim):
         durations_ms.append((max(event["t_us"] for event in listings) - start_us) / 1000)
         for event in listings:
             test.assertEqual(ref_names(event["all_refs"]), sorted(all_actors), "the victim is still a member")
-        wait_equal("work", survivors, surviving_actors, all_refs=all_actors)
+        wait_same_listing("work", survivors, surviving_actors, all_refs=all_actors)
         for node, mark in zip(survivors, marks):
             node.wait_member(victim.name, "unreachable", since=mark)
     print("kill -9: refs smaller everywhere after", ", ".join(f"{ms:.1f}" for ms in durations_ms), "ms",
@@ -73,7 +73,7 @@ class KillTest(unittest.TestCase):
         for node in nodes:
             node.properties.update(authority.issue(node.name))
             node.start()
-        wait_met(*nodes)
+        wait_all_reachable(*nodes)
         kill_three_times(self, survivors, victim)
 
 
@@ -89,7 +89,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.b.register("printer", "ink")
         for node in self.nodes:
             node.wait_listing("printer", ["A/user/laser", "B/user/ink"])
-        wait_equal("printer", self.nodes, ["A/user/laser", "B/user/ink"])
+        wait_same_listing("printer", self.nodes, ["A/user/laser", "B/user/ink"])
         self.a.ask("deregister printer laser", "deregistered")
         for node in self.nodes:
             node.wait_listing("printer", ["B/user/ink"])
@@ -128,7 +128,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.a.ask("stop stays", "terminated")
         self.b.tell("send work x")
         self.assertEqual(self.b.wait_event("dead_letter")["to"]["path"], "/user/stays")
-        wait_equal("work", self.nodes, ["A/user/stays"])
+        wait_same_listing("work", self.nodes, ["A/user/stays"])
 
     def test_a_leave_is_seen_immediately(self):
         self.c.register("work", "goes")
@@ -192,17 +192,17 @@ class MembersTest(unittest.TestCase):
         nodes = [self.cluster.add(name) for name in "ABCDE"]
         for node in nodes:
             node.start(seeds=nodes[:3], wait=False)
-        wait_met(*nodes)
+        wait_all_reachable(*nodes)
         for node in nodes:
             node.register("work", f"of-{node.name}")
-        wait_equal("work", nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
+        wait_same_listing("work", nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
     def test_a_registration_made_before_joining_survives(self):
         a, b = self.cluster.add("A"), self.cluster.add("B")
         b.start(seeds=[a], wait=False)
         b.register("work", "early")
         a.start(seeds=[])
-        wait_equal("work", (a, b), ["B/user/early"])
+        wait_same_listing("work", (a, b), ["B/user/early"])
 
     def test_a_node_restarted_at_the_same_address_immediately_replaces_its_old_incarnation(self):
         a, b = self.cluster.start("A", "B")
@@ -215,7 +215,7 @@ class MembersTest(unittest.TestCase):
         b.register("work", "new")
         new_ref = a.wait_listing("work", ["B/user/new"], field="all_refs", since=since)["refs"][0]
         self.assertNotEqual(old_ref["node_incarnation"], new_ref["node_incarnation"])
-        wait_equal("work", (a, b), ["B/user/new"])
+        wait_same_listing("work", (a, b), ["B/user/new"])
 
     def test_registrations_disappear_when_their_node_is_removed(self):
         self.cluster.properties["cluster.removal-timeout"] = "500ms"
@@ -227,7 +227,7 @@ class MembersTest(unittest.TestCase):
         b.kill()
         a.wait_listing("work", [], field="all_refs", since=since)
         a.wait_member("B", "removed")
-        wait_equal("work", (a, c), [])
+        wait_same_listing("work", (a, c), [])
 
     def test_a_briefly_suspended_node_is_unreachable_and_comes_back(self):
         a, b, c = nodes = self.cluster.start("A", "B", "C")
@@ -241,8 +241,8 @@ class MembersTest(unittest.TestCase):
         c.register("work", "meanwhile")
         b.resume()
         a.wait_member("B", "reachable", since=since)
-        wait_met(*nodes)
-        wait_equal("work", nodes, ["B/user/slow", "C/user/meanwhile"])
+        wait_all_reachable(*nodes)
+        wait_same_listing("work", nodes, ["B/user/slow", "C/user/meanwhile"])
 
     def test_a_node_suspended_for_long_is_removed_and_comes_back_with_a_new_incarnation(self):
         self.cluster.properties["cluster.removal-timeout"] = "300ms"
@@ -255,8 +255,8 @@ class MembersTest(unittest.TestCase):
         c.register("work", "meanwhile")
         b.resume()
         b.wait_event("renamed")
-        wait_met(*nodes)
-        wait_equal("work", nodes, ["B/user/slow", "C/user/meanwhile"])
+        wait_all_reachable(*nodes)
+        wait_same_listing("work", nodes, ["B/user/slow", "C/user/meanwhile"])
         self.assertNotEqual(old_ref["node_incarnation"], b.listing("work")["refs"][0]["node_incarnation"])
 
     def test_the_older_of_two_nodes_with_one_name_exits_and_names_both_addresses(self):
@@ -269,7 +269,7 @@ class MembersTest(unittest.TestCase):
         for port in (first.port, second.port):
             self.assertIn(f"-p {port}", left_event["sentence"])
         self.assertIn(left_event["sentence"], first.errors())
-        wait_met(a, second)
+        wait_all_reachable(a, second)
 
     def test_a_node_of_another_cluster_is_refused(self):
         a, = self.cluster.start("A")
@@ -352,10 +352,10 @@ class TlsTest(unittest.TestCase):
         nodes = [self.add(name) for name in "ABCDE"]
         for node in nodes:
             node.start()
-        wait_met(*nodes)
+        wait_all_reachable(*nodes)
         for node in nodes:
             node.register("work", f"of-{node.name}")
-        wait_equal("work", nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
+        wait_same_listing("work", nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
         nodes[4].kill()
         nodes[0].wait_member("E", "unreachable")
 
@@ -363,7 +363,7 @@ class TlsTest(unittest.TestCase):
         a, b = self.add("A"), self.add("B")
         a.start()
         b.start()
-        wait_met(a, b)
+        wait_all_reachable(a, b)
         wrong_authority = self.add("F", Authority(self.cluster.directory, "theirs"))
         wrong_name = self.add("L", common_name="somebody-else")
         for node in (wrong_authority, wrong_name):
@@ -371,7 +371,7 @@ class TlsTest(unittest.TestCase):
         wait_until(lambda: "impersonated" in a.errors(), "A logs the impersonation")
         # A third valid node joins while the two refused nodes keep trying.
         c = self.add("C").start()
-        wait_met(a, b, c)
+        wait_all_reachable(a, b, c)
         for node in (wrong_authority, wrong_name):
             self.assertEqual(members_of(node), [node.name])
 
@@ -436,7 +436,7 @@ cluster {{
 """)
         b = self.cluster.add("B", port)
         b.run(["--json", "--config", path])
-        wait_met(a, b)
+        wait_all_reachable(a, b)
         b.subscribe("one")
         self.assertEqual(b.ask("subscribe two", "rejected")["limit"], 1)
 

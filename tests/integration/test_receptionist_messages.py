@@ -6,7 +6,7 @@ import signal
 import unittest
 
 from support.conversations import KEY, Sender, wait_all_arrived
-from support.receptionists import QUICK, Cluster, wait_equal, wait_met
+from support.receptionists import QUICK, Cluster, wait_same_listing, wait_all_reachable
 
 # A message arrives within milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
 ARRIVES_WITHIN_S = 60 if os.environ.get("MUSTER_SANITIZED") else 10
@@ -28,8 +28,8 @@ class TenNodesTest(unittest.TestCase):
         return self.senders[-1]
 
     def wait_all_listed(self, *nodes):
-        wait_met(*nodes)
-        wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
+        wait_all_reachable(*nodes)
+        wait_same_listing(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
 
     def test_a_new_node_and_the_nine_others_receive_each_others_first_messages_at_every_join(self):
         nodes = [self.start(name).node for name in "ABCDEFGHI"]

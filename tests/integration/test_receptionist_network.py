@@ -6,7 +6,7 @@ import unittest
 
 from support.bad_network import BadNetwork
 from support.namespaces import Namespaces
-from support.receptionists import Cluster, wait_equal, wait_met
+from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 
 
 class NetworkTest(unittest.TestCase):
@@ -20,7 +20,7 @@ class NetworkTest(unittest.TestCase):
         seed = [self.network.add(node) for node in nodes][0]
         for node in nodes:
             node.start(seeds=[seed])
-        wait_met(*nodes)
+        wait_all_reachable(*nodes)
         return nodes
 
 
@@ -35,7 +35,7 @@ class LossTest(NetworkTest):
                     node.tell(f"deregister work w{number}")
                 else:
                     expected.append(f"{node.name}/user/w{number}")
-        wait_equal("work", nodes, expected)
+        wait_same_listing("work", nodes, expected)
         self.assertGreater(self.network.lost_count, 0)
 
 
@@ -50,7 +50,7 @@ class PartitionTest(NetworkTest):
         a, b, c = nodes = self.start(self.make_network(), **properties)
         for node in nodes:
             node.register("work", f"of-{node.name}")
-        wait_equal("work", nodes, ["A/user/of-A", "B/user/of-B", "C/user/of-C"])
+        wait_same_listing("work", nodes, ["A/user/of-A", "B/user/of-B", "C/user/of-C"])
         return a, b, c
 
     def test_a_partition_makes_nodes_unreachable_and_the_cluster_recovers_automatically(self):
@@ -64,21 +64,21 @@ class PartitionTest(NetworkTest):
         c.register("work", "meanwhile")
         b.ask("deregister work of-B", "deregistered")
         self.network.heal()
-        wait_met(a, b, c)
-        wait_equal("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
+        wait_all_reachable(a, b, c)
+        wait_same_listing("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
 
     def test_the_cluster_recovers_from_a_partition_longer_than_the_removal_timeout(self):
         a, b, c = self.start_three(removal_timeout="300ms")
         self.network.cut("C")
         for node, removed_name in ((a, "C"), (b, "C"), (c, "A"), (c, "B")):
             node.wait_member(removed_name, "removed")
-        wait_equal("work", (a, b), ["A/user/of-A", "B/user/of-B"])
-        wait_equal("work", (c,), ["C/user/of-C"])
+        wait_same_listing("work", (a, b), ["A/user/of-A", "B/user/of-B"])
+        wait_same_listing("work", (c,), ["C/user/of-C"])
         c.register("work", "meanwhile")
         b.ask("deregister work of-B", "deregistered")
         self.network.heal()
-        wait_met(a, b, c)
-        wait_equal("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
+        wait_all_reachable(a, b, c)
+        wait_same_listing("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
 
     def test_with_keep_majority_the_minority_exits_and_says_why(self):
         a, b, c = self.start_three(keep_majority="true", majority_delay="300ms")
@@ -88,7 +88,7 @@ class PartitionTest(NetworkTest):
         self.assertFalse(left_event["asked"])
         self.assertIn(left_event["sentence"], c.errors())
         a.wait_member("C", "unreachable")
-        wait_met(a, b)
+        wait_all_reachable(a, b)
 
 
 class PartitionOfNamespacesTest(PartitionTest):

@@ -9,7 +9,7 @@ import threading
 import time
 import unittest
 
-from support.receptionists import QUICK, Cluster, ref_names, wait_equal, wait_met
+from support.receptionists import QUICK, Cluster, ref_names, wait_same_listing, wait_all_reachable
 
 # Sanitizers and a busy machine slow everything down.
 DROPPED_WITHIN_S = 30 if os.environ.get("MUSTER_SANITIZED") else 5
@@ -30,7 +30,7 @@ class PausesTest(unittest.TestCase):
         for node in self.nodes:
             node.register("work", f"of-{node.name}")
         self.actors = [f"{node.name}/user/of-{node.name}" for node in self.nodes]
-        wait_equal("work", self.nodes, self.actors)
+        wait_same_listing("work", self.nodes, self.actors)
         for node in self.nodes:
             node.subscribe("work")
 
@@ -61,7 +61,7 @@ class PausesTest(unittest.TestCase):
         self.short_paused.resume()
         # Register one more actor. If the pause caused a listing, it arrives before the listing with the new actor.
         self.short_paused.register("work", "afterwards")
-        wait_equal("work", self.nodes, [*self.actors, "Short/user/afterwards"])
+        wait_same_listing("work", self.nodes, [*self.actors, "Short/user/afterwards"])
         for node in self.nodes:
             listings = [ref_names(event["refs"]) for event in node.events()[event_counts[node.name]:]
                         if event["event"] == "listing" and event["answers"] == "subscribe"]
@@ -90,8 +90,9 @@ class PausesTest(unittest.TestCase):
         long_pause.join()
         self.assertEqual(failures, [])
 
-        wait_met(*self.nodes)
-        wait_equal("work", self.nodes, [ref for ref in self.actors if not ref.startswith("E")] + ["D/user/meanwhile"])
+        wait_all_reachable(*self.nodes)
+        wait_same_listing("work", self.nodes,
+                          [ref for ref in self.actors if not ref.startswith("E")] + ["D/user/meanwhile"])
         for node in self.nodes:
             self.assertEqual([event for event in node.events("member") if event["status"] == "removed"], [])
             self.assertEqual(node.events("renamed"), [], "no node needed a new incarnation")

@@ -9,7 +9,7 @@ import unittest
 import Ice
 from support.grid import MUSTER, PATIENCE_S, Grid, free_port, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
-from support.objects import TYPE, Stream, add, administration, dummy_proxy, object_names, wait_active_slaves
+from support.objects import TYPE, ObjectAdder, add, administration, dummy_proxy, object_names, wait_active_slaves
 
 
 class InterruptedStartTest(unittest.TestCase):
@@ -55,8 +55,8 @@ class InterruptedStartTest(unittest.TestCase):
 
     def test_a_new_slave_gets_a_complete_copy_despite_kill_9_at_any_moment_of_its_start(self):
         self.master.start(**{"Muster.Registry.Log.MaxChanges": "1"})
-        with Stream(self.master, "many") as stream:
-            stream.wait_acknowledged(2000)
+        with ObjectAdder(self.master, "many") as adder:
+            adder.wait_acknowledged(2000)
         expected = object_names(self.master)
         slave = self.grid.add("slave1")
         for moment, is_reached in self.start_moments(slave).items():

@@ -12,7 +12,7 @@ from support.grid import MUSTER, PATIENCE_S, Grid, Replica, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
 from support.nodes import NodeGrid
 from support.objects import wait_active_slaves
-from support.receptionists import Cluster, wait_equal, wait_met
+from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
 
 assert "MUSTER_RELEASED" in os.environ, "MUSTER_RELEASED names the released program; ./dev test builds it and sets this"
@@ -34,9 +34,9 @@ class ClusterTest(unittest.TestCase):
 
     def check(self, nodes):
         """Checks that all nodes have the same listings, and that the messages of each node reach all nodes."""
-        wait_met(*nodes)
-        wait_equal(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
-        wait_equal("kept", nodes, [f"{node.name}/user/of-{node.name}-too" for node in nodes])
+        wait_all_reachable(*nodes)
+        wait_same_listing(KEY, nodes, [f"{node.name}/user/of-{node.name}" for node in nodes])
+        wait_same_listing("kept", nodes, [f"{node.name}/user/of-{node.name}-too" for node in nodes])
         for key in (KEY, "kept"):
             for node in nodes:
                 event_counts = [other.mark() for other in nodes]

@@ -6,7 +6,7 @@ import unittest
 import Ice
 from support.grid import Grid, wait_until
 from support.ice_client import communicator, locator_of
-from support.objects import Stream, administration, dummy_proxy, object_names, wait_active_slaves
+from support.objects import ObjectAdder, administration, dummy_proxy, object_names, wait_active_slaves
 from test_registration import proxy, registry_at
 
 ROUNDS = 150
@@ -23,8 +23,7 @@ class VisibilityTest(unittest.TestCase):
                          for slave in self.slaves]
 
     def test_an_added_object_is_found_and_a_removed_one_is_not(self):
-        # The `Stream` is the load: it keeps adding other objects in the background.
-        with Stream(self.master, "noise"), administration(self.master) as (client, admin):
+        with ObjectAdder(self.master, "noise"), administration(self.master) as (client, admin):
             for number in range(ROUNDS):
                 identity = Ice.Identity(name=f"object{number}")
                 admin.addObjectWithType(dummy_proxy(client, identity.name), TYPE)
@@ -36,7 +35,7 @@ class VisibilityTest(unittest.TestCase):
                         locator.findObjectById(identity)
 
     def test_an_adapter_registered_through_one_slave_is_found_through_the_other(self):
-        with Stream(self.master, "noise"), communicator(self.grid.locator_of(self.slaves[0])) as client:
+        with ObjectAdder(self.master, "noise"), communicator(self.grid.locator_of(self.slaves[0])) as client:
             registry = registry_at(client, self.slaves[0])
             for number in range(ROUNDS):
                 registry.setAdapterDirectProxy("moving", proxy(client, 10000 + number))
@@ -54,18 +53,18 @@ class VisibilityTest(unittest.TestCase):
             self.assertTrue(first_call.done(), "the repeated registration was answered before the first one")
 
     def test_slaves_that_come_and_go_under_load_end_with_the_same_objects(self):
-        streams = [Stream(self.master, f"stream{number}") for number in range(3)]
-        with streams[0], streams[1], streams[2]:
+        adders = [ObjectAdder(self.master, f"adder{number}") for number in range(3)]
+        with adders[0], adders[1], adders[2]:
             for count, slave in ((200, self.slaves[0]), (400, self.slaves[1]), (600, self.slaves[0])):
-                streams[0].wait_acknowledged(count)
+                adders[0].wait_acknowledged(count)
                 slave.kill()
-                streams[0].wait_acknowledged(count + 100)
+                adders[0].wait_acknowledged(count + 100)
                 slave.start()
-                self.assertFalse(streams[0].is_stopped.is_set(), "a call has failed")
+                self.assertFalse(adders[0].is_stopped.is_set(), "a call has failed")
             wait_active_slaves(self.master, 2)
         expected = object_names(self.master)
-        for stream in streams:
-            self.assertEqual(stream.acknowledged - expected, set())
+        for adder in adders:
+            self.assertEqual(adder.acknowledged - expected, set())
         for slave in self.slaves:
             wait_until(lambda replica=slave: object_names(replica) == expected, f"{slave.name} has all objects")
 

@@ -98,15 +98,15 @@ class no_tail_files final : public registry::diverged_tail_files {
 };
 
 /// A complete replica in this process, on free loopback ports, without other replicas and without a disk. Discovery by
-/// multicast is off unless the properties in `extra` enable it.
+/// multicast is off unless the properties in `extra_properties` enable it.
 class running_replica {
  public:
   using servants = std::vector<std::function<result<void>(const ice::servant_context&)>>;
 
-  explicit running_replica(const config::property_map& extra = {}, servants extra_servants = {},
+  explicit running_replica(const config::property_map& extra_properties = {}, servants extra_servants = {},
                            std::shared_ptr<store_content> content = std::make_shared<store_content>())
-      : content_{std::move(content)}, settings_{settings_with(extra)}, store_{content_} {
-    communicator_ = value_or_throw(ice::make_communicator(settings_, properties_with(extra), log));
+      : content_{std::move(content)}, settings_{settings_with(extra_properties)}, store_{content_} {
+    communicator_ = value_or_throw(ice::make_communicator(settings_, properties_with(extra_properties), log));
     ice::registry_host_options host_options;
     host_options.settings = settings_;
     host_options.host_name = "test-host";
@@ -204,7 +204,7 @@ class running_replica {
     return *std::move(outcome);
   }
 
-  static config::property_map properties_with(const config::property_map& extra) {
+  static config::property_map properties_with(const config::property_map& extra_properties) {
     config::property_map properties{{"IceGrid.InstanceName", "T"},
                                     {"IceGrid.Registry.Client.Endpoints", "tcp -h 127.0.0.1"},
                                     {"IceGrid.Registry.Server.Endpoints", "tcp -h 127.0.0.1"},
@@ -212,12 +212,12 @@ class running_replica {
                                     {"IceGrid.Registry.LMDB.Path", "unused"},
                                     {"IceGrid.Registry.Discovery.Enabled", "0"},
                                     {"IceGrid.Registry.DynamicRegistration", "1"}};
-    for (const auto& [name, value] : extra) properties[name] = value;
+    for (const auto& [name, value] : extra_properties) properties[name] = value;
     return properties;
   }
 
-  static config::registry_settings settings_with(const config::property_map& extra) {
-    return value_or_throw(config::read_registry_settings(properties_with(extra))).settings;
+  static config::registry_settings settings_with(const config::property_map& extra_properties) {
+    return value_or_throw(config::read_registry_settings(properties_with(extra_properties))).settings;
   }
 
   void wait_for_strand() {

@@ -22,7 +22,7 @@ class source_map {
 
   /// Returns `file:line:column: message`. A part without a recorded position gets the position of the application
   /// element.
-  [[nodiscard]] std::string locate(const application_part& part, std::string_view message) const {
+  [[nodiscard]] std::string with_position_of(const application_part& part, std::string_view message) const {
     const place& found = places_.at(places_.contains(part) ? part : application_part{});
     return with_position(files_[found.file], found.location, message);
   }

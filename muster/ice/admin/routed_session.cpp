@@ -133,7 +133,8 @@ void routed_session::enable_filters(session::filter_entries permanent_entries) {
   filter_updates::ports filter_ports{
       .strand = strand(),
       .control = control_,
-      .allocated_entries = [&service = ports_.service, id = id_] { return service.allocator().allowed_entries_of(id); },
+      .allocated_entries = [&service = ports_.service,
+                            id = id_] { return service.allocation_manager().allowed_entries_of(id); },
       .on_failed =
           [weak = weak_from_this()](const error& cause) {
             if (const auto self = weak.lock()) {

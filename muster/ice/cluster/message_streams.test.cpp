@@ -44,7 +44,7 @@ namespace {
 
 using message::reader;
 using message::writer;
-using message::testing::content_of;
+using message::testing::encode_message;
 
 /// Has proxies and Slice class instances in every kind of container.
 struct everything {
@@ -108,11 +108,11 @@ class messages_with_ice_types : public ::testing::Test {
 
   template <typename T>
   [[nodiscard]] std::optional<T> read(byte_view content) const {
-    return message::testing::message_of<T>(content, /*system=*/nullptr, &streams_);
+    return message::testing::decode_message<T>(content, /*system=*/nullptr, &streams_);
   }
   template <typename T>
   [[nodiscard]] std::optional<T> round_trip(const T& message) const {
-    return read<T>(content_of(message));
+    return read<T>(encode_message(message));
   }
   /// Decodes the Ice-encoded part of a message with a plain `Ice::InputStream`, as an Ice program would.
   template <typename T>
@@ -149,15 +149,15 @@ TEST_F(messages_with_ice_types, carry_a_proxy_unchanged) {
 }
 
 TEST_F(messages_with_ice_types, can_be_read_by_ice_programs) {
-  EXPECT_TRUE(Ice::targetEqualTo(read_with_ice<gate_ptr>(content_of(some_gate())), some_gate()));
-  const auto decoded_door = read_with_ice<door>(content_of(some_door()));
+  EXPECT_TRUE(Ice::targetEqualTo(read_with_ice<gate_ptr>(encode_message(some_gate())), some_gate()));
+  const auto decoded_door = read_with_ice<door>(encode_message(some_door()));
   EXPECT_TRUE(Ice::targetEqualTo(decoded_door.others.at(0), some_gate()));
   EXPECT_EQ(decoded_door.number, 7);
   const room_ptr hall = some_hall("h", 2.5);
-  const auto decoded = std::dynamic_pointer_cast<MusterTest::Hall>(read_with_ice<room_ptr>(content_of(hall)));
+  const auto decoded = std::dynamic_pointer_cast<MusterTest::Hall>(read_with_ice<room_ptr>(encode_message(hall)));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(decoded->height, 2.5);
-  EXPECT_EQ(read_with_ice<house>(content_of(house{1, hall, hall, "street"})).street, "street");
+  EXPECT_EQ(read_with_ice<house>(encode_message(house{1, hall, hall, "street"})).street, "street");
 }
 
 TEST_F(messages_with_ice_types, carry_an_instance_of_a_derived_class) {
@@ -192,11 +192,11 @@ TEST_F(messages_with_ice_types, carry_a_cycle_only_if_a_property_allows_it) {
   const auto top = some_room("top");
   top->next = {some_room("below")};
   top->next[0]->next = {top};
-  const bytes content = content_of(top);
+  const bytes content = encode_message(top);
   top->next[0]->next.clear();
   EXPECT_FALSE(read<room_ptr>(content));
   const message_streams with_cycles{{{"Ice.AcceptClassCycles", "1"}}, log_};
-  const auto decoded = message::testing::message_of<room_ptr>(content, /*system=*/nullptr, &with_cycles);
+  const auto decoded = message::testing::decode_message<room_ptr>(content, /*system=*/nullptr, &with_cycles);
   ASSERT_TRUE(decoded);
   EXPECT_EQ((*decoded)->next[0]->next[0], *decoded);
   (*decoded)->next[0]->next.clear();  // breaks the cycle to avoid a leak
@@ -225,7 +225,8 @@ bytes patched(bytes content, const std::string& from, const std::string& to) {
 }
 
 TEST_F(messages_with_ice_types, slice_off_unknown_derived_classes) {
-  const bytes content = patched(content_of<room_ptr>(some_hall("h", 2.5)), "::MusterTest::Hall", "::MusterTest::Tall");
+  const bytes content =
+      patched(encode_message<room_ptr>(some_hall("h", 2.5)), "::MusterTest::Hall", "::MusterTest::Tall");
   const auto decoded = read<room_ptr>(content);
   ASSERT_TRUE(decoded);
   EXPECT_EQ(std::dynamic_pointer_cast<MusterTest::Hall>(*decoded), nullptr);
@@ -234,16 +235,16 @@ TEST_F(messages_with_ice_types, slice_off_unknown_derived_classes) {
   const auto derived = std::make_shared<MusterTest::KeptMore>();
   derived->name = "k";
   derived->more = "m";
-  const bytes newer_content = patched(content_of<std::shared_ptr<MusterTest::Kept>>(derived), "::MusterTest::KeptMore",
-                                      "::MusterTest::KeptLess");
+  const bytes newer_content = patched(encode_message<std::shared_ptr<MusterTest::Kept>>(derived),
+                                      "::MusterTest::KeptMore", "::MusterTest::KeptLess");
   const auto preserved = read<std::shared_ptr<MusterTest::Kept>>(newer_content);
   ASSERT_TRUE(preserved);
   EXPECT_EQ((*preserved)->name, "k");
-  EXPECT_EQ(content_of(*preserved), newer_content) << "preserved slices are encoded again unchanged";
+  EXPECT_EQ(encode_message(*preserved), newer_content) << "preserved slices are encoded again unchanged";
 }
 
 TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a_struct) {
-  bytes content = content_of(house{1, some_room("a"), nullptr, ""});
+  bytes content = encode_message(house{1, some_room("a"), nullptr, ""});
   ASSERT_EQ(content.back(), 0) << "an empty street";
   content.pop_back();
   --content.at(1);  // the size of the block
@@ -258,7 +259,7 @@ TEST_F(messages_with_ice_types, tolerate_missing_or_extra_fields_at_the_end_of_a
 }
 
 TEST_F(messages_with_ice_types, reject_an_instance_of_an_unrelated_class) {
-  const bytes content = content_of<std::shared_ptr<MusterTest::Kept>>(std::make_shared<MusterTest::Kept>());
+  const bytes content = encode_message<std::shared_ptr<MusterTest::Kept>>(std::make_shared<MusterTest::Kept>());
   EXPECT_TRUE(read<std::shared_ptr<MusterTest::Kept>>(content));
   EXPECT_FALSE(read<room_ptr>(content));
 }
@@ -277,7 +278,7 @@ TEST_F(messages_with_ice_types, reject_instances_that_are_nested_too_deeply) {
   EXPECT_FALSE(round_trip(nested(101)));
   EXPECT_FALSE(round_trip(nested(5000)));
   const message_streams shallow{{{"Ice.ClassGraphDepthMax", "3"}}, log_};
-  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(nested(4)), /*system=*/nullptr, &shallow));
+  EXPECT_FALSE(message::testing::decode_message<room_ptr>(encode_message(nested(4)), /*system=*/nullptr, &shallow));
 }
 
 /// How the type id is encoded in a slice (the part of an encoded instance that belongs to one class of its hierarchy).
@@ -383,7 +384,7 @@ TEST_F(messages_with_ice_types, reject_chains_too_long_to_destroy_recursively) {
 }
 
 TEST_F(messages_with_ice_types, are_rejected_when_truncated_at_any_byte) {
-  const bytes content = content_of(some_everything());
+  const bytes content = encode_message(some_everything());
   ASSERT_TRUE(read<everything>(content));
   for (std::size_t size = 0; size < content.size(); ++size) {
     const bytes truncated(content.begin(), content.begin() + static_cast<std::ptrdiff_t>(size));
@@ -400,7 +401,7 @@ TEST_F(messages_with_ice_types, reject_a_false_endpoint_count) {
 
 TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption) {
   prng random{11};
-  const bytes valid = content_of(some_everything());
+  const bytes valid = encode_message(some_everything());
   std::size_t decoded_count = 0;
   constexpr int tries = tests::sanitized ? 2'000 : 10'000;
   for (int i = 0; i < tries; ++i) {
@@ -428,7 +429,8 @@ TEST_F(messages_with_ice_types, are_decoded_or_rejected_after_random_corruption)
 TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_short_default_timeouts) {
   const auto properties_with = [&](const config::property_map& properties) {
     const message_streams streams{properties, log_};
-    const auto decoded = message::testing::message_of<gate_ptr>(content_of(some_gate()), /*system=*/nullptr, &streams);
+    const auto decoded =
+        message::testing::decode_message<gate_ptr>(encode_message(some_gate()), /*system=*/nullptr, &streams);
     EXPECT_TRUE(decoded);
     return decoded ? (*decoded)->ice_getCommunicator()->getProperties() : Ice::createProperties();
   };
@@ -444,8 +446,8 @@ TEST_F(messages_with_ice_types, carry_proxies_that_use_the_given_properties_and_
 
 TEST_F(messages_with_ice_types, are_dropped_and_logged_if_ice_fails_to_start) {
   const message_streams broken{{{"IceSSL.CAs", "/no/such/file"}}, log_};
-  EXPECT_FALSE(message::testing::message_of<gate_ptr>(content_of(some_gate()), /*system=*/nullptr, &broken));
-  EXPECT_FALSE(message::testing::message_of<room_ptr>(content_of(some_room("r")), /*system=*/nullptr, &broken));
+  EXPECT_FALSE(message::testing::decode_message<gate_ptr>(encode_message(some_gate()), /*system=*/nullptr, &broken));
+  EXPECT_FALSE(message::testing::decode_message<room_ptr>(encode_message(some_room("r")), /*system=*/nullptr, &broken));
   EXPECT_TRUE(log_->wait_for("proxies_not_readable", "/no/such/file"));
 }
 

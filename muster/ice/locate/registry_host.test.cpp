@@ -330,7 +330,7 @@ TEST(registry_host_of_a_slave, serves_its_copy_without_a_master_and_explains_why
   auto stored_data = std::make_shared<tests::store_content>();
   const Ice::CommunicatorHolder client{Ice::InitializationData{}};
   {
-    running_replica master{/*extra=*/{}, /*extra_servants=*/{}, stored_data};
+    running_replica master{/*extra_properties=*/{}, /*extra_servants=*/{}, stored_data};
     master.wait_until_ready();
     const auto object = to_encoded(client->stringToProxy("kept:tcp -h 127.0.0.1 -p 1"));
     ASSERT_TRUE(master.propose(catalog::add_object{"::T", object}));

@@ -173,7 +173,7 @@ void strand::stop() {
   never_run.swap(timers_);
 }
 
-strand::usage strand::measure() const {
+strand::usage strand::current_usage() const {
   const std::lock_guard lock{mutex_};
   usage out = counters_;
   out.depth = queue_.size();

@@ -91,7 +91,7 @@ class strand final : public executor {
   [[nodiscard]] bool is_current_thread() const noexcept { return std::this_thread::get_id() == thread_id_.load(); }
   [[nodiscard]] instant now() const noexcept override { return os::now(); }
   /// Thread-safe.
-  [[nodiscard]] usage measure() const;
+  [[nodiscard]] usage current_usage() const;
 
  private:
   void run() noexcept;

@@ -144,13 +144,13 @@ TEST(strand, refuses_input_when_its_queue_is_full_and_runs_the_accepted_function
   EXPECT_EQ(refused.error().code, errc::limit_exceeded);
   EXPECT_EQ(refused.error().message, "3 requests are already waiting for 'full', which is the limit");
   EXPECT_TRUE(worker.post([&run_count] { ++run_count; })) << "post ignores queue_max";
-  EXPECT_EQ(worker.measure().depth, 4U);
-  EXPECT_EQ(worker.measure().peak_depth, 4U);
-  EXPECT_EQ(worker.measure().refused, 1U);
+  EXPECT_EQ(worker.current_usage().depth, 4U);
+  EXPECT_EQ(worker.current_usage().peak_depth, 4U);
+  EXPECT_EQ(worker.current_usage().refused, 1U);
   blocker.release();
   wait_for_queued_functions(worker);
   EXPECT_EQ(run_count, 4);
-  EXPECT_EQ(worker.measure().depth, 0U);
+  EXPECT_EQ(worker.current_usage().depth, 0U);
 }
 
 TEST(strand, runs_timers_in_the_order_of_their_deadlines) {
@@ -240,7 +240,7 @@ TEST(strand, runs_exactly_one_turn_at_the_requested_time) {
   ASSERT_EQ(future.wait_for(test_timeout), std::future_status::ready);
   EXPECT_GE(future.get(), wake_time);
   wait_for_queued_functions(worker);
-  EXPECT_EQ(worker.measure().turns, 3U);
+  EXPECT_EQ(worker.current_usage().turns, 3U);
 }
 
 TEST(strand, runs_queued_functions_before_it_stops_and_refuses_new_ones) {

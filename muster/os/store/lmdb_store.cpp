@@ -233,14 +233,16 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
   }
   const std::uint64_t pages_needed = lmdb::estimate_pages(step, page_bytes_, env_.high_water_pages());
   bool uses_reserve = false;
-  if (const int status = check_room_in_map(step, pages_needed, uses_reserve); status != 0)
+  if (const int status = check_room_in_map(step, pages_needed, uses_reserve); status != 0) {
     return record_failure(status);
+  }
   if (const int status = make_room_on_disk(step, pages_needed); status != 0) return record_failure(status);
   while (true) {
     const int status = try_commit_changes(step, uses_reserve);
     if (status == 0) return {};
-    if (status != MDB_MAP_FULL || !grow_map(/*pages_end=*/0))
+    if (status != MDB_MAP_FULL || !grow_map(/*pages_end=*/0)) {
       return record_failure(diagnose_write(status, pages_needed));
+    }
   }
 }
 
@@ -521,7 +523,7 @@ void lmdb_store::refresh_usage(std::uint64_t pages_written) {
   if (should_measure) watch_.update(current);
 }
 
-storage_usage lmdb_store::measure() const {
+storage_usage lmdb_store::current_usage() const {
   const std::lock_guard lock{usage_mutex_};
   return usage_;
 }

@@ -33,8 +33,8 @@ namespace muster::os {
 ///   arrives between two steps. The new rows form a new *generation* (a numbered set of tables), which `load` ignores
 ///   until the replacement is complete.
 ///
-/// Only one thread, the replica's strand, may call the store; `measure` is the exception. A process may have only one
-/// open store per file.
+/// Only one thread, the replica's strand, may call the store; `current_usage` is the exception. A process may have only
+/// one open store per file.
 class lmdb_store final : public replication::store {
  public:
   struct options {
@@ -66,7 +66,7 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] result<void> load(replication::load_visitor& visitor) override;
 
   /// How full the map and the disk were at a recent commit. May be called from any thread.
-  [[nodiscard]] storage_usage measure() const;
+  [[nodiscard]] storage_usage current_usage() const;
 
  private:
   /// The replacement that is being built. Its transaction may stay open between steps.

@@ -224,7 +224,7 @@ TEST(lmdb_store, accepts_a_large_replacement_with_keys_in_any_order) {
   const store_content content = db.content();
   ASSERT_EQ(content.rows.size(), row_count);
   EXPECT_EQ(content.rows.at({1, 12'345}), filled(150, 12'345));
-  EXPECT_GT(db->measure().map_bytes, mebibyte) << "the map has grown";
+  EXPECT_GT(db->current_usage().map_bytes, mebibyte) << "the map has grown";
 }
 
 TEST(lmdb_store, grows_its_map_up_to_the_bound) {
@@ -232,8 +232,8 @@ TEST(lmdb_store, grows_its_map_up_to_the_bound) {
   for (std::uint64_t i = 1; i <= 40; ++i) {
     ASSERT_TRUE(db->commit(change(i, {{1, i, filled(500'000, i)}}))) << i;
   }
-  EXPECT_GE(db->measure().map_bytes, 20 * mebibyte);
-  EXPECT_LE(db->measure().map_bytes, 64 * mebibyte);
+  EXPECT_GE(db->current_usage().map_bytes, 20 * mebibyte);
+  EXPECT_LE(db->current_usage().map_bytes, 64 * mebibyte);
   db.reopen();
   EXPECT_EQ(db.content().rows.size(), 40U);
 }
@@ -268,7 +268,7 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   EXPECT_NE(refused.error().message.find("its map has reached its limit of 1 MiB"), std::string::npos)
       << refused.error().message;
   EXPECT_GT(stored_keys.size(), 1'000U);
-  EXPECT_EQ(db->measure().commits_refused_as_full, 2U);  // one commit of ten rows, one of a single row
+  EXPECT_EQ(db->current_usage().commits_refused_as_full, 2U);  // one commit of ten rows, one of a single row
   const store_content full_content = db.content();
   EXPECT_EQ(full_content.rows.size(), stored_keys.size());
   EXPECT_FALSE(add_rows(1)) << "a full map must keep refusing additions";
@@ -309,7 +309,7 @@ TEST(lmdb_store, fits_thousands_of_small_records_into_a_small_map_in_one_step) {
   }
   step.meta = bytes_of("all of them");
   EXPECT_EQ(outcome(db->commit(std::move(step))), "done");
-  EXPECT_LT(db->measure().used_bytes, mebibyte);
+  EXPECT_LT(db->current_usage().used_bytes, mebibyte);
 
   step = {};
   for (std::uint64_t number = 1; number <= 3000; ++number) {

@@ -39,7 +39,7 @@ class AllocationTest(NodeTest):
     def wait_metric(self, name: str, value: int) -> None:
         wait_until(lambda: self.master.metrics()[name] == value, f"{name} is {value}")
 
-    def waiting(self, session: IceGrid.SessionPrx, target: Ice.Identity | str) -> Ice.Future:
+    def start_allocating(self, session: IceGrid.SessionPrx, target: Ice.Identity | str) -> Ice.Future:
         """Starts to allocate an object by identity or by type, and returns once the registry has queued the request."""
         allocate = session.allocateObjectByTypeAsync if isinstance(target, str) else session.allocateObjectByIdAsync
         call = allocate(target)

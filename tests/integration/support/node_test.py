@@ -96,7 +96,7 @@ class NodeTest(unittest.TestCase):
         return raised.exception.reason
 
     @contextlib.contextmanager
-    def takes(self, at_least_s: float = 0, at_most_s: float | None = None) -> Iterator[None]:
+    def assert_duration(self, at_least_s: float = 0, at_most_s: float | None = None) -> Iterator[None]:
         """Checks the duration of a block. The upper bound defaults to the lower bound plus `IMMEDIATE_S`."""
         start_time = time.monotonic()
         yield

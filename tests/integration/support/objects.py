@@ -52,7 +52,7 @@ def wait_active_slaves(master, count):
     wait_until(lambda: master.metrics()["muster_active_slaves"] == count, f"{count} slaves are active")
 
 
-class Stream:
+class ObjectAdder:
     """Keeps adding objects from a background thread, until the `with` block ends or a call fails."""
 
     def __init__(self, replica, prefix):

@@ -202,7 +202,7 @@ class Cluster:
         nodes = [self.add(name) for name in names]
         for node in nodes:
             node.start()
-        wait_met(*nodes)
+        wait_all_reachable(*nodes)
         return nodes
 
     def close(self):
@@ -228,7 +228,7 @@ def members_of(node):
     return sorted(member["node"] for member in members if member["status"] == "up")
 
 
-def wait_met(*nodes, timeout_s=PATIENCE_S):
+def wait_all_reachable(*nodes, timeout_s=PATIENCE_S):
     """Waits until each of these nodes has exactly these nodes as reachable members."""
     names = sorted(node.name for node in nodes)
     deadline = time.monotonic() + timeout_s
@@ -237,7 +237,7 @@ def wait_met(*nodes, timeout_s=PATIENCE_S):
         time.sleep(0.02)
 
 
-def wait_equal(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
+def wait_same_listing(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
     """Waits until all nodes return the same listing for the key: the same refs and incarnations, in the same order.
 
     The listing's reachable actors must be `refs`. Its reachable and unreachable actors together must be `all_refs`,
