@@ -5,8 +5,8 @@
 
 module Muster
 {
-    /// One message of the replication protocol: docs/protocols/replication.md, encoded by muster/replication. Its first
-    /// byte is the version of the format. The two sides negotiate the version in the protocol's `open` message.
+    /// One message of the replication protocol (docs/protocols/replication.md), or a part of a large one.
+    /// muster/replication/framing.cpp defines the bytes.
     sequence<byte> Message;
 
     /// A proxy as marshalled in encoding 1.1. A null proxy has two zero bytes.
