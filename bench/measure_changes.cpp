@@ -16,7 +16,8 @@ struct grid_with_admins {
 };
 
 // Measures how fast a master adds objects, once for each entry of `targets_by_in_flight`. For example, the entry
-// `{16, {at_least(5)}}` means: with 16 calls in flight, Muster should be at least 5 times as fast as icegridregistry.
+// `{16, {at_least(5, times_stock)}}` means: with 16 calls in flight, Muster should be at least 5 times as fast as
+// icegridregistry.
 void measure_add(context& env, int slaves, std::string_view slaves_label,
                  const std::map<std::size_t, std::vector<target>>& targets_by_in_flight) {
   const Ice::CommunicatorHolder client{make_client()};
@@ -49,11 +50,14 @@ void measure_add(context& env, int slaves, std::string_view slaves_label,
 }  // namespace
 
 void measure_add_alone(context& env) {
-  measure_add(env, /*slaves=*/0, "no slave", {{1, {at_least(0.9)}}, {16, {at_least(5)}}, {128, {at_least(10)}}});
+  measure_add(
+      env, /*slaves=*/0, "no slave",
+      {{1, {at_least(0.9, times_stock)}}, {16, {at_least(5, times_stock)}}, {128, {at_least(10, times_stock)}}});
 }
 
 void measure_add_with_slaves(context& env) {
-  measure_add(env, /*slaves=*/3, "3 slaves", {{1, {at_least(1.5)}}, {16, {at_least(10)}}, {128, {}}});
+  measure_add(env, /*slaves=*/3, "3 slaves",
+              {{1, {at_least(1.5, times_stock)}}, {16, {at_least(10, times_stock)}}, {128, {}}});
 }
 
 void measure_registering_again(context& env) {
@@ -74,11 +78,11 @@ void measure_registering_again(context& env) {
   row rate{.measurement = "register-again",
            .label = "an adapter registers the same proxy again",
            .unit = "1/s",
-           .targets = {at_least(4)}};
+           .targets = {at_least(4, times_stock)}};
   row database_written{.measurement = "register-again",
                        .label = "the registry wrote to its database meanwhile (1: yes)",
                        .unit = "",
-                       .targets = {at_most(0, target::kind::absolute)}};
+                       .targets = {at_most(0, absolute)}};
   interleaved(env.settings.rounds, setups.size(), [&](std::size_t n) {
     auto& setup = setups[n];
     const auto& master = *setup.replicas.master;

@@ -142,10 +142,10 @@ struct stall_rows {
     next_change = make_row("the next change");
     locate_master = make_row("longest wait for a locate at the master meanwhile");
     locate_slave = make_row("longest wait for a locate at another slave meanwhile");
-    first_change.targets = all_changes.targets = {at_most(change_max_ms, target::kind::absolute)};
+    first_change.targets = all_changes.targets = {at_most(change_max_ms, absolute)};
     // The slave's failure should not delay the next change or the locate requests at all. The target is still 50 ms,
     // because other programs may compete for the processors.
-    next_change.targets = locate_master.targets = locate_slave.targets = {at_most(50, target::kind::absolute)};
+    next_change.targets = locate_master.targets = locate_slave.targets = {at_most(50, absolute)};
   }
 
   [[nodiscard]] row make_row(std::string_view text) const {
@@ -195,11 +195,11 @@ void measure_failover(context& env) {
   row failures{.measurement = "failover",
                .label = "master killed: failed locate requests of a client that also knows a slave",
                .unit = "",
-               .targets = {at_most(0, target::kind::absolute)}};
+               .targets = {at_most(0, absolute)}};
   row gap{.measurement = "failover",
           .label = "master killed: longest time between two answers",
           .unit = "ms",
-          .targets = {at_most(20, target::kind::absolute)}};
+          .targets = {at_most(20, absolute)}};
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t index) {
     const auto contender = env.settings.products[index];
     auto grid = start_grid(env.settings.programs, contender, env.folder, /*slaves=*/1);

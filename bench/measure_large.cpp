@@ -22,7 +22,7 @@ void measure_million_objects(context& env) {
   auto small_locate_rate = make_row("locate a well-known object among 1,000, for comparison", "1/s");
   auto large_locate_rate = make_row("locate a well-known object", "1/s");
   auto rate_ratio = make_row("that rate divided by the rate with 1,000 objects", "ratio");
-  rate_ratio.targets = {at_least(0.85, target::kind::absolute)};
+  rate_ratio.targets = {at_least(0.85, absolute)};
 
   const auto large_master = start_grid(env.settings.programs, product::muster, env.folder, /*slaves=*/0).master;
   auto start_time = clock::now();

@@ -124,16 +124,16 @@ void measure_rate(context& env, located_kind kind, std::string_view label, std::
 
 void measure_locate_object(context& env) {
   measure_rate(env, located_kind::object, "a well-known object",
-               {at_least(1.9), at_least(0.9, target::kind::of_constant)});
+               {at_least(1.9, times_stock), at_least(0.9, times_constant)});
 }
 
 void measure_locate_adapter(context& env) {
   measure_rate(env, located_kind::adapter, "a dynamically registered adapter",
-               {at_least(1.9), at_least(0.9, target::kind::of_constant)});
+               {at_least(1.9, times_stock), at_least(0.9, times_constant)});
 }
 
 void measure_locate_group(context& env) {
-  measure_rate(env, located_kind::group, "a dynamic replica group of 3", {at_least(2.5)});
+  measure_rate(env, located_kind::group, "a dynamic replica group of 3", {at_least(2.5, times_stock)});
 }
 
 void measure_locate_running(context& env) {
@@ -141,11 +141,11 @@ void measure_locate_running(context& env) {
   const Ice::CommunicatorHolder client{make_client()};
   auto services = start_services_with_application(env, client.communicator(), shape);
   compare_rates(env, services, located_kind::adapter, shape.adapters, "an adapter of a running server",
-                {at_least(4), at_least(0.85, target::kind::of_constant)});
+                {at_least(4, times_stock), at_least(0.85, times_constant)});
   row latency{.measurement = "latency",
               .label = "locate an adapter of a running server, 1 in flight, p50",
               .unit = "µs",
-              .targets = {at_most(0.5)}};
+              .targets = {at_most(0.5, times_stock)}};
   interleaved(env.settings.rounds, services.size(), [&](std::size_t n) {
     auto& service = services[n];
     const auto calls = locate_calls(service.proxies, located_kind::adapter, shape.adapters);
@@ -161,7 +161,7 @@ void measure_locate_balanced(context& env) {
     const Ice::CommunicatorHolder client{make_client()};
     auto services = start_services_with_application(
         env, client.communicator(), {.nodes = 3, .servers = 3, .adapters = 3 * groups, .policy = policy});
-    compare_rates(env, services, located_kind::group, groups, label, {at_least(2.5)});
+    compare_rates(env, services, located_kind::group, groups, label, {at_least(2.5, times_stock)});
   };
   // Each policy's first argument, "1", limits a reply to one member of the replica group. The adaptive policy's second
   // argument makes it compare the nodes by their 1-minute load average.
@@ -186,7 +186,7 @@ void measure_latency(context& env) {
     return latency_rows{in_flight, make_row("p50"), make_row("p99"), make_row("p99.9")};
   };
   std::array rows_by_load{make_latency_rows(1), make_latency_rows(16), make_latency_rows(256)};
-  rows_by_load.front().p50.targets = {at_most(0.85)};
+  rows_by_load.front().p50.targets = {at_most(0.85, times_stock)};
   for (auto& load : rows_by_load) {
     interleaved(env.settings.rounds, services.size(), [&](std::size_t n) {
       auto& service = services[n];

@@ -44,8 +44,8 @@ class idle_rows {
       : memory_{"node-idle", fmt::format("idle {}: resident memory", program), "MiB"},
         threads_{"node-idle", fmt::format("idle {}: threads", program), "threads"},
         cpu_time_{duration_row("node-idle", fmt::format("idle {}: processor time in {} s", program, length.count()),
-                               at_most(50, target::kind::absolute))} {
-    memory_.targets = threads_.targets = {at_most(1.1)};
+                               at_most(50, absolute))} {
+    memory_.targets = threads_.targets = {at_most(1.1, times_stock)};
   }
 
   // Stores the child's processor time with a minus sign. `end` adds its own reading, so the sum is the time in between.
@@ -75,7 +75,7 @@ class idle_rows {
 
 void measure_stalled_node(context& env) {
   const int timeout_ms = env.settings.quick ? 500 : 5000;
-  const auto goal = at_most(50, target::kind::absolute);
+  const auto goal = at_most(50, absolute);
   auto locate = duration_row("node-stalled", "a node paused with SIGSTOP: locate its active adapter", goal);
   auto query = duration_row("node-stalled", "a node paused with SIGSTOP: state of a server on another node", goal);
   for (const auto contender : env.settings.products) {
@@ -107,8 +107,9 @@ void measure_stalled_node(context& env) {
 
 void measure_activation(context& env) {
   const std::uint64_t count = env.settings.quick ? 20 : 200;
-  auto one_server = duration_row("node-activate", "activate a server on demand", at_most(1.1));
-  auto all_servers = duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7));
+  auto one_server = duration_row("node-activate", "activate a server on demand", at_most(1.1, times_stock));
+  auto all_servers =
+      duration_row("node-activate", fmt::format("activate {} servers at once", count), at_most(0.7, times_stock));
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};
@@ -133,10 +134,11 @@ void measure_deployment(context& env) {
   const std::uint64_t count = env.settings.quick ? 100 : 1000;
   const auto application = make_application(env.settings.programs, {.servers = count, .adapters = count});
   const auto update = make_update(env.settings.programs, count / 10);
-  auto deploy_time = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1));
-  auto update_time = duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1));
-  auto restart_time =
-      duration_row("node-deploy", "time until a restarted registry with these servers answers", at_most(1.1));
+  auto deploy_time = duration_row("node-deploy", fmt::format("deploy {} servers", count), at_most(1.1, times_stock));
+  auto update_time =
+      duration_row("node-deploy", fmt::format("update {} of these servers", count / 10), at_most(1.1, times_stock));
+  auto restart_time = duration_row("node-deploy", "time until a restarted registry with these servers answers",
+                                   at_most(1.1, times_stock));
   interleaved(env.settings.rounds, env.settings.products.size(), [&](std::size_t n) {
     const auto contender = env.settings.products[n];
     const Ice::CommunicatorHolder client{make_client()};

@@ -69,13 +69,14 @@ void measure_100k_objects(context& env) {
                .unit = std::string{unit},
                .targets = std::move(goals)};
   };
-  auto memory_after_fill = make_row("anonymous memory after they were added", "MiB", {at_most(0.5)});
-  auto memory_after_restart = make_row("anonymous memory after a restart", "MiB", {at_most(0.5)});
+  auto memory_after_fill = make_row("anonymous memory after they were added", "MiB", {at_most(0.5, times_stock)});
+  auto memory_after_restart = make_row("anonymous memory after a restart", "MiB", {at_most(0.5, times_stock)});
   auto mapped_memory = make_row("mapped pages of files after a restart", "MiB", {});
   auto slave_memory = make_row("anonymous memory of a new slave", "MiB", {});
-  auto restart_time = make_row("time until a restarted registry answers", "ms", {at_most(0.7)});
-  auto new_slave_time = make_row("time until a new slave serves all objects", "ms", {at_most(0.7)});
-  auto catch_up_time = make_row("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25)});
+  auto restart_time = make_row("time until a restarted registry answers", "ms", {at_most(0.7, times_stock)});
+  auto new_slave_time = make_row("time until a new slave serves all objects", "ms", {at_most(0.7, times_stock)});
+  auto catch_up_time =
+      make_row("time until a restarted slave has the 100 changes it missed", "ms", {at_most(0.25, times_stock)});
 
   for (const auto contender : env.settings.products) {
     filled_registry filled{start_grid(env.settings.programs, contender, env.folder, /*slaves=*/0).master, count};

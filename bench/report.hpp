@@ -18,7 +18,7 @@ struct baseline_names {
 };
 
 /// The goal for Muster's figure in a row: a ratio to one of the two baselines (`baseline_names`), or an absolute value.
-/// `at_least(0.9)` means at least 0.9 times the figure in the column `stock`.
+/// `at_least(0.9, times_stock)` means at least 0.9 times the figure in the column `stock`.
 struct target {
   enum class kind : std::uint8_t { of_stock, of_constant, absolute };
   kind basis = kind::of_stock;
@@ -27,10 +27,15 @@ struct target {
   double value = 0;
 };
 
-[[nodiscard]] constexpr target at_least(double value, target::kind basis = target::kind::of_stock) {
+/// The basis of a target, as in `at_least(0.9, times_stock)`.
+inline constexpr auto times_stock = target::kind::of_stock;
+inline constexpr auto times_constant = target::kind::of_constant;
+inline constexpr auto absolute = target::kind::absolute;
+
+[[nodiscard]] constexpr target at_least(double value, target::kind basis) {
   return {basis, target::bound::at_least, value};
 }
-[[nodiscard]] constexpr target at_most(double value, target::kind basis = target::kind::of_stock) {
+[[nodiscard]] constexpr target at_most(double value, target::kind basis) {
   return {basis, target::bound::at_most, value};
 }
 

@@ -29,25 +29,25 @@ TEST(ratio, is_the_median_of_the_quotients_if_the_samples_come_in_pairs) {
 
 TEST(target, has_no_verdict_without_the_required_samples) {
   row line{.measurement = "m", .label = "w", .unit = "1/s"};
-  EXPECT_FALSE(is_met(line, at_least(2)));
+  EXPECT_FALSE(is_met(line, at_least(2, times_stock)));
   line.muster = {20};
-  EXPECT_FALSE(is_met(line, at_least(2)));
+  EXPECT_FALSE(is_met(line, at_least(2, times_stock)));
   line.stock = {10};
-  EXPECT_EQ(is_met(line, at_least(2)), true);
-  EXPECT_EQ(is_met(line, at_most(1.9)), false);
-  EXPECT_EQ(is_met(line, at_most(20, target::kind::absolute)), true);
+  EXPECT_EQ(is_met(line, at_least(2, times_stock)), true);
+  EXPECT_EQ(is_met(line, at_most(1.9, times_stock)), false);
+  EXPECT_EQ(is_met(line, at_most(20, absolute)), true);
 }
 
 TEST(table, shows_a_dash_for_values_that_were_not_measured) {
   row line{.measurement = "m", .label = "locate", .unit = "1/s"};
   line.muster = {1234};
-  line.targets = {at_least(1.9)};
+  line.targets = {at_least(1.9, times_stock)};
   EXPECT_NE(as_table({line}).find("| locate | 1/s | – | 1234 | – | – | – | ≥ 1.9 × stock | – |"), std::string::npos);
 }
 
 TEST(table, uses_the_given_column_names) {
   row line{.measurement = "m", .label = "find", .unit = "1/s"};
-  line.targets = {at_least(3), at_least(0.7, target::kind::of_constant)};
+  line.targets = {at_least(3, times_stock), at_least(0.7, times_constant)};
   const auto table = as_table({line}, {.stock = "pg", .constant = "limit"});
   EXPECT_NE(table.find("| pg | muster | muster / pg | limit | muster / limit |"), std::string::npos);
   EXPECT_NE(table.find("≥ 3 × pg, ≥ 0.7 × limit"), std::string::npos);

@@ -57,7 +57,7 @@ struct counting_cluster {
   /// Adds a row that compares the time of a message to `destination` with that of a message to `direct`.
   template <typename Destination>
   void compare(receptionist_context& env, row line, const Destination& destination, const actor_ref<work>& direct) {
-    line.targets = {at_most(1.2, target::kind::of_constant)};
+    line.targets = {at_most(1.2, times_constant)};
     line.remark = "limit: a message sent directly to an actor's ref";
     time_messages(direct, /*bursts=*/1);  // to warm up
     interleaved(env.rounds, 2, [&](std::size_t candidate) {

@@ -32,7 +32,7 @@ void measure_loss(receptionist_context& env) {
     const row line{.measurement = "loss",
                    .label = fmt::format("kill -9 of a node with {} registrations → all gone at a remote node", count),
                    .unit = "ms",
-                   .targets = {at_most(2), at_most(1'000, target::kind::absolute)}};
+                   .targets = {at_most(2, times_stock), at_most(1'000, absolute)}};
     measure_interleaved(env, {line},
                         [&](side contender) { return std::vector{time_node_loss(env, contender, count)}; });
   }

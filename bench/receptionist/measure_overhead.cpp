@@ -55,7 +55,7 @@ void measure_idle_traffic(receptionist_context& env) {
         {.measurement = "idle",
          .label = fmt::format("idle traffic per node and second with {} registrations, {}", large_count, scope),
          .unit = "bytes",
-         .targets = {at_most(500, target::kind::absolute), at_most(1.15, target::kind::of_constant)},
+         .targets = {at_most(500, absolute), at_most(1.15, times_constant)},
          .remark = fmt::format("limit: the same with {} registrations", small_count)});
   }
   interleaved(env.rounds, 2, [&](std::size_t n) {
@@ -79,7 +79,7 @@ void measure_memory(receptionist_context& env) {
       rows.push_back({.measurement = "memory",
                       .label = fmt::format("memory per registration, {}, {}: resident", location, layout),
                       .unit = "bytes",
-                      .targets = {at_most(0.5)}});
+                      .targets = {at_most(0.5, times_stock)}});
       rows.push_back({.measurement = "memory",
                       .label = fmt::format("memory per registration, {}, {}: allocated", location, layout),
                       .unit = "bytes"});
@@ -110,7 +110,7 @@ void measure_messages(receptionist_context& env) {
       row line{.measurement = "messages",
                .label = fmt::format("{}, {} thread{}", entry.label, threads, threads == 1 ? "" : "s"),
                .unit = std::string{entry.unit},
-               .targets = {at_least(0.7, target::kind::of_constant)}};
+               .targets = {at_least(0.7, times_constant)}};
       interleaved(env.rounds, 2, [&](std::size_t n) {
         (n == 0 ? line.muster : line.constant).push_back((n == 0 ? entry.actor_rate : entry.baseline_rate)(threads));
       });

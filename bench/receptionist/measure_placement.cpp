@@ -84,7 +84,7 @@ void measure_entities(receptionist_context& env) {
                       .label = fmt::format("memory per entity, with {} entities on three nodes", count),
                       .unit = "bytes",
                       .muster = {bytes_per_entity(count)},
-                      .targets = {at_most(1024, target::kind::absolute)}});
+                      .targets = {at_most(1024, absolute)}});
   counting_cluster group{2};
   const auto direct = message::remote_ref_of<work>(group.nodes[0].system().kernel(),
                                                    group.spawn_counter(/*node_index=*/1, "counter").address());
@@ -98,7 +98,7 @@ void measure_singleton(receptionist_context& env) {
              .label = fmt::format("kill -9 of a singleton's node → it answers again{}",
                                   keep_majority ? ", with keep-majority" : ""),
              .unit = "ms",
-             .targets = {at_most(100, target::kind::absolute)}};
+             .targets = {at_most(100, absolute)}};
     for (int i = 0; i < env.rounds; ++i) line.muster.push_back(failover_ms(env, keep_majority));
     env.rows.push_back(std::move(line));
   }

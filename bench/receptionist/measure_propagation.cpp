@@ -77,7 +77,7 @@ void measure_one_change(receptionist_context& env) {
     rows.push_back({.measurement = "one-change",
                     .label = fmt::format("register → listing at a remote subscriber, {}", percentile),
                     .unit = "µs",
-                    .targets = {at_most(1), at_most(3, target::kind::of_constant)}});
+                    .targets = {at_most(1, times_stock), at_most(3, times_constant)}});
   }
   // The transport alone is a second baseline (`row::constant`). Its runs alternate with those of pg and Muster.
   interleaved(env.rounds, env.sides.size() + 1, [&](std::size_t n) {
@@ -101,7 +101,7 @@ void measure_first_message(receptionist_context& env) {
   row first{.measurement = "first-message",
             .label = "a newcomer's first message to a node that is not its seed",
             .unit = "µs",
-            .targets = {at_most(1, target::kind::of_constant)},
+            .targets = {at_most(1, times_constant)},
             .remark = "limit: a known peer's message and one round trip"};
   row later{.measurement = "first-message", .label = "a known peer's message", .unit = "µs"};
   for (int i = 0; i < env.rounds; ++i) {
@@ -121,7 +121,7 @@ void measure_many_changes(receptionist_context& env) {
   const row remote{.measurement = "many-changes",
                    .label = fmt::format("{} registrations under different keys → all visible at a remote node", count),
                    .unit = "ms",
-                   .targets = {at_most(0.5)}};
+                   .targets = {at_most(0.5, times_stock)}};
   const row local{.measurement = "many-changes",
                   .label = fmt::format("{} registrations under different keys, acknowledged on their node", count),
                   .unit = "ms"};

@@ -21,9 +21,11 @@ void measure_reads(receptionist_context& env) {
   const row lookup{.measurement = "reads",
                    .label = "lookup of a key with 100 remote actors",
                    .unit = "1/s",
-                   .targets = {at_least(20)}};
-  const row find{
-      .measurement = "reads", .label = "find by message, one at a time", .unit = "1/s", .targets = {at_least(3)}};
+                   .targets = {at_least(20, times_stock)}};
+  const row find{.measurement = "reads",
+                 .label = "find by message, one at a time",
+                 .unit = "1/s",
+                 .targets = {at_least(3, times_stock)}};
   measure_interleaved(env, {lookup, find}, [&](side contender) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];
@@ -49,7 +51,7 @@ void measure_throughput(receptionist_context& env) {
                                         "synchronous)",
                                         node_count == 1 ? "a single node" : "one of three nodes"),
                    .unit = "1/s",
-                   .targets = {at_least(3)}};
+                   .targets = {at_least(3, times_stock)}};
     measure_interleaved(env, {rate}, [&](side contender) {
       peer_group nodes{env, contender, node_count};
       nodes[0].ask(fmt::format("churn {} 64", count / 10));  // to warm up

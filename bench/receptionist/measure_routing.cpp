@@ -36,7 +36,7 @@ void measure_topic(receptionist_context& env) {
                       .label = "a message to 1,000 subscribers on four other nodes",
                       .unit = "frames",
                       .muster = {static_cast<double>(group.message_frames() - before) / static_cast<double>(count)},
-                      .targets = {at_most(hosts, target::kind::absolute)}});
+                      .targets = {at_most(hosts, absolute)}});
 }
 
 }  // namespace muster::bench
