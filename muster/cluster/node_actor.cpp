@@ -286,7 +286,7 @@ void node_actor::poll_core(context& self) {
 }
 
 void node_actor::apply_effects(context& self, ready effects) {
-  if (effects.renamed) system_.set_node(*effects.renamed);
+  if (effects.new_identity) system_.set_node(*effects.new_identity);
   if (effects.members_changed) {
     // Update the routes before any actor learns of a new member or gets its messages, so that the actor can reply
     // immediately.

@@ -42,8 +42,8 @@ result<void> node_core::start(instant now) {
       !started) {
     return started;
   }
-  // Gossip and membership each refuse a removed incarnation for a time, their `*_horizon`. Gossip's time must not be
-  // the longer one, or two nodes could be members and still refuse each other's gossip.
+  // Membership refuses a removed incarnation for `removed_horizon`, and may then accept it again. Gossip refuses it for
+  // `forgotten_horizon`. Shorten that time, so that gossip does not refuse a node that is a member again.
   if (options_.gossip.forgotten_horizon > options_.membership.removed_horizon) {
     options_.gossip.forgotten_horizon =
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
@@ -52,7 +52,7 @@ result<void> node_core::start(instant now) {
   auto replicator = gossip::replicator::make(options_.gossip, to_origin(self_), random_, now);
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
-  out_.renamed = self_;
+  out_.new_identity = self_;
   return {};
 }
 
@@ -135,7 +135,8 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
     return;
   }
   gossip_->handle_message(sender->origin, *decoded, now);
-  // `ask_to_confirm` greets the peers. A peer's answer shows that it has seen this node withdraw its registrations.
+  // While this node drains, it sends each peer a greeting after the withdrawals of its registrations. So the reply (a
+  // greeting without `wants_reply`) shows that the withdrawals have arrived.
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
       drain_ && greeting != nullptr && !greeting->wants_reply) {
     drain_->handle_confirmed(sender->node, now);
@@ -189,13 +190,13 @@ void node_core::log_offence(std::string_view offence, std::string_view offender,
 void node_core::handle_drain(instant now) {
   if (phase_ == phase::ended || drain_) {
     // The node has ended or is already draining. If the wait is over, set `is_drain_over` again for this caller.
-    out_.is_drain_over = out_.is_drain_over || phase_ == phase::ended || is_quiet_reported_;
+    out_.is_drain_over = out_.is_drain_over || phase_ == phase::ended || is_drain_over_reported_;
     return;
   }
   // Before it leaves, this node waits for messages that peers may still send to its actors. Peers find these actors
-  // through registrations, or through path routers, which watch paths that start with `answer_prefix`. If there are
-  // neither, the node waits only for its own last messages to arrive.
-  const bool has_registrations = !peers_.empty() && gossip_->remove_oldest(0) > 0;  // removes none; returns the count
+  // through registrations, or through path routers. (A router's watches on this node are marked with `answer_prefix`.)
+  // If there are neither, the node waits only for its own last messages to arrive.
+  const bool has_registrations = !peers_.empty() && gossip_->own_registration_count() > 0;
   const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);
   set_phase(phase::leaving);
@@ -228,7 +229,7 @@ void node_core::handle_tick(instant now) {
 
 instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  const instant drain_deadline = drain_ && !is_quiet_reported_ ? drain_->deadline() : instant_never;
+  const instant drain_deadline = drain_ && !is_drain_over_reported_ ? drain_->deadline() : instant_never;
   return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
                    peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline});
 }

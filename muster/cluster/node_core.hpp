@@ -214,7 +214,7 @@ class node_core {
   std::string closed_reason_;          ///< why registrations are refused; empty while they are accepted
   instant last_sent_{instant::min()};  ///< when the last message for a remote actor was sent
   std::optional<drain_period> drain_;
-  bool is_quiet_reported_{false};
+  bool is_drain_over_reported_{false};
   std::unique_ptr<membership::participant> participant_;
   std::unique_ptr<gossip::replicator> gossip_;
   remote_actors actors_;

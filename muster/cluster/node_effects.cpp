@@ -19,8 +19,8 @@ ready node_core::poll_ready(instant now) {
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
   introduced_.clear();
-  if (drain_ && !is_quiet_reported_ && drain_->is_over(now)) {
-    is_quiet_reported_ = true;
+  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now)) {
+    is_drain_over_reported_ = true;
     out_.is_drain_over = true;
   }
   out_.members_changed = std::exchange(members_changed_, false);
@@ -30,9 +30,9 @@ ready node_core::poll_ready(instant now) {
 // --- output ---
 
 void node_core::ask_to_confirm(instant now) {
-  if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->remove_oldest(0) > 0) return;
-  // No registration is left (`remove_oldest(0)` only counts them). Send the peers a gossip greeting. It follows the
-  // withdrawals on the same connection, so a peer's answer shows that the withdrawals have arrived.
+  if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->own_registration_count() > 0) return;
+  // No registration is left. Send the peers a gossip greeting. It follows the withdrawals on the same connection, so a
+  // peer's answer shows that the withdrawals have arrived.
   std::set<actor_node> asked_peers;
   peers_.for_each([&](const known_node& peer) {
     const bool is_worth_asking = is_small_cluster() || actors_.has_conversation(peer.node);
@@ -337,8 +337,8 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   actors_.flush_inboxes(now);
   poll_actors(now);  // the pending messages carry sequence numbers of the old incarnation, so send them now
   self_.incarnation = node_incarnation{next.value()};
-  out_.renamed = self_;
-  out_.news.renamed = self_;
+  out_.new_identity = self_;
+  out_.news.new_identity = self_;
   actors_.handle_new_incarnation(self_);
   // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
   // them again.

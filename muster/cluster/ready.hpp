@@ -56,7 +56,7 @@ struct lost_message {
 /// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
 /// its `terminated`.
 struct ready {
-  std::optional<actor_node> renamed;  ///< set at the start and after a rejoin; pass it to `actor_system::set_node`
+  std::optional<actor_node> new_identity;  ///< set at the start and after a rejoin; pass it to `actor_system::set_node`
   std::vector<outgoing> frames;
   std::vector<delivery> deliveries;
   std::vector<local_watch> watches;
@@ -72,8 +72,9 @@ struct ready {
   bool is_drain_over{false};
 
   [[nodiscard]] bool empty() const noexcept {
-    return !renamed && frames.empty() && deliveries.empty() && watches.empty() && stops.empty() && terminated.empty() &&
-           lost_messages.empty() && news.empty() && events.empty() && !members_changed && log.empty() && !is_drain_over;
+    return !new_identity && frames.empty() && deliveries.empty() && watches.empty() && stops.empty() &&
+           terminated.empty() && lost_messages.empty() && news.empty() && events.empty() && !members_changed &&
+           log.empty() && !is_drain_over;
   }
 };
 

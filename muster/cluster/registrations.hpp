@@ -44,13 +44,13 @@ struct registration_news {
   std::optional<bool> serves;
   /// Set when this node continues under a new incarnation. `changes` then removes each of its registrations from the
   /// old incarnation and adds it to the new one.
-  std::optional<actor_node> renamed;
+  std::optional<actor_node> new_identity;
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.
   bool reopened{false};
 
   [[nodiscard]] bool empty() const noexcept {
-    return changes.empty() && nodes.empty() && !serves && !renamed && !closed && !reopened;
+    return changes.empty() && nodes.empty() && !serves && !new_identity && !closed && !reopened;
   }
 };
 

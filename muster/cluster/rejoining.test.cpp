@@ -65,7 +65,7 @@ TEST(node, removed_while_alive_rejoins_with_its_registrations) {
   EXPECT_GT(cluster.at("C").handle->self().incarnation, before.incarnation);
   EXPECT_EQ(cluster.system("C").node(), cluster.at("C").handle->self())
       << "the actor system uses the new incarnation too";
-  EXPECT_EQ(cluster.view_of("C").renamed.back(), cluster.at("C").handle->self());
+  EXPECT_EQ(cluster.view_of("C").new_identity.back(), cluster.at("C").handle->self());
   EXPECT_EQ(cluster.view_of("A").rows.size(), 1U);
 }
 

@@ -81,7 +81,7 @@ class mirror final : public registration_observer {
             << "the registrations of " << reachability.node.name << " must be removed with the node";
       }
     }
-    if (update.renamed) renamed.push_back(*update.renamed);
+    if (update.new_identity) new_identity.push_back(*update.new_identity);
   }
 
   /// The keys registered by reachable nodes.
@@ -95,7 +95,7 @@ class mirror final : public registration_observer {
 
   std::set<row> rows;
   std::set<actor_node> unreachable;
-  std::vector<actor_node> renamed;  ///< the new incarnations that the observed node has taken
+  std::vector<actor_node> new_identity;  ///< the new incarnations that the observed node has taken
   std::size_t update_count{0};
 };
 

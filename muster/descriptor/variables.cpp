@@ -115,7 +115,8 @@ class variables::substitution {
 
   [[nodiscard]] result<void> leave_for_second_pass(std::string_view name) {
     if (usage_ == use::id) {
-      return fail(errc::invalid_argument, "variable {} is not allowed here, because it has no value at deployment",
+      return fail(errc::invalid_argument,
+                  "variable {} is not allowed here, because its value is not yet known at deployment",
                   quote_value(name));
     }
     escape_trailing_dollars();

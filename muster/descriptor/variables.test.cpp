@@ -60,7 +60,7 @@ TEST(variables, an_error_says_why_the_expansion_failed) {
   EXPECT_EQ(expand_fully(scope, "${x"), "`${' has no closing `}'; for a literal `${', write `$${'");
   EXPECT_EQ(expand_fully(scope, "${session.id}"), "undefined variable `session.id'");
   EXPECT_EQ(expand_fully(scope, "${node.os}", variables::use::id),
-            "variable `node.os' is not allowed here, because it has no value at deployment");
+            "variable `node.os' is not allowed here, because its value is not yet known at deployment");
   EXPECT_EQ(expand_fully(scope, "$$${x}", variables::use::id), "an id may not contain `$$${'");
   scope.defer_session_id();
   EXPECT_EQ(expand_fully(scope, "${session.id}"), "${session.id}");

@@ -45,7 +45,7 @@ void operator delete[](void* block, std::size_t) noexcept { ::operator delete(bl
 namespace muster::gossip::testing {
 namespace {
 
-// Sanitizer builds need this many too. With fewer, the log of recent operations would distort the average.
+// Do not lower this number for sanitizer builds: gossip's log of recent operations would then distort the average.
 constexpr std::size_t registration_total = 100'000;
 
 class memory : public ::testing::Test {

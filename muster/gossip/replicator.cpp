@@ -271,6 +271,7 @@ replicator::~replicator() = default;
 result<bool> replicator::add(const shared_text& key, const entry& entry) { return state_->add(key, entry); }
 bool replicator::remove(const shared_text& key, const entry& entry) { return state_->remove(key, entry); }
 std::size_t replicator::remove_oldest(std::size_t count_max) { return state_->remove_oldest(count_max); }
+std::size_t replicator::own_registration_count() const { return state_->table().find(self().node)->stored.count; }
 result<void> replicator::reincarnate(incarnation next) { return state_->reincarnate(next); }
 
 void replicator::handle_member_up(const origin_id& origin, instant now) { state_->handle_member_up(origin, now); }

@@ -78,6 +78,7 @@ class replicator {
   bool remove(std::string_view key, const entry& entry) { return remove(shared_text{key}, entry); }
   /// Removes up to `count_max` of this node's own registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max);
+  [[nodiscard]] std::size_t own_registration_count() const;
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
   /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed
   /// to `forget`, because they may be alive: perhaps this node was the one that was cut off. Fails with

@@ -11,7 +11,7 @@ majority_lease::majority_lease(const options& options, instant now)
       lease_{options.majority_delay / 2},
       own_address_{options.address},
       own_incarnation_{options.incarnation},
-      newcomer_time_{options.removal_timeout + options.majority_delay},
+      head_start_min_{options.removal_timeout + options.majority_delay},
       may_have_majority_{options.has_just_started},
       stable_since_{now},
       former_size_{options.former_size},
@@ -21,7 +21,7 @@ majority_lease::majority_lease(const options& options, instant now)
 
 bool majority_lease::started_long_before_us(const member& member) const noexcept {
   constexpr unsigned random_bits = 20;  // an incarnation is the start time in milliseconds, followed by random bits
-  const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(newcomer_time_).count();
+  const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(head_start_min_).count();
   return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(window_ms) <=
          own_incarnation_.value() >> random_bits;
 }

@@ -26,7 +26,8 @@ namespace muster::membership {
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
 /// This majority decides which side of a split continues. But two members with different member tables can each find
-/// a majority. So the `vote_ledger` makes a second count for each pair of members, which only one of the two can win.
+/// a majority. So this participant must also outvote each other member separately (see `vote_ledger`). Of two members
+/// that cannot reach each other, at most one wins that vote.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -85,7 +86,7 @@ class majority_lease {
     instant added_at;
     /// A member is a *newcomer* at first. It becomes *established* when the cluster has been stable for
     /// `majority_delay_` (see `stable_since_`). While this participant is a newcomer itself, it also regards members
-    /// that started at least `newcomer_time_` before it as established.
+    /// that started at least `head_start_min_` before it as established.
     bool is_established{false};
     bool has_answered{false};
     bool is_stopped{false};
@@ -132,7 +133,7 @@ class majority_lease {
   duration lease_;
   std::string own_address_;
   incarnation own_incarnation_;
-  duration newcomer_time_;        // a member that started this long before us counts as established
+  duration head_start_min_;       // a member that started this long before us counts as established
   bool may_have_majority_;        // false after this process has rejoined, until it meets a member
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_voters_;

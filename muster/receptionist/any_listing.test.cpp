@@ -60,7 +60,7 @@ TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path)
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, api});
   receptionist_.tell(register_{service_key<nameless_message>{"api-service"}, spawn<nameless_message>("plain")});
-  directory_->tell("api-service", "n2", "/user/x", /*vanished=*/false, /*type=*/"far.away");
+  directory_->report("api-service", "n2", "/user/x", /*vanished=*/false, /*type=*/"far.away");
   env_.run();
   const auto snapshot = receptionist_.lookup(untyped_api_key);
   EXPECT_EQ(format_entries(snapshot),
@@ -85,8 +85,8 @@ TEST_F(an_any_listing, of_an_unused_key_is_empty) {
 TEST_F(an_any_listing, marks_unreachable_and_stopped_actors) {
   const auto stopped = spawn<api_message>("gone");
   receptionist_.tell(register_{api_key, stopped});
-  directory_->tell("api-service", "n2", "/user/x");
-  directory_->tell("n2", reachability::state::unreachable);
+  directory_->report("api-service", "n2", "/user/x");
+  directory_->report("n2", reachability::state::unreachable);
   env_.run();
   env_.system.stop(stopped);
   env_.run();

@@ -145,8 +145,8 @@ TEST_F(routing, by_least_in_flight_chooses_the_least_loaded_actor) {
 
 TEST_F(routing, skips_unreachable_actors) {
   add_worker();
-  directory_->tell("api-service", "n2", "/user/x");  // reports a registration on node n2
-  directory_->tell("n2", reachability::state::unreachable);
+  directory_->report("api-service", "n2", "/user/x");  // reports a registration on node n2
+  directory_->report("n2", reachability::state::unreachable);
   env_.run();
   const group_router<api_message> router{receptionist_, api_key};
   for (int i = 0; i < 4; ++i) router.tell(api_message{i});

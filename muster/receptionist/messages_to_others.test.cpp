@@ -49,7 +49,7 @@ class message_by_key : public ::testing::Test {
  protected:
   template <typename T>
   actor_ref<T> lookup_remote(const service_key<T>& key) {
-    cluster_->tell(key.id(), "n2", "/user/x", /*vanished=*/false, message_name<T>);
+    cluster_->report(key.id(), "n2", "/user/x", /*vanished=*/false, message_name<T>);
     env_.run();
     return receptionist_.lookup(key).refs[0];
   }

@@ -48,18 +48,18 @@ class fake_directory final : public directory {
     if (fails_commit) throw std::runtime_error{"simulated failure"};
   }
 
-  void tell(directory_update update) const { on_update_(std::move(update)); }
+  void report(directory_update update) const { on_update_(std::move(update)); }
   /// Tells the receptionist that an actor on another node has registered or, if `vanished` is true, deregistered.
-  void tell(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
-            std::string_view type = api_message::message_name) const {
-    tell({{{gossip::shared_text{key},
-            gossip::make_origin(node, 1),
-            {gossip::shared_text{path}, /*incarnation=*/5, gossip::shared_text{type}},
-            vanished}},
-          {}});
+  void report(std::string_view key, std::string_view node, std::string_view path, bool vanished = false,
+              std::string_view type = api_message::message_name) const {
+    report({{{gossip::shared_text{key},
+              gossip::make_origin(node, 1),
+              {gossip::shared_text{path}, /*incarnation=*/5, gossip::shared_text{type}},
+              vanished}},
+            {}});
   }
-  void tell(std::string_view node, reachability::state status) const {
-    tell({{}, {{gossip::make_origin(node, 1), status}}, {}});
+  void report(std::string_view node, reachability::state status) const {
+    report({{}, {{gossip::make_origin(node, 1), status}}, {}});
   }
   [[nodiscard]] bool is_attached() const noexcept { return on_update_ != nullptr; }
 

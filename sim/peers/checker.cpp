@@ -71,7 +71,7 @@ void checker::on_turn(node_index index, const cluster::node_core& core, const re
   // `check_incarnation` updates `state.self`.
   check_deliveries(state, effects);
   check_incarnation(state, core, effects);
-  if (effects.renamed) {  // the node has its first or a new incarnation
+  if (effects.new_identity) {  // the node has its first or a new incarnation
     addresses_[state.self] = core.address();
     watches_.on_new_incarnation(index, state.self);
   }
@@ -155,7 +155,7 @@ std::uint64_t checker::listings_sent() const noexcept {
 // --- this node's own incarnation ---
 
 void checker::check_incarnation(view& state, const cluster::node_core& core, const ready& effects) {
-  require(core.self() == state.self || effects.renamed == core.self(), state,
+  require(core.self() == state.self || effects.new_identity == core.self(), state,
           "it changed its incarnation to {} without reporting the change", core.self().incarnation);
   if (core.self() == state.self) return;
   require(core.self().incarnation > state.self.incarnation, state,
@@ -231,7 +231,7 @@ void checker::apply_event(view& state, const cluster::member_event& event) {
 
 void checker::check_members(view& state, const cluster::node_core& core, const ready& effects) {
   for (const auto& event : effects.events) apply_event(state, event);
-  if (effects.renamed) {
+  if (effects.new_identity) {
     // This turn's member events happened before the rejoin, so `state.members` now holds the members at the rejoin.
     state.gone.clear();
     state.members_at_rejoin.clear();

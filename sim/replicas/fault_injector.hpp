@@ -21,7 +21,7 @@ class fault_injector {
  private:
   void schedule_next();
   void inject();
-  void handle_refused_start(node_index index);
+  void force_refused_master(node_index index);
 
   void kill_one();
   void kill_all();

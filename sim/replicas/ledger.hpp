@@ -29,7 +29,7 @@ class ledger {
     instant durable_at{};  ///< when the change first became durable on a machine
     replication::shared_bytes change;
     catalog::state state;          ///< the catalog after the change
-    std::uint64_t rows_digest{0};  ///< the hash of all rows of the first disk whose history ended at this change
+    std::uint64_t rows_digest{0};  ///< the hash of all database rows after this change; all replicas must match it
     bool has_rows_digest{false};
     bool confirmed{false};  ///< a caller was told that this change has succeeded
   };

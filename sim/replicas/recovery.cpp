@@ -25,7 +25,7 @@ constexpr duration change_timeout = seconds{10};
 void recovery::run() {
   heal();
   master_ = choose_master();
-  cluster_.on_refused_start([this](node_index index) { handle_refused_start(index); });
+  cluster_.on_refused_start([this](node_index index) { force_refused_master(index); });
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end; the operator chooses {} as master",
                       cluster_.at(master_).name());
   assign_roles();
@@ -79,7 +79,7 @@ void recovery::assign_roles() {
   }
 }
 
-void recovery::handle_refused_start(node_index index) {
+void recovery::force_refused_master(node_index index) {
   if (index != master_ || ++forced_starts_ > 3) return;
   // The operator insists on this master, even if other replicas have more changes.
   cluster_.desired(index).options.force = true;

@@ -22,7 +22,7 @@ class recovery {
   void heal();
   [[nodiscard]] node_index choose_master();
   void assign_roles();
-  void handle_refused_start(node_index index);
+  void force_refused_master(node_index index);
   /// Runs events until `condition` returns true, for at most `timeout`. Calls `condition` every 20 ms.
   template <typename Condition>
   bool wait_until(Condition condition, duration timeout);

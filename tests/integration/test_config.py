@@ -484,7 +484,7 @@ class StockDatabaseTest(DirectoryTest):
         before = self.make_stock_database()
         result = run(*self.settings(IceGrid__Registry__LMDB__Path=self.path("stock")))
         self.assertEqual(result.returncode, 1)
-        self.assertIn("stock", result.stderr)
+        self.assertIn("holds the database of a stock icegridregistry", result.stderr)
         self.assertIn(self.path("stock"), result.stderr)
         with open(os.path.join(self.path("stock"), "data.mdb"), "rb") as file:
             self.assertEqual(file.read(), before)

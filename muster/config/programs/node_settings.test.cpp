@@ -58,7 +58,7 @@ TEST(node_settings, refuse_bad_names_and_values_in_one_line) {
             "IceGrid.Node.Ouput: no such property; did you mean IceGrid.Node.Output?");
   EXPECT_THAT(node_refusal({{"Muster.Xyz", "1"}}), HasSubstr("muster node --list-properties"));
   EXPECT_EQ(node_refusal({{"IceGrid.Node.WaitTime", "1m"}}),
-            "IceGrid.Node.WaitTime=1m: expected a whole number of seconds from 1");
+            "IceGrid.Node.WaitTime=1m: expected a whole number of seconds, at least 1");
   EXPECT_THAT(node_refusal({{"IceGrid.Node.CollocateRegistry", "yes"}}), HasSubstr("0 (off) or 1 (on)"));
   EXPECT_THAT(node_refusal({{"Ice.Default.Locator", "Shop/Locator"}}), HasSubstr("it has no endpoints"));
   EXPECT_THAT(node_refusal({{"IceGrid.InstanceName", "Other"}}), HasSubstr("on a node it must be the category"));

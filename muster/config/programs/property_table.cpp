@@ -180,7 +180,7 @@ std::string range_suffix(const property_spec& spec) {
   constexpr auto unbounded = std::int64_t{std::numeric_limits<std::int32_t>::max()};
   if (spec.min <= -unbounded && spec.max >= unbounded) return {};
   if (spec.min <= -unbounded) return fmt::format(" up to {}", spec.max);
-  if (spec.max >= unbounded && spec.max <= unbounded + 1) return fmt::format(" from {}", spec.min);
+  if (spec.max >= unbounded && spec.max <= unbounded + 1) return fmt::format(", at least {}", spec.min);
   return fmt::format(" from {} to {}", spec.min, spec.max);
 }
 

@@ -74,7 +74,7 @@ inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 /// The known name that is most similar to a misspelt `name`; nullopt if none is similar enough.
 [[nodiscard]] std::optional<std::string> nearest_property(std::string_view name);
 
-/// The range of a numeric property as text, such as " from 1 to 100" or " from 0". Empty if any number is allowed.
+/// The range of a numeric property as text, such as " from 1 to 100" or ", at least 0". Empty if any number is allowed.
 [[nodiscard]] std::string range_suffix(const property_spec& spec);
 
 /// Describes the allowed values of a property, for messages.
