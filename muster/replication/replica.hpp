@@ -74,6 +74,7 @@ class replica {
   /// The outcome of the last `ready::persist`.
   void handle_committed(const result<void>& outcome, instant now);
   /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
+  /// A *tail* is this replica's last changes, which it must drop because the master lacks them.
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
@@ -81,8 +82,8 @@ class replica {
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
   /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
-  /// Proposals that still wait for a commit to begin fail with `unavailable`, as do later ones. Other unanswered
-  /// proposals fail with `outcome_unknown`. Later messages and ticks are ignored.
+  /// An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with `unavailable`.
+  /// After this call, new proposals fail with `unavailable`, and messages and ticks are ignored.
   void handle_stop(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);

@@ -159,7 +159,8 @@ TEST_F(path_routing, chooses_by_hash_identically_on_all_nodes_and_can_choose_by_
   for (int i = 0; i < 5; ++i) EXPECT_NE(settled_router.pick_least_in_flight().first, busy_pick.first);
 }
 
-TEST_F(path_routing, limits_its_questions_when_watches_are_refused) {
+TEST_F(path_routing, does_not_flood_a_member_with_frames_at_the_limit_on_watches) {
+  // The router needs two watches on B. When one is refused, it asks B again whether B has the actor.
   cluster.settings.watches_per_node_max = 1;
   start_workers(2);
   const auto workers = router_on("A");

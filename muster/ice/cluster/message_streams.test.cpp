@@ -317,6 +317,7 @@ bytes unknown_instances(std::size_t levels, type_id_form form) {
 }
 
 TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deeply) {
+  // Ice.ClassGraphDepthMax does not apply while Ice skips unknown classes. Muster's limit of 5,000 instances does.
   for (const auto form :
        {type_id_form::name, type_id_form::compact_id, type_id_form::empty_name, type_id_form::omitted}) {
     const int index = static_cast<int>(form);
@@ -327,7 +328,8 @@ TEST_F(messages_with_ice_types, reject_unknown_classes_that_are_nested_too_deepl
   }
 }
 
-/// A `Row` of `count` instances in Ice's compact format, in which an instance without members takes three bytes.
+/// A `Row` of `count` instances of `Wide`, whose members are all optional and unset. In Ice's compact format, used
+/// here, such an instance takes only three bytes. The decoder charges 1,024 bytes for it against its memory limit.
 bytes row_of(std::size_t count) {
   writer block;
   block.u8(1);     // an instance

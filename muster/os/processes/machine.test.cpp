@@ -10,7 +10,7 @@
 namespace muster::os {
 namespace {
 
-TEST(machine, counts_its_sockets_unless_they_are_configured) {
+TEST(machine, counts_its_processor_sockets_unless_they_are_configured) {
   const auto facts = machine_facts("node1", "/data", /*processor_sockets=*/0);
   EXPECT_EQ(facts.os, "Linux");
   EXPECT_GE(facts.processor_sockets, 1);
