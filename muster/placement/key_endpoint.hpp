@@ -17,10 +17,11 @@ class dispatcher;
 /// endpoint stands for whichever actor currently runs for that key, on any node, so the endpoint itself never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// A function that returns `accept<A>`, given the description of a message type A. It returns null if the endpoint
-  /// does not take messages of that type.
+  /// The function that `find_acceptor` delegates to. For a message type A that the actor takes, it returns a pointer to
+  /// `accept<A>` (below), which sends such a message. For any other type it returns null.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 
+  /// `region_dispatcher` routes this node's messages for the singleton, or for all entities of this kind.
   key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);
 
   template <typename A>
@@ -43,6 +44,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   void remove_watcher(const actor_kernel::endpoint_ptr&) override {}
 
   [[nodiscard]] std::string_view key() const noexcept { return key_; }
+  /// The slot that the key hashes to. Each slot is assigned to a node, which runs the slot's actors (slots.hpp).
   [[nodiscard]] std::size_t slot() const noexcept { return slot_; }
   void publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome);
 

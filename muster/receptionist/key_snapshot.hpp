@@ -71,7 +71,8 @@ class chunk final : public counted_array<chunk, row> {
   [[nodiscard]] static pointer from_rows(std::span<row> rows);
 
   ~chunk() = default;
-  /// True if all rows have the same message type, and no row of another node has an empty type name.
+  /// True if all rows have the same message type. A row of another node whose type name is empty makes this false,
+  /// because its type is unknown. The answer is cached in the spare bit of `counted_array`.
   [[nodiscard]] bool has_one_type() const noexcept { return is_marked(); }
 
  private:
@@ -119,7 +120,7 @@ class key_snapshot final : public counted_array<key_snapshot, chunk_ptr> {
     return unreachable_ == nullptr || !unreachable_->contains(registration.origin);
   }
   [[nodiscard]] bool has_rows_of(const origin_ptr& origin) const noexcept;
-  /// True if the rows have different types, or a row of another node has an empty type name.
+  /// The opposite of `chunk::has_one_type`, for all rows of the snapshot. Also cached in the spare bit.
   [[nodiscard]] bool is_mixed() const noexcept { return is_marked(); }
   [[nodiscard]] const row& front() const noexcept;
   [[nodiscard]] const unreachable_ptr& unreachable() const noexcept { return unreachable_; }

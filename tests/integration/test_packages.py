@@ -38,7 +38,7 @@ def run(*command, **options):
 
 
 class BuildTest(unittest.TestCase):
-    def test_a_build_for_packages_without_tests_is_configured_as_the_guide_says(self):
+    def test_the_registry_guides_cmake_command_configures_a_build_without_tests(self):
         with tempfile.TemporaryDirectory(prefix="muster-build-") as folder:
             run("cmake", "--preset", "release", "-B", folder, "-DMUSTER_TESTS=OFF", cwd=SOURCES)
             self.assertIn("bin/muster:", run("ninja", "-C", folder, "-t", "targets", "all"))
@@ -79,7 +79,7 @@ class PackagesTest(unittest.TestCase):
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
                          {name: f"{name}_0.1.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
-    def test_muster_has_the_program_its_manual_unit_and_examples(self):
+    def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
         self.assertEqual(self.files("muster"), {
             "/usr/bin/muster": "-rwxr-xr-x",
             "/usr/lib/systemd/system/muster-node@.service": "-rw-r--r--",

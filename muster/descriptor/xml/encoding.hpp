@@ -14,6 +14,7 @@ namespace muster::descriptor::xml {
 ///
 /// In the result, spaces replace the declaration, so lines and columns stay as they were. Fails with `invalid_argument`
 /// if the encoding is unknown or a byte is not valid in it. The error gives that byte's position.
+/// `file` is the file's name, and is used only in errors and warnings.
 [[nodiscard]] result<std::string> decode_text(std::string_view file, std::string_view content,
                                               std::vector<std::string>& warnings);
 

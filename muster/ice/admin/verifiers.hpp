@@ -27,8 +27,9 @@ struct verifier_sources {
 
 /// Makes the verifiers that the four `IceGrid.Registry.*PermissionsVerifier` properties name. The proxies
 /// `<instance>/NullPermissionsVerifier` and `<instance>/NullSSLPermissionsVerifier` accept every user. Any other proxy
-/// is called with a timeout. If a password verifier has no proxy, the password file from `sources` is used instead. If
-/// a proxy cannot be parsed, this function fails with `invalid_argument` and names the property.
+/// is called with a timeout. If the property `PermissionsVerifier` or `AdminPermissionsVerifier` is not set, the
+/// corresponding password file from `sources` is used instead. If a proxy cannot be parsed, this function fails with
+/// `invalid_argument` and names the property.
 [[nodiscard]] result<permissions_verifiers> make_verifiers(const Ice::CommunicatorPtr& communicator,
                                                            const config::registry_settings& settings,
                                                            const verifier_sources& sources);
