@@ -57,7 +57,7 @@ class registry_process final : public daemon_process {
 
   const config::registry_settings settings_;
   const config::property_map properties_;
-  inspector inspector_;
+  inspector inspector_;  ///< lets administrators read this replica's log, files and Ice admin facets
   event_log& log_{inspector_.log()};
   lifetime& lifetime_;
   metrics::registry_metrics metrics_;
@@ -71,7 +71,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<os::crypt_password_worker> client_passwords_;
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;
-  std::unique_ptr<os::strand> background_;
+  std::unique_ptr<os::strand> background_;  ///< for slow work, such as opening endpoints and calling observers
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<ice::registry_host> host_;

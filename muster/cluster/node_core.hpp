@@ -74,8 +74,11 @@ class node_core {
 
   /// Prepares a leave. The node refuses new registrations, and the driver withdraws the existing ones. The node sets
   /// `ready::is_drain_over` when the peers have confirmed the withdrawal and no actor message has been sent or received
-  /// for `options::drain_quiet`, or after `options::drain_timeout`. If peers cannot find any of its actors (through a
-  /// registration or a path router), the quiet time starts at the last message that the node has sent.
+  /// for `options::drain_quiet`, or after `options::drain_timeout`.
+  ///
+  /// The quiet time normally starts with this call, because peers may still send to actors that they have found. If
+  /// peers can find no actor here (through a registration or a path router), only this node's own messages have yet to
+  /// arrive. Then the quiet time starts earlier, at the last actor message that the node has sent.
   void handle_drain(instant now);
   /// Leaves gracefully. The node notifies its peers, and `members()->phase` becomes `ended` within
   /// `membership::options::leave_timeout`.
@@ -99,6 +102,7 @@ class node_core {
   }
   bool remove(const gossip::shared_text& key, const gossip::entry& entry) { return gossip_->remove(key, entry); }
   bool remove(std::string_view key, const gossip::entry& entry) { return gossip_->remove(key, entry); }
+  /// Removes up to `count_max` registrations, oldest first. Returns how many remain.
   std::size_t remove_oldest(std::size_t count_max) { return gossip_->remove_oldest(count_max); }
   [[nodiscard]] const gossip::replicator& registrations() const noexcept { return *gossip_; }
   /// The effective options, which may differ from the requested ones.
@@ -152,6 +156,7 @@ class node_core {
  private:
   node_core(options options, std::string address, std::uint64_t wall_clock_ms, prng& random, instant now);
   [[nodiscard]] result<void> start(instant now);
+  /// `invited_by` is the address of the member that told this node to rejoin, or empty.
   [[nodiscard]] result<void> start_participant(membership::incarnation incarnation,
                                                const std::vector<std::string>& seeds, std::string_view invited_by,
                                                instant now);
@@ -193,6 +198,7 @@ class node_core {
   void expire_stale_peers(instant now);
   /// If the membership protocol knows a member with this name, adds that member as a peer.
   void add_if_member(std::string_view name, instant now);
+  /// Joins again with a new incarnation. It exceeds `refused_incarnation`, up to which peers reject this node.
   void rejoin(std::uint64_t refused_incarnation, std::vector<std::string> seeds, std::string_view invited_by,
               std::string_view reason, instant now);
   void end(std::string reason, instant now);
@@ -207,7 +213,7 @@ class node_core {
   prng& random_;
   const std::uint64_t start_wall_clock_ms_;
   const instant start_time_;
-  std::uint64_t cluster_key_;
+  std::uint64_t cluster_key_;  ///< the hash of the cluster's name; every frame carries it
   actor_node self_;
   cluster::phase phase_{cluster::phase::joining};
   std::string end_reason_;
@@ -226,7 +232,8 @@ class node_core {
   early_frames early_frames_;  ///< frames whose sender is not a member yet
   /// The connections on which `send_to_member` needs no further introduction during this `poll_ready`.
   std::set<std::pair<const known_node*, channel>> introduced_;
-  std::uint64_t highest_refused_{0};  ///< an incarnation of this node; the next one must exceed it
+  /// The highest incarnation of this node that a peer's gossip has rejected. The next incarnation must exceed it.
+  std::uint64_t highest_refused_{0};
   bool members_changed_{true};
   std::set<std::string, std::less<>> logged_offences_;
   node_counters counters_;

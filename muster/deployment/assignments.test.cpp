@@ -112,11 +112,11 @@ TEST_F(assignment, deletes_nothing_if_another_node_cannot_install_a_server_of_th
   const auto other_node = subscribe("m");
   const auto caller = await_outcome(deploy(application_with({{.adapter = "b", .node = "m"}})));
   EXPECT_EQ(take<wire::removal_notice>(node).at(0).servers, names{"a"});
-  confirm(node);
+  confirm(node);  // consumes the first "-a"
   EXPECT_EQ(received(node), "");
   confirm(other_node, {"disk full"});
   EXPECT_TRUE(rollout_outcomes.at(caller).has_kept_data);
-  EXPECT_EQ(received(node), "-a") << "the server is dropped again, so that the node warns about the kept data";
+  EXPECT_EQ(received(node), "-a") << "'-a' is sent a second time, so that the node warns about the kept data";
   EXPECT_TRUE(take<wire::removal_notice>(node).empty());
   EXPECT_EQ(received(subscribe("n")), "all");
 }

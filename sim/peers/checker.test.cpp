@@ -12,7 +12,7 @@
 namespace muster::sim::peers {
 namespace {
 
-TEST(checker_of_peers, counts_only_the_registrations_of_an_unknown_origin_when_reporting_it) {
+TEST(checker_of_peers, reports_how_many_visible_registrations_come_from_an_unknown_node) {
   const scenario settings{};
   const scheduler clock{};
   prng random{1};

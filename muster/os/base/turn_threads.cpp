@@ -115,8 +115,9 @@ void turn_threads::work() noexcept {
       if (sleep(self, lock)) continue;
       break;
     }
-    // `successor` is the turn that `turn_chain::run` returned last time, and that this thread queued (see below). If
-    // this thread gets that turn back, it counts as part of the same chain. Any other turn begins a new chain.
+    // In a *chain*, each turn schedules the next, which runs ahead of the queued turns. So its length is limited.
+    // `successor` is the next turn of this thread's last chain; it could not run there, so it was queued (see below).
+    // If this thread gets that turn back, the chain continues. Any other turn begins a new chain.
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     if (self.current_slot == slot::shared) ++shared_turns_started_;
