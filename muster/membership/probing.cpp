@@ -99,8 +99,10 @@ void participant::protocol::probe_indirectly(std::uint64_t sequence) {
   probe& probe = found->second;
   const member_ptr target = probe.target;
   // Relays are normally of no use for an unreachable target: it becomes reachable only by refuting the claim that it is
-  // unreachable, and a relayed `ack` is no refutation. There is one exception, with `keep_majority`: if the target's
-  // host has refused our connection, relays can confirm that the target has stopped.
+  // unreachable, and a relayed `ack` is no refutation.
+  //
+  // The exception is a target whose host has refused our connection, if `options::keep_majority` is set. Relays can
+  // then confirm that the target has stopped, so that it no longer counts as a voter when a majority is computed.
   const slot target_index = table_.find(*target);
   const bool is_unreachable = target_index != none && table_.at(target_index).state == claim_state::unreachable;
   if (target_index == none || (is_unreachable && !(majority_lease_ && probe.refused))) return;
@@ -186,6 +188,7 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   if (!all_refused) return;
   const slot index = table_.find(*pending.target);
   end_probe(sequence);
+  // `majority_lease_` uses the real time. `now_` leaves out the periods in which this process was paused.
   if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
     // The target's host has refused us and every relay that answered, so no process listens at the target's address.

@@ -52,7 +52,7 @@ serial fork_point(const history& left, const history& right) noexcept {
 }
 
 void encode(byte_writer& out, const term& value) {
-  out.size(value.number);
+  out.size(value.number);  // `size` writes any number as a varint
   out.id(value.id);
 }
 

@@ -79,6 +79,7 @@ class path_router : public router<T, path_router<T>> {
   friend base;
   using shared_list = actor_kernel::guarded<routee_list>;
 
+  /// Publishes a dead letter for a message that found no routee.
   void publish_unrouted() const { follower_->publish_unrouted(actor_kernel::type_of<T>); }
   [[nodiscard]] tl::unexpected<error> no_actor_error() const { return fail(follower_->no_actor_error()); }
 

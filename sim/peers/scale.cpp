@@ -89,7 +89,7 @@ class large_cluster final : private network::receiver {
     for (machine& item : nodes_) item.bytes = 0;
   }
   /// Whether no node has membership news left to send.
-  [[nodiscard]] bool is_drain_over() const {
+  [[nodiscard]] bool is_gossip_over() const {
     return std::ranges::all_of(
         nodes_, [](const machine& item) { return !item.core || item.core->membership_status().pending_news == 0; });
   }
@@ -242,7 +242,7 @@ scale_report run_scale(const scale_options& settings) {
       measure_spread(simulated, "all join within 1 s", all_join, &totals::up, nodes * (nodes - 1), minutes{5}));
   // Wait until the gossip about the joins has ended.
   static_cast<void>(measure_idle(simulated, seconds{30}));
-  while (!simulated.is_drain_over() && simulated.clock().now() - instant{} < minutes{10}) {
+  while (!simulated.is_gossip_over() && simulated.clock().now() - instant{} < minutes{10}) {
     static_cast<void>(measure_idle(simulated, seconds{1}));
   }
   out.quiet_after = simulated.clock().now() - instant{};

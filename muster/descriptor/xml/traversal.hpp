@@ -42,7 +42,7 @@ class traversal {
  private:
   struct open_file {
     std::string path;
-    std::string identity;
+    std::string identity;           ///< the same for all paths that lead to this file
     std::set<std::string> targets;  ///< `<target>` names selected for this file and the files that it includes
     position included_at{};         ///< the position of the <include> in the including file
     std::size_t target_bytes{};     ///< total size of the `targets` attributes of all enclosing includes
@@ -61,8 +61,8 @@ class traversal {
   std::vector<open_file> open_files_;          ///< each file includes the next
   std::map<std::string, document> documents_;  ///< by `source_file::identity`, so that a file is parsed once
   std::set<std::string> matched_targets_;
-  std::size_t file_bytes_{};
-  std::size_t tree_bytes_{};
+  std::size_t file_bytes_{};  ///< total size of the files; a file included twice counts twice
+  std::size_t tree_bytes_{};  ///< approximate memory of their parsed elements, counted the same way
   std::size_t include_count_{};
   std::size_t depth_{};
   std::optional<IceGrid::ApplicationDescriptor> application_;

@@ -20,7 +20,7 @@ class file_user_guard {
   [[nodiscard]] bool is_active() const noexcept { return is_active_; }
 
  private:
-  core_dump_guard core_dumps_;
+  core_dump_guard core_dumps_;  ///< switching the account makes the kernel disable core dumps; this restores them
   std::vector<gid_t> own_groups_;
   bool is_active_{false};
 };

@@ -179,8 +179,9 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
   std::uint64_t pages_copied = 0;
   std::uint64_t new_row_bytes = 0;
   for (const auto& row : step.rows) {
-    // A new row's key is the serial of the change that creates it, so new rows go to the end of their table. Small new
-    // rows thus share pages, and we count their bytes. This matters for large batches, as when a slave catches up.
+    // A new row's key is the serial of the change that creates it, so new rows go to the end of their table, where
+    // they share pages. We therefore add up their bytes instead of counting `pages_per_row` for each. Otherwise the
+    // estimate would be far too high for a large batch, as when a slave catches up.
     if (row.value && !step.log_append.empty() && row.key >= step.log_append.front().number.value()) {
       new_row_bytes += stored_bytes(row.value->size());
     } else {
@@ -192,7 +193,7 @@ std::uint64_t estimate_pages(const replication::commit& step, std::uint64_t page
   // commit that stores a snapshot fills new tables, and may need more pages than that.
   pages +=
       step.operation == replication::commit::kind::changes ? std::min(pages_copied, high_water_pages) : pages_copied;
-  pages += 2 * new_row_bytes / page_bytes;
+  pages += 2 * new_row_bytes / page_bytes;  // doubled to allow for pages that are not full
   std::uint64_t log_bytes = 0;
   for (const auto& entry : step.log_append) {
     log_bytes += stored_bytes(entry.change.size_bytes());
