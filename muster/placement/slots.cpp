@@ -16,6 +16,7 @@ slot_set share_of(layout kind, const actor_node& host, std::span<const actor_nod
   const std::uint64_t own_hash = gossip::hash_text(host.name);
   for (const actor_node& other : others) {
     if (kind == layout::singleton) {
+      // The oldest host gets the singleton. A node's incarnation is based on its start time, so lower means older.
       if (std::tie(other.incarnation, other.name) < std::tie(host.incarnation, host.name)) share.reset();
       continue;
     }

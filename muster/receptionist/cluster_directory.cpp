@@ -42,8 +42,9 @@ class cluster_directory::listener final : public cluster::registration_observer 
     for (const auto& update : news.nodes) {
       out.reachability_changes.push_back({cluster::to_origin(update.node), state_of(update.state)});
     }
-    // With the option `keep_majority`, `serves` is false while this node cannot be sure of a majority. Report this node
-    // as unreachable for that time. The receptionist always knows its own node as incarnation 0, even after a rejoin.
+    // With the option `keep_majority`, a node stops serving while it cannot be sure of a majority. Report this node as
+    // unreachable for that time. The optional `news.serves` holds the new state, if the state has changed.
+    // The receptionist always knows its own node as incarnation 0, even after a rejoin.
     if (news.serves) {
       out.reachability_changes.push_back(
           {{self_, gossip::incarnation{0}},

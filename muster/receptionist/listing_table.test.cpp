@@ -180,9 +180,9 @@ TEST_F(a_listing_table, marks_rows_of_30000_keys_unreachable_in_one_turn_and_reb
   EXPECT_LT(rebuilt_count, 10'000U) << "most snapshots are not rebuilt yet, so each lookup corrects a copy";
   std::size_t turns = 0;
   for (; table_->has_changes(); ++turns) EXPECT_TRUE(poll().empty());
-  EXPECT_GT(turns, 4U) << "no turn is long";
+  EXPECT_GT(turns, 4U) << "the rebuilding should be spread over several turns";
   for (const auto& key : keys) {
-    ASSERT_EQ(snapshots_->find(key), snapshots_->find(key)) << "the stored snapshot was rebuilt";
+    ASSERT_EQ(snapshots_->find(key), snapshots_->find(key)) << "two lookups should return the same rebuilt snapshot";
   }
   EXPECT_EQ(paths_of(before), paths{"n2/a"}) << "an earlier snapshot does not change";
 }
@@ -309,7 +309,7 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
   (void)turns_until_done();
 }
 
-TEST_F(removal_of_a_large_node, that_rejoins_within_the_turn_keeps_its_remaining_rows) {
+TEST_F(removal_of_a_large_node, deletes_only_the_vanished_rows_if_the_node_rejoins_in_the_same_update) {
   directory_update update = removal();
   std::erase_if(update.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
   update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), /*vanished=*/false});
@@ -403,7 +403,7 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
     (void)poll();
   }
   EXPECT_LE(table_->origin_count(), 130U);
-  EXPECT_LE(snapshots_->retired_count(), 4U) << "retired objects are freed continuously";
+  EXPECT_LE(snapshots_->retired_count(), 4U) << "replaced and removed snapshots should be freed, not pile up";
 }
 
 /// For any sequence of inputs and calls of `poll_notices`, the published rows and each subscriber's last listing match

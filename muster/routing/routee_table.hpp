@@ -29,6 +29,7 @@ class routee_table {
 
   /// The current members count as routees even before they answer, so that a new router can be used immediately. A
   /// member that joins later counts only after its answer, because a node usually joins before it spawns its actors.
+  /// Unless `role` is empty, the table considers only the members that have this role.
   routee_table(std::string path, std::string role, std::shared_ptr<const cluster::member_snapshot> initial_members);
 
   void handle_members(const cluster::member_news& update);
@@ -57,7 +58,9 @@ class routee_table {
     std::optional<actor_incarnation> last_answer{};  ///< the actor that the member reported, or `cluster::no_actor`
   };
 
+  /// Whether the member is reachable and the table still waits for its answer.
   [[nodiscard]] bool is_awaited(const actor_node& node, const candidate& entry) const;
+  /// The address to watch in order to learn when the member's `answer` becomes outdated.
   [[nodiscard]] actor_address answer_watch_target(const actor_node& node, actor_incarnation answer) const;
   void ask(const actor_node& node);
   void forget(const actor_node& node);

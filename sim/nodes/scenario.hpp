@@ -16,7 +16,7 @@ enum class sabotage : std::uint8_t {
   none,
   loses_reports,        ///< a replica misses some of the nodes' reports about their servers
   loses_plans,          ///< a node misses the updates that add or change its servers
-  removes_dropped,      ///< a replica tells a node to delete the data of a moved server
+  removes_dropped,      ///< a replica tells a node to delete the data of a server that was only moved (`dropped`)
   overlooks_leftovers,  ///< a restarted node does not find the server processes that are still running
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer
@@ -28,12 +28,12 @@ inline constexpr std::size_t sabotage_count = static_cast<std::size_t>(sabotage:
 enum class fault : std::uint8_t {
   node_killed,
   node_loses_power,
-  node_stopped,
+  node_stopped,  ///< a clean shutdown
   replica_killed,
-  replica_stopped,
-  promotion,  ///< a random replica becomes master
-  cut,        ///< for a while, the network blocks one or both directions between a node and a replica
-  reset,      ///< some connections close and lose their messages in flight
+  replica_stopped,  ///< a clean shutdown
+  promotion,        ///< a random replica becomes master
+  cut,              ///< for a while, the network blocks one or both directions between a node and a replica
+  reset,            ///< some connections close and lose their messages in flight
   server_crash
 };
 

@@ -77,7 +77,7 @@ class TlsTest(unittest.TestCase):
             with self.assertRaises(IceGrid.PermissionDeniedException):
                 registry.createAdminSessionFromSecureConnection()  # No AdminSSLPermissionsVerifier is set.
 
-    def test_a_replica_with_tls_endpoints_follows_a_master_without_tls_only_if_its_locator_names_it(self):
+    def test_a_slave_with_tls_follows_a_master_without_tls_only_if_its_default_locator_lists_that_master(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. A slave with TLS follows such a
         # master only if the slave's `Ice.Default.Locator` lists the master. That holds for slave1, but not for slave2.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
@@ -247,7 +247,10 @@ class MixedTest(unittest.TestCase):
                 "IceGrid.Registry.Internal.Endpoints": f"ssl -h 127.0.0.1 -p {replica.internal_port}"}
 
     def add_false_master(self, **ports):
-        """Adds an impostor that calls itself Master but has no certificate. Callers pass a port of the real master."""
+        """Adds an impostor that calls itself Master but has no certificate.
+
+        `ports` makes it listen where the real master did, for example `client_port=self.master.client_port`.
+        """
         false_master = self.grid.add("forger")
         false_master.replica_name = "Master"
         for name, port in ports.items():
@@ -268,7 +271,7 @@ class MixedTest(unittest.TestCase):
         new_slave.wait_log("no data yet")
         self.assertFalse(new_slave.accepts_clients(), "the slave got a copy")
 
-    def test_a_false_master_at_the_plain_port_used_before_tls_is_not_contacted(self):
+    def test_a_slave_restarted_with_tls_does_not_follow_a_false_master_at_the_old_plain_internal_port(self):
         slave = self.grid.add("slave1")
         self.master.start()
         slave.start()

@@ -23,7 +23,8 @@ inline std::shared_ptr<actor_pool> pool_of(std::size_t threads) {
   return pool_of(actor_pool::options{.threads = threads});
 }
 
-/// A runnable that calls `body`. `is_brief` promises the pool that `body` is short and does not block.
+/// A runnable whose turn (one call of `run`) calls `body`. `is_brief` promises the pool that `body` is short and does
+/// not block.
 struct function_turn final : runnable {
   function_turn(bool is_brief, std::function<void()> body)
       : runnable{is_brief ? turn_kind::brief : turn_kind::plain}, body_{std::move(body)} {}
