@@ -21,7 +21,7 @@ class repair : public ::testing::Test {
       ASSERT_TRUE(net_.gossip(name).add(fmt::format("key-{}", i), some_entry(fmt::format("/user/{}", i))));
     }
     const auto percent = std::exchange(net_.link_faults.lost_percent, 100);
-    net_.pump(net_.at(name));
+    net_.pump(net_.at(name));  // sends the node's pending messages
     net_.link_faults.lost_percent = percent;
   }
   template <typename Kind>
@@ -91,7 +91,7 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
   net_.add("A", "c");
   net_.link_faults.lost_percent = 0;
   ASSERT_EQ(operations.size(), 4U);
-  const std::size_t changes = net_.at("B").changes;
+  const std::size_t changes_before = net_.at("B").changes;
   update late_update{/*hops=*/0,
                      {{net_.at("A").id,
                        /*is_snapshot=*/false,
@@ -103,7 +103,7 @@ TEST_F(repair, operations_that_arrive_a_second_time_are_applied_once) {
     late_update.parts[0].after.checksum += hash_of(operation.registration.key.view(), operation.registration.entry);
   }
   net_.inject("B", net_.at("A").id, late_update);
-  EXPECT_EQ(net_.at("B").changes, changes + 1);
+  EXPECT_EQ(net_.at("B").changes, changes_before + 1) << "B must report only the addition of c";
   EXPECT_EQ(net_.event_count("B", event_kind::diverged), 0U);
   EXPECT_TRUE(net_.all_see_same_registrations());
 }
@@ -241,7 +241,7 @@ TEST_F(in_chunks, another_peer_takes_over_a_stalled_transfer) {
 }
 
 TEST_F(in_chunks, a_transfer_restarts_after_its_snapshot_expired) {
-  net_.settings.frozen_timeout = seconds{2};
+  net_.settings.frozen_timeout = seconds{2};  // how long A keeps an unused snapshot
   net_.settings.transfer_timeout = seconds{30};
   net_.start("A");
   add_silently("A", 0, 3000);
@@ -324,17 +324,17 @@ TEST_F(repair, a_large_answer_is_given_in_bounded_pieces) {
   add_silently("A", 0, 3000);
   // From this update, B sees that it has missed operations, and requests them.
   net_.add("A", "last");
-  std::size_t bytes_since_poll = 0;
-  std::size_t bytes_per_poll_max = 0;
+  std::size_t bytes_in_turn = 0;
+  std::size_t bytes_per_turn_max = 0;
   net_.on_send = [&](const origin_id& from, const origin_id&, const message& content) {
-    bytes_since_poll += from == net_.at("A").id ? encode(content).size() : 0;
+    bytes_in_turn += from == net_.at("A").id ? encode(content).size() : 0;
   };
   net_.after_turn = [&](network::node&) {
-    bytes_per_poll_max = std::max(bytes_per_poll_max, std::exchange(bytes_since_poll, 0));
+    bytes_per_turn_max = std::max(bytes_per_turn_max, std::exchange(bytes_in_turn, 0));
   };
   net_.settle();
   EXPECT_EQ(registrations_on("B"), 3002U);
-  EXPECT_LE(bytes_per_poll_max, 16'384U);
+  EXPECT_LE(bytes_per_turn_max, 16'384U);
   EXPECT_EQ(net_.gossip("B").counters().full_copies_installed, 0U);
 }
 
@@ -362,7 +362,9 @@ TEST_F(repair, a_long_partition_heals) {
   EXPECT_EQ(registrations_on("B"), 200U);
 }
 
-TEST_F(repair, with_many_origins_only_the_buckets_that_differ_are_listed) {
+// A `digest` message has one line for each origin, with the origin's version. With many origins, the nodes first divide
+// them into *buckets*, and compare one hash for each bucket.
+TEST_F(repair, with_many_origins_a_digest_lists_only_those_in_the_buckets_that_differ) {
   net_.settings.push_peers_max = 200;
   net_.start_all(100);
   for (auto& [name, node_entry] : net_.nodes()) {
@@ -398,7 +400,8 @@ TEST_F(repair, digests_of_origins_with_long_names_are_split_and_still_cover_all_
   for (const std::string& name : names) {
     net_.gossip("B").handle_member_up(net_.at(name).id, net_.now());
   }
-  // Drop B's greetings to the 60 nodes. If those nodes answered, B would fetch their registrations without a digest.
+  // B now has a `greeting` message to send to each of the 60 nodes. Drop these messages. If the nodes answered them, B
+  // would fetch their registrations without a digest.
   (void)net_.gossip("B").poll_ready();
   net_.introduce("A", "B");
   net_.introduce("B", "A");

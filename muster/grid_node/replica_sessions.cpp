@@ -257,7 +257,8 @@ replica_sessions::replica* replica_sessions::find_or_add(const catalog::encoded_
 
 bool replica_sessions::is_worth_trying(const std::string& endpoints, const replica& peer) const {
   // Reconnect after a lost session, because the replica may still be running. The exception is a replica that the node
-  // already reaches at other endpoints. It keeps one link per node, so two links would evict each other forever.
+  // already reaches at other endpoints. A replica keeps only one link per node, so two links to it would evict each
+  // other forever.
   const auto has_same_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
   return peer.is_found || is_listed_by_a_replica(endpoints) ||
          (peer.is_just_lost && std::ranges::none_of(replicas_, has_same_name));

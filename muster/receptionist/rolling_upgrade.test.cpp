@@ -27,9 +27,9 @@ struct order {
 }  // namespace
 }  // namespace muster::receptionist::testing
 
-/// A process has a single table of message decoders, and here it holds the decoders of the later build. This
-/// specialization keeps the earlier type out of that table. The test gives the node of the earlier build a separate
-/// table.
+/// A process has a single table of message decoders, and here it holds the decoders of the later build. Normally
+/// the initialiser of `is_registered` adds the type to that table. This specialization adds nothing, so the earlier
+/// type stays out. The test gives the node of the earlier build a separate table.
 template <>
 struct muster::message::inbound_registration<muster::receptionist::testing::earlier::order> {
   static inline const bool is_registered = true;

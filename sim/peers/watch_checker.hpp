@@ -50,6 +50,7 @@ class watch_checker {
 
   void on_started(node_index index, const actor_node& identity);
   void on_new_incarnation(node_index index, const actor_node& identity);
+  /// The node's process has ended.
   void on_ended(node_index index);
   void on_actor_stopped(node_index index, const cluster::actor_key& key);
 

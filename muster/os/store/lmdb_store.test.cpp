@@ -156,7 +156,7 @@ TEST(lmdb_store, shows_a_replacement_only_after_the_swap) {
   swap.log_append = {{serial{900}, shared_bytes{bytes_of("recent")}}};
   expected.log = {{900, bytes_of("recent")}};
   ASSERT_TRUE(db->commit(std::move(swap)));
-  EXPECT_EQ(db.content(), expected) << "the old log is dropped with the old copy";
+  EXPECT_EQ(db.content(), expected) << "the old log is dropped with the old rows";
   db.reopen();
   EXPECT_EQ(db.content(), expected);
 }
@@ -173,7 +173,7 @@ TEST(lmdb_store, drops_an_unfinished_replacement_when_it_is_opened) {
   EXPECT_EQ(db.content(), before);
   const auto swapped =
       db->commit(replacement_step(commit::kind::replacement_swap, /*is_first=*/false, {{1, 6, bytes_of("new")}}));
-  ASSERT_FALSE(swapped) << "the copy would lack the rows that were dropped";
+  ASSERT_FALSE(swapped) << "the replacement would lack the rows that the restart dropped";
   EXPECT_EQ(swapped.error().code, errc::conflict);
   EXPECT_EQ(db.content(), before);
 }
@@ -339,7 +339,7 @@ TEST(lmdb_store, keeps_the_needed_log_entries_when_it_trims_the_log_to_delete_ro
   EXPECT_LE(log.begin()->first, needed_from);
 }
 
-TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_copy) {
+TEST(lmdb_store, refuses_a_replacement_that_does_not_fit_and_keeps_the_old_content) {
   database db{{.map_bytes = mebibyte, .map_limit_bytes = 4 * mebibyte}};
   ASSERT_TRUE(db->commit(change(1, {{1, 1, bytes_of("old")}})));
   const store_content before = db.content();
@@ -393,7 +393,7 @@ TEST(lmdb_store, warns_once_at_each_threshold) {
     watch.update(usage);
   }
   EXPECT_EQ(warnings.size(), 4U) << "the threshold is reported again after the usage has fallen";
-  usage.file_bytes = 19'000'000;
+  usage.file_bytes = 19'000'000;  // the disk goes from 0 to 95 % full, and so reaches all three thresholds
   watch.update(usage);
   ASSERT_EQ(warnings.size(), 5U) << "passing several thresholds in one update is one event";
 }
