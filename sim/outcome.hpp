@@ -19,7 +19,9 @@ struct run_outcome {
   std::uint64_t events{0};
   std::uint64_t work_done{0};  ///< counts useful work, such as requests answered
   duration virtual_time{};
-  std::vector<std::uint64_t> events_of_kind;  ///< indexed by kind; tests check that every kind of event occurs
+  /// How often each `replication::event_kind` (in sim/replicas) or `checker::situation` (in sim/peers) occurred,
+  /// indexed by the enum's value. Tests check that each occurs with some seed.
+  std::vector<std::uint64_t> events_of_kind;
 };
 
 /// Fills in `out` from the other arguments when a run ends.

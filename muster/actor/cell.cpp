@@ -330,7 +330,7 @@ void cell::finish_stop() noexcept {
   drop_factory();
   discard_all(std::exchange(inbox_, nullptr));
   discard_all(mailbox_.close().waiting);
-  if (turns() == turn_kind::own_thread) executor_.dismiss(*this);
+  if (turns() == turn_kind::own_thread) executor_.dismiss(*this);  // ends the actor's own thread
   kernel_->remove(*this);
   watchers_.notify_ended(keep_alive);
   if (parent_) parent_->signal(std::make_unique<child_stopped_signal>(keep_alive));

@@ -28,6 +28,7 @@ using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 /// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself.
 class ownership {
  public:
+  /// `kind` says whether the region manages a singleton or entities.
   explicit ownership(layout kind) noexcept : kind_{kind} {}
 
   /// To be *admitted* (allowed to be a host) for the first time, this node must see this many members, itself included.

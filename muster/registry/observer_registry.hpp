@@ -45,8 +45,8 @@ class observer_registry {
   void handle_step(const catalog::state& contents) { feed_.handle_catalog(contents); }
   void handle_published(const published_state& state);
   /// Admits new observers and starts deliveries. Do not call it while a batch of changes is applied but not yet
-  /// committed. If the batch was applied while nobody observed the catalog, `handle_step` is not called for it, and a
-  /// new observer would not see its changes one by one.
+  /// committed: an observer admitted then might see the batch only as a whole, not change by change. That is because
+  /// `handle_step` is called only for batches that were applied while the catalog already had an observer.
   void turn();
 
   [[nodiscard]] const observation::feed& feed() const noexcept { return feed_; }

@@ -157,6 +157,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
     out.subscriber_bounds = {.subscribers_per_key_max = 1 + random.below(3),
                              .subscribers_total_max = 1 + random.below(12)};
   }
+  // In some runs, a node accepts registrations only from the node that made them.
   if (random.chance(1, 3)) out.node_options.gossip.taken_from = gossip::news_source::origin_only;
   // A greeting tells the receiver that the sender exists, which could hide a defect of the membership protocol. So some
   // runs send no greetings.

@@ -134,7 +134,7 @@ class DaemonCases:
     def test_a_file_with_cr_line_endings_is_not_mistaken_for_one_comment(self) -> None:
         self.assertIn("end with CR alone", self.start("# a comment\rIce.Override.Secure=1\r", status=1))
 
-    def test_a_daemon_keeps_writing_to_its_output_files_and_may_end_on_hangup(self) -> None:
+    def test_a_daemon_keeps_writing_to_its_output_files_and_ends_on_sighup_if_nohup_is_0(self) -> None:
         output = self.grid.scratch / "output"
         self.start(f"Ice.StdOut={output}", "Ice.PrintProcessId=1", "Ice.Nohup=0")
         self.assertEqual(output.read_text(), self.pid_file.read_text())
@@ -190,7 +190,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         self.start()
         self.assertEqual([int(self.pid_file.read_text())], processes_configured_in(self.master.directory))
 
-    def test_a_full_log_is_archived_as_in_stock(self) -> None:
+    def test_a_full_log_is_archived_as_icegridregistry_does_it(self) -> None:
         for replica in (self.enterContext(NodeGrid(is_stock=True)).add("Master"), self.master):
             logs = replica.grid.scratch
             (logs / "r-other.log").touch()

@@ -92,7 +92,7 @@ TEST_F(session_managers, make_sessions_even_if_the_router_passes_no_session_cont
   const auto expected = master_.admin_session_manager->createProxy(admin->ice_getIdentity())->ice_toString();
   EXPECT_EQ(admin->ice_toString(), expected) << "the managers' endpoints, not the clients'";
   EXPECT_EQ(session->getAdminCallbackTemplate(), nullptr);
-  EXPECT_NO_THROW(admin->ice_connectionId("another of the router's")->ice_ping());
+  EXPECT_NO_THROW(admin->ice_connectionId("second")->ice_ping()) << "the router may use any of its connections";
   session->destroy();
   EXPECT_THROW(session->ice_ping(), Ice::ObjectNotExistException);
   EXPECT_THROW(admin->ice_ping(), Ice::ObjectNotExistException);

@@ -24,7 +24,8 @@ class server_launcher {
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// `configuration` is the path for --Ice.Config; `record` becomes `spawn_request::record`.
+  /// `configuration` is the path for --Ice.Config. The new process appends its /proc/self/stat to the file `record`,
+  /// so that a restarted node can find the process again.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                const std::string& configuration, file_descriptor record) const;
 
