@@ -13,7 +13,7 @@ struct receptionist_measurement {
   void (*run)(receptionist_context&);
 };
 
-/// All measurements, in the order of the table.
+/// All measurements, in the order in which they run.
 [[nodiscard]] const std::vector<receptionist_measurement>& all_receptionist_measurements();
 
 // measure_propagation.cpp
@@ -24,7 +24,7 @@ void measure_first_message(receptionist_context& env);
 void measure_reads(receptionist_context& env);
 void measure_throughput(receptionist_context& env);
 // measure_loss.cpp
-void measure_loss(receptionist_context& env);
+void measure_loss(receptionist_context& env);  ///< the loss of a node by `kill -9`
 // measure_overhead.cpp
 void measure_idle_traffic(receptionist_context& env);
 void measure_memory(receptionist_context& env);
@@ -36,6 +36,6 @@ void measure_topic(receptionist_context& env);
 void measure_entities(receptionist_context& env);
 void measure_singleton(receptionist_context& env);
 // measure_turns.cpp
-void measure_turns(receptionist_context& env);
+void measure_turns(receptionist_context& env);  ///< a turn is one uninterrupted piece of an actor's work
 
 }  // namespace muster::bench

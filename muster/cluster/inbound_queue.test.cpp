@@ -43,9 +43,10 @@ TEST(node, answers_a_probe_while_64_mib_of_messages_wait) {
   cluster.network.on_send = [&](const std::string& from, const std::string& to, channel channel, const bytes&) {
     answers += from == "at-A" && to == "at-B" && channel == channel::membership ? 1U : 0U;
   };
+  // Each step runs one turn, in which an actor handles at most 64 messages (`batch_max`).
   std::size_t turns = 0;
   while (answers == 0 && turns < 100 && cluster.executor->step()) ++turns;
-  EXPECT_LE(turns, 2U) << "the whole flood takes more than " << 2 * frame_count / 64 << " turns";
+  EXPECT_LE(turns, 2U) << "the ping must overtake the flood, which needs at least " << 2 * frame_count / 64 << " turns";
   EXPECT_EQ(answers, 1U);
   cluster.run(seconds{1});
   const auto counters = cluster.inspect("A", [](const node_core& core) { return core.counters(); });

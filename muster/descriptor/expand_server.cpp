@@ -55,6 +55,7 @@ class server_expansion {
   server_expansion(descriptor_scope& scope, const IceGrid::ServerDescriptor& source) : scope_{scope}, source_{source} {}
 
   [[nodiscard]] expanded_server run(const std::string& id, const IceGrid::ServerInstanceDescriptor& instance) && {
+    // `spend` charges bytes to the expansion's work budget, and returns false if that is used up.
     if (id.empty() || !scope_.spend(sizeof(IceGrid::IceBoxDescriptor))) return {};
     scope_.set_place_name("server", id);
     scope_.visible_variables().define("server", id);
@@ -85,6 +86,8 @@ class server_expansion {
       scope_.refuse_value("activation",
                           quote_value(out.activation) + " (allowed values are manual, on-demand, always or session)");
     }
+    // Only a server with session activation may use `${session.id}`. Its value is not known yet, so it stays in the
+    // text until the second pass of expansion (see variables.hpp).
     if (mode == activation_mode::session) scope_.visible_variables().defer_session_id();
     out.iceVersion = scope_.text(source_.iceVersion, "ice-version");
     const auto parsed_version = parse_ice_version(out.iceVersion);

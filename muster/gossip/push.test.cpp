@@ -140,7 +140,7 @@ TEST_F(push, many_entries_under_one_key_from_many_nodes_are_all_read) {
   EXPECT_EQ(count_from_b, 3U);
 }
 
-TEST_F(push, a_registration_after_a_deregistration_is_not_held_back) {
+TEST_F(push, an_entry_that_is_removed_and_added_again_reaches_a_peer_without_a_timer) {
   net_.start_all(3);
   for (int i = 0; i < 3; ++i) {
     net_.add("A", "again");

@@ -92,6 +92,7 @@ TEST_F(an_entity, gets_all_messages_in_order_while_nodes_join_and_leave) {
   start_hosts({"A", "B", "C"});
   std::vector<actor_ref<note>> targets(12);
   for (std::size_t i = 0; i < targets.size(); ++i) targets[i] = carts_.at("B").ref(std::to_string(i));
+  // `stream` sends 0, 1, 2, ... to every target and returns these numbers. It calls the lambda once, partway through.
   const auto sent = stream(targets, [&] {
     start_sender("D");
     host("D");
@@ -140,9 +141,10 @@ TEST_F(an_entity, without_a_host_has_its_messages_queued_up_to_the_limits) {
   nodes_.run(options_.waiting_timeout + seconds{1});
   EXPECT_EQ(nodes_.system("A").dead_letters().count(dead_letter_reason::unreachable), 1U);
   EXPECT_EQ(cart.try_tell({0, std::string(100, 'x')}).error().code, errc::limit_exceeded);
+  // One entity may use only half of `waiting_max`, so message 3 becomes a dead letter.
   for (const std::int32_t number : {1, 2, 3}) cart.tell({number});
   EXPECT_EQ(nodes_.system("A").dead_letters().count(dead_letter_reason::mailbox_full), 1U);
-  EXPECT_TRUE(carts_.at("A").ref("2").try_tell({})) << "one key must not take all the room";
+  EXPECT_TRUE(carts_.at("A").ref("2").try_tell({})) << "messages for another entity can still wait";
   start_hosts({"B"});
   EXPECT_EQ(histories_["1"].numbers, (numbers{1, 2}));
 }

@@ -9,6 +9,10 @@ namespace muster::routing {
 namespace {
 
 /// The table of node A, in a cluster with one other member, B. The table has just asked B for the actor.
+///
+/// The table also watches `node_actor`, which runs on every member. B ends this watch at once in two cases:
+/// - B is an older build without path routers. Then it never answers the question.
+/// - B refuses the watch because it has reached its limit on watches. Then it still answers.
 class routees_of_one_peer : public ::testing::Test {
  protected:
   static std::shared_ptr<const cluster::member_snapshot> members_of(const actor_node& self, const actor_node& other) {

@@ -54,7 +54,7 @@ class LikeStockTest(unittest.TestCase):
     def change_applications(self, session: IceGrid.AdminSessionPrx) -> None:
         session.startUpdate()  # takes the update lock; without it, the stock registry records no user for a sync
         admin = admin_of(session)
-        gated_server = server("a", {"Test.StartGate": GATE})
+        gated_server = server("a", {"Test.StartGate": GATE})  # its start pauses until `open_gate` is called
         admin.addApplication(application(node1=[gated_server, server("b")]))
         descriptor = application(groups=[group()], node1=[server("b", {"Volume": "11"}), server("c"), gated_server])
         descriptor.variables = {"port": "1"}
