@@ -12,6 +12,8 @@ namespace muster::placement {
 
 enum class region_timer : std::uint8_t { retry, idle_sweep, allow_restart, handover_timeout, first_host_wait };
 
+/// The region's actor is a *tenant* of the cluster node (see tenant.hpp). `tenant_news` carries that node's state.
+/// `tenant_absent` names another node that does not have this region.
 using region_message =
     std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
 
@@ -45,7 +47,7 @@ class region_actor final : public actor<region_message> {
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_;
   ownership core_;
-  std::shared_ptr<const actor_kernel::lease> lease_;
+  std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
   bool has_had_update_{false};
@@ -55,7 +57,8 @@ class region_actor final : public actor<region_message> {
   bool is_leaving_{false};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
   timer_id handover_timer_;
-  // A node that would be the first to run the region's actors waits for this timer (see `update_host_conditions`).
+  // Delays the start of the region's actors if this node sees no other node that may run them. A node that is cut off
+  // may still be running them, until its lease expires (see `update_host_conditions`).
   // The optional is set while the node has `lease_` and reaches enough members, even after the timer has fired.
   std::optional<timer_id> first_host_timer_;
 };

@@ -7,8 +7,9 @@
 
 namespace muster::ice {
 
-/// Adds the objects that create sessions to the adapters: `Registry` (on a slave `Registry-<replica>`), and the session
-/// managers for Glacier2 if their endpoints are configured. Call it before the adapters take requests.
+/// Adds the objects that create sessions: `Registry` (on a slave `Registry-<replica>`), and the session managers for
+/// Glacier2 if their endpoints are configured. `adapters` holds the replica's object adapters, which get these objects,
+/// and the replica's settings. Call this function before the object adapters take requests.
 ///
 /// The permissions verifiers named in `adapters.settings` decide who gets a session. Where no verifier is named, a
 /// password file from `sources` is used. This replica's own locator resolves the verifiers' indirect proxies. If a

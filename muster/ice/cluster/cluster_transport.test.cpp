@@ -56,7 +56,7 @@ TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
   }
   ASSERT_TRUE(b.receiver->wait_for_frames(4));
   EXPECT_EQ(a.transport->counters().connections, 3U);
-  EXPECT_EQ(b.receiver->received().front().name, "");
+  EXPECT_EQ(b.receiver->received().front().name, "") << "without TLS, the sender has no authenticated name";
 }
 
 TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_in_advance) {
@@ -295,7 +295,7 @@ TEST(cluster_transport, sends_accepted_frames_before_it_ends) {
     const test_node a;
     for (int i = 0; i < 100; ++i) ASSERT_EQ(a.send(b.address, "farewell"), send_outcome::accepted);
     a.transport->stop();
-    EXPECT_EQ(a.send(b.address, "too late"), send_outcome::accepted);
+    EXPECT_EQ(a.send(b.address, "too late"), send_outcome::accepted) << "a stopped transport drops frames silently";
   }
   ASSERT_TRUE(b.receiver->wait_for_frames(100));
   EXPECT_EQ(b.receiver->received().size(), 100U);
@@ -387,7 +387,7 @@ TEST(cluster_transport, explains_invalid_options) {
   EXPECT_NE(error_for({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
 }
 
-TEST(cluster_address, a_sign_before_the_port_does_not_make_another_address) {
+TEST(cluster_address, ignores_a_plus_sign_before_the_port) {
   EXPECT_EQ(parse_cluster_address("tcp -h a -p +4070")->text, "tcp -h a -p 4070");
   EXPECT_FALSE(parse_cluster_address("tcp -h a -p +0"));
 }

@@ -16,8 +16,8 @@ PATIENT = {"cluster.probe-timeout": "5s", "cluster.suspicion-time": "10s", "clus
 class Member(Node):
     """One process of the cluster. After the command `load`, the process keeps sending requests to actors.
 
-    `tally` adds their results to `outcomes`. An answered request counts under the name of the responder, and a failed
-    one under "failed: REASON".
+    The method `tally` fetches the results of these requests and adds them to `outcomes`. An answered request counts
+    under the name of the responder, and a failed one under "failed: REASON".
     """
 
     def __init__(self, cluster: Cluster, name: str) -> None:
