@@ -17,6 +17,7 @@ double time_node_loss(receptionist_context& env, side contender, std::size_t cou
   peer_group nodes{env, contender};
   auto& victim = nodes[2];
   auto& survivor = nodes[1];
+  // muster_peer.hpp describes these commands. "lost-" is the prefix of the keys.
   victim.ask(fmt::format("fill lost- {}", count));
   survivor.ask(fmt::format("sample lost- {} {}", count, sampled_key_count));
   survivor.send_line(fmt::format("gone lost- {}", count));
@@ -29,6 +30,7 @@ double time_node_loss(receptionist_context& env, side contender, std::size_t cou
 
 void measure_loss(receptionist_context& env) {
   for (const std::size_t count : {std::size_t{10}, env.scaled(200'000)}) {
+    // The target with `times_stock` is a multiple of the time that Erlang's pg takes.
     const row line{.measurement = "loss",
                    .label = fmt::format("kill -9 of a node with {} registrations → all gone at a remote node", count),
                    .unit = "ms",

@@ -26,7 +26,8 @@ class slot_index {
   /// Every slot is below this number.
   static constexpr slot slots_max = 0x00ffffffU;
 
-  /// The slot with this key for which `matches(slot)` is true, or `none`.
+  /// Looks up `key`, and returns the first candidate slot for which `matches(slot)` is true, or `none`. A candidate may
+  /// have a different key with the same tag, so `matches` must check that the slot's row is the wanted one.
   template <typename Matches>
   [[nodiscard]] slot find(std::uint64_t key, const Matches& matches) const {
     if (cells_.empty()) return none;

@@ -27,10 +27,13 @@ struct host_request {
 /// thrown as `refused`.
 class region {
  public:
+  /// `kind` is `layout::singleton` or `layout::entities`.
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
          placement_options options, key_endpoint::acceptor_finder find_acceptor);
 
-  /// Returns the `find_acceptor` to pass to the constructor for messages of type T. Also registers T's decoder.
+  /// Returns the constructor's `find_acceptor` for actors that take messages of type T. Also registers T's decoder.
+  /// An *acceptor* is the function that a ref calls to send a message of one type. `find_acceptor` returns one for T
+  /// and, if T is a variant, for each of its alternatives. For other types it returns null.
   template <typename T>
   [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
     message::require_sendable<T>();

@@ -50,6 +50,7 @@ class receptionists {
     EXPECT_TRUE(cluster.run_until([&] { return cluster.all_joined(); }, seconds{20}));
     cluster.run(seconds{2});
   }
+  /// Simulates `kill -9` of the node. With `quietly`, its peers do not see their connections break.
   void kill(const std::string& name, bool quietly = false) {
     drop_handles_and_probes(name);
     cluster.kill(name, quietly);

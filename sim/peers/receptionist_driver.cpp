@@ -82,7 +82,8 @@ void receptionist_driver::handle(const receptionist::directory_update& update) {
     if (reach.status != receptionist::reachability::state::reachable) known_origins_.erase(reach.origin);
   }
   for (const gossip::change& change : update.changes) {
-    if (!change.vanished && !known_origins_.contains(change.origin)) remote_additions_.push_back(change);
+    const bool is_addition = !change.vanished;
+    if (is_addition && !known_origins_.contains(change.origin)) remote_additions_.push_back(change);
   }
 }
 

@@ -34,7 +34,8 @@ class process {
   /// Collects the exit status. Call this function once, after the process has ended. The status is known only if the
   /// process is a child of the calling process.
   [[nodiscard]] process_exit reap() const;
-  /// Sends SIGTERM to one process that remains in the process group, and returns that process. Call `reap` first.
+  /// Sends SIGTERM to any one process that remains in the process group, and returns that process. Call `reap` first.
+  /// To end the whole group, wait for the returned process to end, and repeat both calls on it until none is returned.
   [[nodiscard]] std::optional<process> terminate_next_in_group() const;
 
  private:
