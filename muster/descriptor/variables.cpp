@@ -151,7 +151,8 @@ class variables::nesting_check {
     if (auto entered = enter_variable(path_, name); !entered) return fail(entered.error());
     budget_.spend(value->size());
     std::size_t child_depth = 0;
-    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {  // `spend(0)` charges a fixed cost
+    // `spend` adds a fixed overhead to its argument, so `spend(0)` charges that overhead for each piece.
+    for (std::string_view rest = *value; !rest.empty() && budget_.spend(0);) {
       const auto piece = take_piece(rest);
       if (!piece.reference) continue;
       auto depth = depth_of(*piece.reference);

@@ -26,8 +26,8 @@ namespace muster::membership {
 ///     }
 ///     wake_at(local.next_deadline());   // then handle_tick
 ///
-/// A participant lasts for one *incarnation*: one stay of the process in the cluster. After `ready::rejoin` the owner
-/// makes a new participant.
+/// A participant lasts for one *incarnation*: one stay of the process in the cluster. If the cluster removes the
+/// process while it is alive, `poll_ready` reports `ready::rejoin`, and the owner makes a new participant.
 ///
 /// Invariants:
 /// - each incarnation is up, then alternately unreachable and reachable, then left or removed;
@@ -65,8 +65,8 @@ class participant {
   /// at which it will stop serving if it gets no more input. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant serves_until(instant now) const;
   /// Returns the time until which at least `count` other members support this participant. A member gives support by
-  /// answering a ping without calling the sender unreachable. The support expires half of `options::majority_delay`
-  /// after the ping was sent. Without `keep_majority`: `instant_never`.
+  /// answering this participant's ping, unless the answer says that this participant is unreachable. The support
+  /// expires half of `options::majority_delay` after the ping was sent. Without `keep_majority`: `instant_never`.
   [[nodiscard]] instant supported_until(std::size_t count) const;
 
   [[nodiscard]] const member_ptr& self() const noexcept;

@@ -46,10 +46,11 @@ void leader::handle_barrier(ticket id, instant now) {
     return;
   }
   if (proposals_.has_queued() || shared_.current_step_owner == step_owner::leader) {
+    // Earlier changes are still queued or being committed, so the barrier queues behind them.
     proposals_.add_barrier(id);
     return;
   }
-  proposals_.answer_after(id, shared_.history().last, shared_.history().last);
+  proposals_.answer_after(id, /*after=*/shared_.history().last, /*outcome=*/shared_.history().last);
   advance(now);
 }
 
@@ -91,7 +92,9 @@ void leader::begin_batch(instant now) {
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
-    after.previous_terms.reset();  // once this master commits a change, its term can no longer be undone
+    // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. This batch
+    // uses the term, so the term must stay.
+    after.previous_terms.reset();
     if (!slaves_.answers_wait_for_slaves() && shared_.options.active_slaves_min == 0) {
       // Callers are answered as soon as the commit is durable, so the commit itself must mark its changes acknowledged.
       after.history.acknowledged = after.history.last;
@@ -148,6 +151,7 @@ void leader::advance(instant now) {
   }
   if (active_slaves >= shared_.options.active_slaves_min) {
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
+    // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.
     if (active_slaves > 0) shared_.journal.advance_replicated(held_by_all_slaves, now);
     answer_callers(now);
     return;

@@ -202,7 +202,7 @@ TEST(registry_settings, warn_about_each_property_without_effect) {
               ElementsAre(HasSubstr("IceGrid.Registry.LMDB.Path")));
 }
 
-TEST(registry_settings, do_not_call_a_property_of_the_admin_router_a_property_of_nodes) {
+TEST(registry_settings, do_not_mistake_an_admin_router_property_for_a_node_property) {
   EXPECT_THAT(
       warnings_of(master_with("IceGrid.AdminRouter.Endpoints=tcp")),
       ElementsAre("IceGrid.AdminRouter.Endpoints has no effect, because Muster has no object adapter of that name"));
@@ -412,7 +412,7 @@ TEST(registry_settings, refuse_one_port_that_is_written_in_two_ways) {
       << "port 0 means any free port";
 }
 
-TEST(registry_settings, warn_about_a_null_verifier_of_another_instance) {
+TEST(registry_settings, warn_about_a_null_permissions_verifier_with_the_wrong_instance_name) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.InstanceName=H\n"
                                       "IceGrid.Registry.AdminPermissionsVerifier=Foo/NullPermissionsVerifier")),
               Contains(HasSubstr("which has H/NullPermissionsVerifier")));
