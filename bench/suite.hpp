@@ -24,7 +24,7 @@ struct suite {
   std::string file_prefix{};     ///< the default result file is build/bench/<file_prefix>TIME.json
   std::filesystem::path json{};  ///< the result file; empty for the default
   int rounds{0};
-  baseline_names names{};
+  baseline_names names{};  ///< the headings of the columns that Muster is compared with
   std::vector<task> tasks{};
 };
 

@@ -117,6 +117,7 @@ void state_editor::put_applications(std::vector<ref<application>> applications) 
 }
 
 void state_editor::deploy(const application& application) {
+  // `owned` leaves out the entries whose names are already taken, for example by another application.
   for (const auto& group : application.owned->replica_groups) {
     editable_group(state_.groups_, group.id).deployment =
         std::make_shared<const group_deployment>(group_deployment{group, application.name});

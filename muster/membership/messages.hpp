@@ -158,6 +158,9 @@ struct records {
 };
 
 /// Tells the incarnation in `header::to` that it has been removed or replaced.
+///
+/// After a long network partition, each side has removed the other. `side_size` and `side_lowest` then decide which
+/// side must rejoin: the smaller one, or at equal sizes the one whose lowest address is higher.
 struct removed_notice {
   introduction sender;
   std::uint64_t side_size{0};         ///< how many members the sender reaches, itself included

@@ -37,6 +37,7 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
       restart_after_max_{settings.restart_after_max},
       machines_by_host_(settings.nodes + settings.spare_addresses) {
   net_.all_links().set_quality(settings.quality);
+  // A `node` is a simulated machine, and a host is a network address. Machine n begins at host n, but may move later.
   for (node_index index = 0; index < settings.nodes; ++index) {
     nodes_.push_back(std::make_unique<node>(index, env_));
     machines_by_host_[index] = index;

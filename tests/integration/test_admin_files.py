@@ -88,9 +88,10 @@ class FileTest(NodeTest):
         private_file.chmod(0o640 if IS_ROOT else 0)
         self.assertIn("Permission denied", self.refusal_reason(self.open_log))
 
-    def test_a_user_without_a_mapped_account_gets_no_file(self) -> None:
+    def test_no_file_can_be_read_if_the_servers_user_is_mapped_to_no_account(self) -> None:
         accounts = self.grid.scratch / "accounts"
-        accounts.write_text("nobody alice\n")  # maps only the user alice, to the account nobody
+        # Each line is `account user`. So the server's user, "nobody", has no mapping, although it names a real account.
+        accounts.write_text("nobody alice\n")
         self.node.stop()
         self.sync(server("a", logs=[str(self.file)], user="nobody"))
         self.node.start(IceGrid__Node__UserAccounts=accounts)

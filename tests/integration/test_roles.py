@@ -88,7 +88,8 @@ class TwoMastersTest(unittest.TestCase):
         return grid, master, first, second
 
     def test_two_slaves_promoted_independently_both_step_down_and_force_resolves_the_conflict(self):
-        # The internal endpoints get new ports at each start.
+        # Without `-p`, the internal endpoints get new ports at each start. So the two masters must find each other
+        # through their client endpoints, whose ports are fixed.
         grid, master, first, second = self.start_three(IceGrid__Registry__Internal__Endpoints="tcp -h 127.0.0.1")
         master.kill()
         # Promote each slave while the other is suspended.
