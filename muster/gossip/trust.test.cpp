@@ -132,7 +132,9 @@ TEST_F(trust, a_change_goes_to_every_peer_directly_however_many_there_are) {
   }
 }
 
-TEST_F(trust, a_newcomer_to_a_large_cluster_learns_from_the_first_comparison_which_origins_to_ask) {
+TEST_F(trust, a_newcomer_to_a_large_cluster_soon_gets_all_registrations_from_their_origins) {
+  // In a cluster this large, the other nodes send the newcomer no `greeting`. It learns which origins to ask by
+  // comparing its state with a peer's (anti-entropy).
   net_.start_all(80);
   for (auto& [name, peer] : net_.nodes()) {
     net_.add(name, "key-of-" + name);
@@ -164,7 +166,7 @@ TEST_F(trust, nodes_with_different_trust_settings_converge) {
     net_.run(milliseconds{50});
   }
   EXPECT_TRUE(net_.run_until([&] { return net_.all_see_same_registrations(); }, seconds{60}));
-  EXPECT_FALSE(net_.inconsistent);
+  EXPECT_FALSE(net_.inconsistent) << "a node reported adding an entry that it had, or removing one that it lacked";
 }
 
 TEST_F(trust, repeated_false_claims_that_an_origin_has_a_newer_version_cause_at_most_one_request) {

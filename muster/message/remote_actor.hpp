@@ -44,6 +44,7 @@ template <typename M>
 [[nodiscard]] actor_ref<M> remote_ref_of(const std::shared_ptr<actor_kernel::kernel_state>& system,
                                          const actor_address& address) {
   const boost::intrusive_ptr<remote_actor<M>> target{new remote_actor<M>{system, address}};
+  // If this ref is the `reply_to` of an `ask`, this call ensures that dropping it unanswered notifies the asker.
   target->handle_ref_received();
   return actor_kernel::refs::typed<M>(target, &remote_actor<M>::template accept<M>);
 }

@@ -16,7 +16,8 @@ namespace muster::sim::nodes {
 struct desired_server {
   std::string node;
   std::string activation;
-  /// Increases when the server is removed and added again. It is also the server's first command-line option.
+  /// The serial number of the change that added the server. No two servers share it, and a server that is removed and
+  /// added again gets a higher one. It is also the server's first command-line option.
   std::uint64_t generation{0};
   std::string executable;  ///< a change restarts the server
   std::string setting;     ///< the value of the property `setting_name`; a change is delivered to the running server

@@ -58,7 +58,8 @@ class admin_router final : public Ice::BlobjectArrayAsync {
   /// Identifies a caller: a client by its connection, a Glacier2 router by its certificate.
   using owner_key = std::pair<Ice::ConnectionPtr, std::string>;
 
-  /// The caller and its session. If the caller has several sessions, the `requester` holds only the caller's address.
+  /// The caller, and the id, user and address of its session. A request does not say to which session it belongs. So if
+  /// the caller has several sessions, only the `requester`'s address is set.
   /// Throws `Ice::ObjectNotExistException` if the caller has no session.
   [[nodiscard]] std::pair<std::shared_ptr<caller>, registry::requester> identify(const Ice::Current& current) const;
 

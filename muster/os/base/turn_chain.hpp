@@ -12,8 +12,9 @@ namespace muster::os {
 /// `pool` only tells thread pools apart, and is never dereferenced.
 class turn_chain {
  public:
-  /// The kind of thread on which the chain runs. It decides which turns may join the chain (see `turn_kind`). A *user
-  /// slot* is the permission of a pool thread to run user code (see `turn_schedule`).
+  /// The kind of thread on which the chain runs. It decides which turns may join the chain. A *system turn* calls no
+  /// user code (see `turn_kind`). A *user slot* is the permission of a pool thread to run user code (see
+  /// `turn_schedule`).
   enum class thread_kind : std::uint8_t {
     system_slot,  ///< a pool thread without a user slot: system turns only
     user_slot,    ///< a pool thread with a user slot: all but `blocking` and `own_thread` turns
