@@ -44,6 +44,7 @@ class turn_timer {
   double longest_ms_{0};
 };
 
+/// The key of a registration of the node that leaves.
 std::string key_of(std::size_t number) { return fmt::format("lost-{:011}", number); }
 
 gossip::entry actor_entry() { return {gossip::shared_text{"/user/a"}, /*incarnation=*/7, gossip::shared_text{"t"}}; }

@@ -85,16 +85,20 @@ class cell : public endpoint, public runnable {
   /// thread may call this.
   void give_up();
   void run() noexcept final;
-  /// True if the current turn runs on the sender's thread, inside `tell`.
+  /// True if the current turn runs on the thread of the sender (the *teller*), inside `tell`. `suits_tellers` says
+  /// whether this actor may run there at all.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
 
   [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
   [[nodiscard]] instant now() const { return executor_.now(); }
+  /// Writes to the actor system's log.
   void write(const event& entry) const;
 
   // `actor_context` calls these functions during the actor's turn.
   void stop_self() noexcept { stop_requested_ = true; }
+  /// Requests one call of the instance's `on_drained`, when the mailbox is empty. A busy actor's mailbox may never be
+  /// empty, so the call comes after `on_drained_messages_max` messages at the latest.
   void call_when_drained() noexcept {
     if (on_drained_countdown_ == 0) on_drained_countdown_ = on_drained_messages_max;
   }

@@ -136,8 +136,10 @@ void assignments::send_withheld() {
 void assignments::add_server(draft& update, const descriptor::server_entry& server,
                              const descriptor::server_entry* old_entry) {
   const auto& grid = grid_.current();
-  // A server that still runs on its old node is withheld only if the new node's reports show that it lacks the server.
-  // A node that already has the server would drop it if a complete assignment left it out.
+  // Withhold a server that still runs on its old node, but only if we know that the new node lacks it. If the new node
+  // already had the server, a complete assignment without it would make the node drop it.
+  // We know that a node lacks a server if the node has reported its servers (`grid.nodes`), and this one is not among
+  // them (`grid.servers`).
   const bool node_lacks_server =
       old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
   if (node_lacks_server && grid.leaving_servers.find(server.id) != nullptr) {

@@ -58,7 +58,8 @@ class ref_list {
 /// it.
 template <typename T>
 struct listing {
-  /// A listing for a subscriber that has stopped does not become a dead letter; see conflated_ref.hpp.
+  /// A subscriber may stop before the receptionist learns of it. This flag keeps the listings that are sent to it in
+  /// the meantime from becoming dead letters; see conflated_ref.hpp.
   static constexpr bool is_subscription_update = true;
 
   service_key<T> key;

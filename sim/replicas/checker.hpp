@@ -48,6 +48,7 @@ class checker {
   void on_durable(node_index index, const durable_step& step);
   void on_effects(node_index index, const replication::ready& effects);
   void on_completion(node_index index, ticket id, const result<replication::serial>& outcome);
+  /// Called after each *turn*: the replica has handled its queued inputs, and their effects have been carried out.
   void on_turn(node_index index);
   /// The process of a machine continues after a pause.
   void on_resumed(node_index index) { views_[index].running_since = clock_.now(); }
@@ -69,6 +70,7 @@ class checker {
   void check_full_state(node_index index);
   /// Replays the machine's history through `model`, an independent implementation of the catalog, and compares the
   /// result with the published state. Also checks that no call has been waiting for 20 s or more.
+  /// With `must_keep_confirmed`, the disk must also hold every change that was ever confirmed to a caller.
   void check_at_end(node_index index, bool must_keep_confirmed);
 
   /// The last replica set (list of replicas) that the replica at `index` has reported.
@@ -111,10 +113,13 @@ class checker {
     }
   }
 
+  /// Checks a commit that may only append changes to the disk's history.
   void check_extension(node_index index, const replication::history& before, const replication::history& after,
                        const durable_step& step);
+  /// Checks a commit that replaces the whole database with a copy of another replica's.
   void check_replacement(node_index index, const replication::history& before, const replication::history& after,
                          const durable_step& step);
+  /// Checks that a file holds the dropped changes (rule 3). `fork` is the serial of the last change that was kept.
   void check_saved_tail(node_index index, const replication::history& before, std::uint64_t fork);
   void check_rows_digest(node_index index);
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.

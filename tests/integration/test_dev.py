@@ -146,6 +146,7 @@ class ClusterTest(DevTest):
         with Run("--cluster", "--data", self.data, "--port", str(first_port)) as run:
             run.wait_ready()
             self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
+            # The script has registered one actor on each node (till-a, till-b, till-c) and then stopped till-b.
             for node in "abc":
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* b/user/till-b\S* c/user/till-c\S*\] ")
                 run.wait_line(rf"^\[{node}\] .* refs=\[a/user/till-a\S* c/user/till-c\S*\] ")

@@ -111,7 +111,7 @@ class GroupTest(NodeTest):
 
     def test_a_node_that_is_down_is_never_chosen_as_least_loaded(self) -> None:
         a, b = (server(name, adapters=[adapter(objects=[well_known(name)])]) for name in "ab")
-        self.deploy(b, away=[a])
+        self.deploy(b, away=[a])  # Server a is on a node named "away", which never starts.
         for sample in [IceGrid.LoadSample.LoadSample1, IceGrid.LoadSample.LoadSample15] * 10:
             proxy = self.query().findObjectByTypeOnLeastLoadedNode("::Test::Hello", sample)
             self.assertEqual(proxy.ice_getIdentity().name, "b")
