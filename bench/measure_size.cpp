@@ -69,6 +69,7 @@ void measure_100k_objects(context& env) {
                .unit = std::string{unit},
                .targets = std::move(goals)};
   };
+  // `at_most(0.5, times_stock)`: Muster's figure should be at most half of that of the stock `icegridregistry`.
   auto memory_after_fill = make_row("anonymous memory after they were added", "MiB", {at_most(0.5, times_stock)});
   auto memory_after_restart = make_row("anonymous memory after a restart", "MiB", {at_most(0.5, times_stock)});
   auto mapped_memory = make_row("mapped pages of files after a restart", "MiB", {});

@@ -117,7 +117,8 @@ RC_GTEST_PROP(catalog, has_the_same_state_and_rows_wherever_its_history_is_appli
   RC_CLASSIFY(applied_count > 20, "long histories");
 }
 
-RC_GTEST_PROP(catalog, loads_the_same_state_from_its_rows_even_if_replayed_names_clash, ()) {
+// Unlike `apply`, `replay` accepts an application that uses a name which is already taken, such as a server id.
+RC_GTEST_PROP(catalog, loads_the_same_state_from_its_rows_even_if_names_clash, ()) {
   state current;
   row_store store;
   for (std::uint64_t serial = 1; serial <= 30; ++serial) {
@@ -133,7 +134,7 @@ RC_GTEST_PROP(catalog, loads_the_same_state_from_its_rows_even_if_replayed_names
     expect_consistent(current);
     RC_ASSERT(load(store) == current);
   }
-  RC_CLASSIFY(current.disputed() != nullptr, "ends with a clash");
+  RC_CLASSIFY(current.disputed() != nullptr, "ends with a clash of names");
 }
 
 TEST(loader, returns_an_empty_state_without_rows) {

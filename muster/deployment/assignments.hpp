@@ -84,8 +84,9 @@ class assignments {
   void add_server(draft& update, const descriptor::server_entry& server,
                   const descriptor::server_entry* old_entry = nullptr);
   void send(const std::string& node, draft update);
-  /// Adds the node's released removals to the message. If the message drops servers, also sends a `removal_notice`,
-  /// which announces the servers whose removals are still held.
+  /// Adds the node's released removals to the message. If the message drops servers (takes them off the node), also
+  /// sends a `removal_notice` that lists the servers whose removals are still held. Without the notice, the node would
+  /// warn that it keeps their data.
   void add_removals(const std::string& node, node_protocol::assignment& message);
 
   shared_state& shared_;

@@ -19,6 +19,7 @@ namespace muster::descriptor {
 class variables {
  public:
   using values = std::map<std::string, std::string, std::less<>>;
+  /// `id` is for a text that names something, such as a server id, an adapter id or an object's identity.
   enum class use { text, id };
 
   variables() noexcept = default;
@@ -57,9 +58,9 @@ class variables {
 /// Whether IceGrid defines this variable, in which case an application must not define it.
 [[nodiscard]] bool is_predefined(std::string_view name) noexcept;
 
-/// Removes the escapes from a result of `substitute`, and replaces each `${name}` with its value from `facts`. It does
-/// not expand these values further. A reference that is not in `facts` remains. If `budget` runs out, the result is
-/// incomplete.
+/// Removes the escapes from a result of `substitute`, and replaces each `${name}` with its value from `facts`, such as
+/// {"node.os", "Linux"}. It does not expand these values further. A reference that is not in `facts` remains. If
+/// `budget` runs out, the result is incomplete.
 [[nodiscard]] std::string substitute_deferred(std::string_view text, const variables::values& facts,
                                               work_budget& budget);
 /// Removes the escapes from a result of `substitute`, but replaces no `${name}`.

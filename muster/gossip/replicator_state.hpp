@@ -25,7 +25,7 @@ class replicator::state {
  public:
   state(const options& options, origin_id self, prng& random, instant now);
 
-  // replicator.cpp: this node's registrations, members, inputs and output
+  // replicator.cpp: this node's registrations, members, inputs and output. `replicator` documents these.
   result<bool> add(const shared_text& key, const entry& entry);
   bool remove(const shared_text& key, const entry& entry);
   std::size_t remove_oldest(std::size_t count_max);
@@ -54,6 +54,8 @@ class replicator::state {
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
                         const std::vector<registration>& content, instant now);
+  /// Call it after storing an update or a snapshot in `table_`. Reports any outcome but `done` as an event. Adds the
+  /// origin to `to_refetch_` if its copy here is incomplete and can be repaired.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
   void push_own(ready& out);
   void relay(ready& out);
@@ -73,14 +75,16 @@ class replicator::state {
   void request_operations(const origin_id& source, const origin_id& origin, version local_version, instant now);
   /// If `peer_version` is newer than this node's copy, requests the missing operations from a trusted source.
   void request_if_newer(const origin_id& from, const origin_id& origin, version peer_version, instant now);
-  /// Calls `send_missing`. With `news_source::origin_only`, sends only the version unless the origin is this node.
+  /// Helps a peer that is behind on `origin`, normally by calling `send_missing`. If this node is not a trusted source
+  /// for `origin`, it sends only the origin's version instead, so that the peer can request the operations itself.
   void offer(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
              instant now);
   /// Sends the operations after `peer_version`, or a snapshot, as far as `budget_bytes` allows.
   void send_missing(const origin_id& to, const origin_record& origin, version peer_version, std::size_t& budget_bytes,
                     instant now);
   void send_answer(const origin_id& to, origin_update part, std::size_t part_bytes);
-  /// Requests a new snapshot of each origin in `to_refetch_`, once its registrations fit within this node's limits.
+  /// Requests a new snapshot of each origin in `to_refetch_`. Skips an origin while its registrations would exceed a
+  /// limit such as `options::registrations_max`, because the new copy would be incomplete too.
   void refetch_incomplete_copies(instant now);
 
   // admission.cpp: which updates are accepted
@@ -99,6 +103,7 @@ class replicator::state {
   void remind_refused_members(instant now);
   /// Removes `origin` from `refused_members_`.
   void stop_reminding(const origin_id& origin);
+  /// Drops the node's registrations, and pending transfers of them. Leaves `members_` unchanged.
   void drop_origin(const node_id& node);
   [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
   [[nodiscard]] version version_of(const origin_id& origin) const;
@@ -142,7 +147,7 @@ class replicator::state {
   };
   std::vector<own_operation> to_push_;
   std::vector<pending_relay> to_relay_;
-  std::map<origin_id, std::vector<want_line>> wants_;
+  std::map<origin_id, std::vector<want_line>> wants_;  ///< the requests of `request_operations`, by the peer to ask
   std::vector<outgoing> outbox_;
   std::size_t open_answer_bytes_{0};  ///< size of `outbox_.back()` if `send_answer` may append to it, else 0
   std::optional<gossip::forgotten_self> forgotten_self_;  ///< set if this node needs a new incarnation

@@ -60,7 +60,7 @@ class memory_store final : public replication::store {
 
  private:
   const std::shared_ptr<store_content> content_;
-  store_content replacement_;
+  store_content replacement_;  ///< collects the rows of a snapshot, and replaces `*content_` when it is complete
 };
 
 /// A transport that reaches no other replica.
