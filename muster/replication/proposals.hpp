@@ -41,8 +41,11 @@ class proposals {
   };
   /// Builds the next batch from the queue: at most `changes_max` changes and about `bytes_max` bytes. The state machine
   /// *stages* each proposal: it validates the change and returns the rows to write. If the batch has no `entries`,
-  /// there is nothing to commit. The state machine may refuse a proposal because of earlier changes, so its caller gets
-  /// the refusal only once those are acknowledged. If their commit fails, the caller gets the commit's error instead.
+  /// there is nothing to commit.
+  ///
+  /// A refusal can depend on an earlier change that may still be lost: of two proposals that add the same object, the
+  /// state machine refuses the second. So a refused proposal completes only once all earlier changes are acknowledged.
+  /// If their commit fails, it completes with the commit's error instead.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);

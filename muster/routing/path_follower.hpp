@@ -21,6 +21,7 @@ class path_follower {
   /// has an actor at the path. The constructor calls the listener once; all later calls come from the system actor.
   using listener = std::function<void(std::span<const actor_address> routees, bool is_settled)>;
 
+  /// Only cluster members that have `role` provide routees. An empty `role` means all members.
   /// Throws `refused` for a null node, an invalid path or role, or a system that is stopping.
   path_follower(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, std::string path,
                 std::string role, listener on_change);

@@ -92,6 +92,8 @@ bool checker::may_fail(const request& pending, errc code, instant now) const {
 std::set<Ice::Identity> checker::grantable_objects(const request& pending) const {
   if (ended_sessions_.contains(pending.requester)) return {};
   const auto states = server_states_for(pending);
+  // A request by type gets an object of a `ready` server. It falls back to an `unreachable` server only if no server
+  // with that type is `ready` or `node_awaited` (its node is expected to report the server's state soon).
   const bool has_ready_or_awaited = states.contains(availability::ready) || states.contains(availability::node_awaited);
   const auto required_state = has_ready_or_awaited ? availability::ready : availability::unreachable;
   std::set<Ice::Identity> objects;

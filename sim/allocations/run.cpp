@@ -8,9 +8,9 @@
 namespace muster::sim::allocations {
 namespace {
 
-class master {
+class simulation {
  public:
-  master(std::uint64_t seed, const seed_options& options)
+  simulation(std::uint64_t seed, const seed_options& options)
       : defect_{static_cast<sabotage>(options.defect)},
         clients_vanish_at_{std::chrono::seconds{options.is_long ? 60 : 10}},
         random_{seed},
@@ -156,6 +156,6 @@ std::vector<std::string_view> sabotage_names() {
   return {"none", "keeps_ended_sessions", "misses_updates", "reverses_answers", "loses_owners"};
 }
 
-run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return master{seed, options}.run(); }
+run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return simulation{seed, options}.run(); }
 
 }  // namespace muster::sim::allocations

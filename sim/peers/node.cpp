@@ -136,6 +136,7 @@ void node::kill(bool host_goes_down) {
   end_process(!host_goes_down);
 }
 
+// `host_answers` is true if the machine stays up, so that peers see broken and refused connections instead of silence.
 void node::end_process(bool host_answers) {
   env_.checks.on_ended(index_);
   process_.reset();
@@ -383,6 +384,7 @@ bool node::should_drop(const cluster::outgoing& frame) const {
   }
   if (!sabotaged(sabotage::swallows_confirmations) || frame.channel != cluster::channel::actors) return false;
   const auto envelope = cluster::decode_actor_envelope(cluster::decode_frame(*frame.content)->payload);
+  // `ended_heard` confirms the report that a watched actor has ended.
   return envelope && std::holds_alternative<cluster::ended_heard>(envelope->message);
 }
 
@@ -537,7 +539,8 @@ void node::report_actor_end(const cluster::actor_key& key) {
 void node::apply_watch_effects(const ready& effects) {
   process& proc = *process_;
   for (const auto& watch : effects.watches) {
-    if (proc.local_actors.set_watch(watch)) report_actor_end(watch.target);
+    const bool has_already_stopped = proc.local_actors.set_watch(watch);
+    if (has_already_stopped) report_actor_end(watch.target);
   }
   for (const auto& watcher : effects.terminated) {
     env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());
