@@ -37,7 +37,7 @@ TEST(peer_table, clears_the_state_of_a_removed_peer) {
   EXPECT_EQ(table.next_stale_deadline(), instant_never);
 }
 
-TEST(peer_table, lists_the_peers_from_before_a_rejoin_that_were_not_met_again_by_their_deadline) {
+TEST(peer_table, lists_the_stale_peers_whose_deadline_has_passed) {
   peer_table table;
   for (const auto* const name : {"a", "b", "c"}) table.add(make_known_node(member_of(name, 1)));
   table.set_stale("a", instant{seconds{3}});

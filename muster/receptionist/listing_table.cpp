@@ -140,8 +140,8 @@ bool listing_table::handle_some(pending_update& batch, std::size_t changes_max) 
     }
   }
   if (batch.next < batch.update.changes.size()) return false;
-  // Apply reachability last. The status `gone` takes a node out of the unreachable set, so any rows that the node still
-  // had would appear reachable.
+  // Apply reachability last. The status `gone` takes a node out of the unreachable set. If that happened before the
+  // node's rows were deleted, those rows would appear reachable in the meantime.
   for (const reachability& change : batch.update.reachability_changes) set_reachability(change);
   return true;
 }

@@ -20,7 +20,7 @@ class machine {
   struct process {
     std::int32_t pid{0};
     std::string executable;
-    std::string setting;
+    std::string setting;  ///< the current value of the property "Setting" in this process; see `setting_of`
     bool is_stopping{false};
   };
 
@@ -62,7 +62,8 @@ class machine {
   std::int32_t last_pid_;  ///< unique across machines, because a process's pid also serves as its address
 };
 
-/// The value of the property `setting_name` (history.hpp) in the server's configuration.
+/// The value of the property "Setting" in the server's configuration. The simulation changes this property to check
+/// that property changes reach a server's files and its running process.
 [[nodiscard]] std::string setting_of(const descriptor::server_plan& plan);
 
 }  // namespace muster::sim::nodes

@@ -15,7 +15,8 @@ include(CTest)
 function(remember into)
   get_cmake_property(names VARIABLES)
   list(FILTER names INCLUDE REGEX "^(CMAKE|CPACK|BUILD)_")
-  # Ignore variables that depend on the current command, and those that FindThreads sets. The program needs FindThreads.
+  # Ignore variables that depend on the current command, and those that FindThreads sets.
+  # Muster cannot avoid FindThreads, because its libraries link Threads::Threads.
   list(FILTER names EXCLUDE REGEX "^CMAKE_(CURRENT_FUNCTION.*|CURRENT_LIST_.*|HAVE_.*|THREAD_.*)$")
   list(FILTER names EXCLUDE REGEX "^CMAKE_(USE_.*THREADS.*|FIND_.*)$")
   set(all "")
