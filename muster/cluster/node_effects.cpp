@@ -335,7 +335,9 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   ++counters_.rejoins;
   set_serves(/*serves=*/true);  // a new `participant_` starts as serving, and reports only changes
   actors_.flush_inboxes(now);
-  poll_actors(now);  // the pending messages carry sequence numbers of the old incarnation, so send them now
+  // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
+  // their frames name the old incarnation too.
+  poll_actors(now);
   self_.incarnation = node_incarnation{next.value()};
   out_.new_identity = self_;
   out_.news.new_identity = self_;

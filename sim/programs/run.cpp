@@ -69,6 +69,7 @@ class fault_injector {
             .lost_percent = 10, .duplicated_percent = 10, .delay_max = 20ms, .in_order = false};
     }
     run_workload_for(length / 2);
+    // Sometimes restart the ended processes early, while a network fault or a pause still lasts.
     if (run_.random.chance(1, 3)) fleet_.repair();
     run_workload_for(length / 2);
     run_.log.line(run_.clock.now(), "net", "is healed");

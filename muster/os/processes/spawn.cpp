@@ -57,7 +57,7 @@ class child_setup {
     ::syscall(SYS_setpgid, 0, 0);
     // The next two steps each open a file. Closing stdin frees a file descriptor, even if the parent has none left.
     ::syscall(SYS_close, STDIN_FILENO);
-    if (!write_record()) give_up(spawn_step::record);
+    if (!write_stat_to_record_file()) give_up(spawn_step::record);
     if (!set_streams()) give_up(spawn_step::streams);
     close_other_files();
     ::setrlimit(RLIMIT_NOFILE, &request_.open_files);
@@ -74,7 +74,7 @@ class child_setup {
     give_up(spawn_step::execute);
   }
 
-  bool write_record() const {
+  bool write_stat_to_record_file() const {
     const long in = ::syscall(SYS_openat, AT_FDCWD, "/proc/self/stat", O_RDONLY);
     if (in < 0) return false;
     std::array<char, 1024> line{};
