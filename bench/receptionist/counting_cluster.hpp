@@ -54,7 +54,8 @@ struct counting_cluster {
     return elapsed.count() / static_cast<double>(bursts * burst_size);
   }
 
-  /// Adds a row that compares the time of a message to `destination` with that of a message to `direct`.
+  /// Adds a row that compares the time of a message to `destination` with that of a message to `direct`. The times for
+  /// `direct` go into `row::constant`, the baseline column that the table calls "limit".
   template <typename Destination>
   void compare(receptionist_context& env, row line, const Destination& destination, const actor_ref<work>& direct) {
     line.targets = {at_most(1.2, times_constant)};

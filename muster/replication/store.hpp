@@ -75,7 +75,7 @@ class store {
   /// Performs one step. Errors:
   /// - `io_error`: the state of the store is unknown, and the process must end;
   /// - any other, usually `storage_full`: nothing has changed, and later steps may succeed. If a replacement step
-  ///   fails, the next replacement step begins a new replacement.
+  ///   fails, the unfinished replacement is lost. The caller must then start again with `replacement_begins`.
   [[nodiscard]] virtual result<void> commit(replication::commit&& step) = 0;
 
   /// Reads the whole content. Called once, before the first commit. Stops at the first error of the visitor and returns

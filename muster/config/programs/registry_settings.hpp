@@ -158,10 +158,10 @@ struct registry_settings {
   discovery_settings discovery;
   permission_settings client_permissions;
   permission_settings admin_permissions;
-  std::string user_accounts;      ///< a file that maps the users in descriptors to OS accounts; may be empty
-  std::string default_templates;  ///< an XML file; may be empty
-  bool require_replica_certificate_name{};
-  bool require_node_certificate_name{};
+  std::string user_accounts;                ///< a file that maps the users in descriptors to OS accounts; may be empty
+  std::string default_templates;            ///< an XML file; may be empty
+  bool require_replica_certificate_name{};  ///< the common name in a replica's certificate must be the replica's name
+  bool require_node_certificate_name{};     ///< the same for nodes
   trace_settings trace;
   locator_settings locator;
   replication_settings replication;
