@@ -51,6 +51,7 @@ void warn_if_quotes_needed(const descriptor_scope& scope, std::string_view id) {
                                                           std::string_view default_options) {
   IceGrid::ObjectDescriptorSeq out;
   for (const auto& object : objects) {
+    // `spend` counts these bytes against the application's size limit, and reports an error if they exceed it.
     if (!owner.spend(sizeof object + object.id.name.size() + object.id.category.size())) break;
     const descriptor_scope scope{owner, "object", identity_for_message(object.id)};
     auto id = expand_identity(scope, object.id);

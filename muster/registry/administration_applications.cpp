@@ -148,6 +148,7 @@ void administration::begin_change(const application_request& request) {
 void administration::await_rollout(const std::string& application, replication::serial serial, done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
+    // `owned` is the expanded application, without the entries whose names were already taken.
     for (const auto& warning : stored->owned->warnings) {
       ports_.log.write(
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));

@@ -32,7 +32,8 @@ struct follow_verdict {
 
 /// A slave that has no database yet may follow any master. Other slaves may be refused for these reasons:
 /// `other_database`, `lower_term` (the master's term is lower), `split_brain`, and `lost_acknowledged` (the master
-/// lacks acknowledged changes that both the slave and another replica have held).
+/// lacks changes that the slave knows to be replicated: see `history::replicated`). A slave may drop changes that only
+/// it has stored, because the operator accepted their loss by promoting another replica.
 [[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
@@ -71,11 +72,13 @@ struct start_verdict {
 ///
 /// --force overrides these refusals, but it overrides the first one only in a read-only start.
 ///
+/// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
+/// takeover must also be *final*: the term of `self` must have had a change or a slave. Until then it can be undone.
+///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
 /// term:
 /// - changes that `self` gave up with --force;
-/// - changes that only the master of a lower term has committed. This applies once `self` has committed a change or had
-///   a slave in its own term.
+/// - changes that the master of a lower term committed but did not replicate to a slave, if the takeover is final.
 [[nodiscard]] start_verdict check_start(const self_description& self, const durable_meta& meta,
                                         const std::vector<self_description>& others, const options& options);
 

@@ -44,7 +44,7 @@ TEST(simulation, produces_every_kind_of_replication_event) {
   }
 }
 
-TEST(simulation, waits_for_a_master_whose_disk_fails_just_as_the_faults_end) {
+TEST(simulation, final_check_waits_for_the_restart_of_a_master_whose_disk_failed_as_the_faults_ended) {
   EXPECT_EQ(run_seed(/*seed=*/7822, {}).violation, "");
 }
 

@@ -38,7 +38,7 @@ class routed_session : public std::enable_shared_from_this<routed_session> {
 
   /// Records a request from the router: renews the session, and watches the request's connection.
   void record_request(const Ice::ConnectionPtr& connection);
-  /// Like `record_request`, but any thread may call it.
+  /// Only posts `record_request` to the strand, so any thread may call it.
   void handle_request(const Ice::ConnectionPtr& connection);
   /// Called after each `check_interval` without a request.
   void handle_session_timeout();

@@ -49,7 +49,9 @@ class actor_pool final : public actor_executor {
   void dismiss(runnable& turn) override;
   void execute(runnable& turn) override;
   void execute_here(runnable& turn) override;
+  /// True if the current turn runs inside `tell`, on the sender's thread (see `options::tellers_help`).
   [[nodiscard]] bool is_at_teller() const noexcept override;
+  /// If a turn waits to run on this thread right after the current one, queues it for the pool's threads instead.
   void hand_over() override;
   [[nodiscard]] instant now() const override;
   void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
