@@ -39,7 +39,8 @@ TEST(a_log, that_tells_an_actor_which_has_stopped_does_not_deadlock) {
   executor->run();
   writer.tell("late");
   executor->run();
-  EXPECT_EQ(event_names, std::vector<std::string>(10, "dead_letter")) << "its own dead letters are logged, too";
+  EXPECT_EQ(event_names, std::vector<std::string>(10, "dead_letter"))
+      << "each message from the log to the stopped actor causes another event, until the callback stops at the tenth";
   writer = {};
 }
 

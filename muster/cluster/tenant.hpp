@@ -26,7 +26,8 @@ struct tenant_news {
   /// Set while the node wants to leave. It leaves only after all tenants have released their copies of this pointer.
   std::shared_ptr<void> leave_guard;
   /// With `keep_majority`, the number of seed nodes; otherwise 0. The node gets a lease only if more than
-  /// `seed_count / 2` members vote for it. The node votes for itself; the others vote by answering its pings.
+  /// `seed_count / 2` members vote for it. The node votes for itself; the others vote by answering its pings. A
+  /// voter need not be a seed node.
   std::size_t seed_count{0};
   /// With `keep_majority`, a member that is cut off from the majority stops its tenants' work within this time.
   duration majority_delay{0};

@@ -135,7 +135,7 @@ TEST_F(registering, without_a_reply_to_is_silent) {
   EXPECT_EQ(env_.system.dead_letters().count(), 0U);
 }
 
-TEST_F(registering, is_visible_to_the_next_find_without_any_turn_in_between) {
+TEST_F(registering, is_visible_to_a_find_that_is_queued_directly_behind_it) {
   probe<listing<api_message>> asker{env_.system};
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(find{api_key, asker.ref()});
@@ -302,7 +302,8 @@ TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_
   env_.system.stop(api_.ref());
   env_.run();
   EXPECT_EQ(find_paths(), paths{"/user/api"});
-  // A leftover watch on the deregistered actor would wake the receptionist, which `turns_to_stop` would count.
+  // `turns_to_stop` stops an actor and counts how often the executor then runs any actor. If the receptionist still
+  // watched the deregistered actor, it would run too, and the count would be higher than for `unwatched`.
   EXPECT_EQ(turns_to_stop(env_, deregistered_actor.ref()), turns_to_stop(env_, unwatched.ref()));
 }
 

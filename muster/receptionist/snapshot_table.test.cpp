@@ -79,7 +79,7 @@ TEST_F(published_snapshots, are_freed_when_no_reader_holds_them) {
   table.reclaim();
   table.reclaim();
   EXPECT_EQ(table.retired_count(), 0U);
-  EXPECT_EQ(origin_->use_count(), 1U) << "no row is left anywhere";
+  EXPECT_EQ(origin_->use_count(), 1U) << "each row points to its origin, so a higher count means a leaked row";
 }
 
 TEST_F(published_snapshots, show_the_current_reachability_to_any_thread) {

@@ -118,8 +118,8 @@ result<void> server_files::move_to_trash(const directory& parent, const std::str
   }
   // Name the entry in the trash after its inode number, which no other entry there has.
   if (::renameat(parent.fd(), name.c_str(), trash_.fd(), std::to_string(status.st_ino).c_str()) == 0) return {};
-  // The move fails if the trash is on another file system. Then delete in place, and ignore `cancel_emptying`: after a
-  // restart the node empties the trash, but it would not finish this deletion.
+  // The move fails if the trash is on another file system. Then delete in place. Unlike `empty_trash`, this deletion
+  // must not be cancelled when the node stops: at its next start, the node finishes only the deletions in the trash.
   return remove_tree(parent, name, /*is_cancelled=*/std::atomic<bool>{false});
 }
 

@@ -130,7 +130,7 @@ void cut_at_every_event(std::uint64_t seed_factor) {
     }
     ASSERT_EQ(WTERMSIG(wait_status), SIGKILL);
   }
-  EXPECT_GT(cut_event, 4U * steps_per_writer) << "a commit has several writes and syncs, but the shim saw fewer";
+  EXPECT_GT(cut_event, 4U * steps_per_writer) << "the preloaded library saw too few writes and syncs per step";
 }
 
 TEST(a_power_cut_at_any_event, loses_no_acknowledged_step_when_only_synced_writes_survive) {
@@ -247,7 +247,7 @@ TEST(a_full_disk, accepts_deletions_if_the_file_system_cannot_reserve_space) {
   fill_the_disk({{"POWER_CUT_NO_FALLOCATE", "1"}}, deletions::are_accepted);
 }
 
-TEST(a_full_disk, refuses_cleanly_if_the_file_system_only_pretends_to_reserve_space) {
+TEST(a_full_disk, may_refuse_deletions_but_recovers_if_the_file_system_only_pretends_to_reserve_space) {
   fill_the_disk({{"POWER_CUT_SPARSE", "1"}}, deletions::may_be_refused);
 }
 
