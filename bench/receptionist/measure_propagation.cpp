@@ -106,7 +106,7 @@ void measure_first_message(receptionist_context& env) {
   row later{.measurement = "first-message", .label = "a known peer's message", .unit = "µs"};
   for (int i = 0; i < env.rounds; ++i) {
     peer_group nodes{env, side::muster};
-    nodes[2].ask("clock");
+    nodes[2].ask("clock");  // registers the actor that the newcomer will send its messages to
     const auto times = nodes.add_node(env).ask("first");  // returns first_ns, later_ns, round_trip_ns
     first.muster.push_back(static_cast<double>(times.at(0)) / ns_per_us);
     first.constant.push_back(static_cast<double>(times.at(1) + times.at(2)) / ns_per_us);
@@ -131,7 +131,7 @@ void measure_many_changes(receptionist_context& env) {
     auto& b = nodes[1];
     b.ask("follow " + last_key);
     b.send_line(fmt::format("await {} 1", last_key));
-    const auto times = a.ask(fmt::format("fill fill- {}", count));
+    const auto times = a.ask(fmt::format("fill fill- {}", count));  // returns start_ns, end_ns
     const auto arrival_ns = b.read_answer().at(0);
     // A node's changes become visible in the order in which it made them, so all are visible when the last one is.
     const auto visible_count = b.ask(fmt::format("count fill- {}", count)).at(0);

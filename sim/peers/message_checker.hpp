@@ -36,11 +36,12 @@ class message_checker {
   void on_fault_everywhere();
   void on_paused(node_index index);
   void on_resumed(node_index index);
-  /// `accuser` declares `subject` unreachable or removed. Once any node has had a fault, even a healthy node can be
-  /// accused. From then on, the declaration counts as a fault of both nodes.
+  /// `accuser` declares `subject` unreachable or removed. This counts as a fault of both nodes, but only if some node
+  /// has already had a fault: that fault can get even a healthy node accused.
   void on_declared_down(node_index accuser, node_index subject);
   /// The node has left gracefully.
   void on_left(node_index index);
+  /// The node's process has ended. This counts as a fault, unless the node left gracefully after `on_settled`.
   void on_ended(node_index index);
   /// The faults have ended and the cluster has converged. Only new faults excuse a loss.
   void on_settled();
@@ -49,6 +50,8 @@ class message_checker {
 
   /// Tracks a message to a listed actor. `reachable_since` is when the sending node last marked the receiving node
   /// as reachable. Returns false if a fault already excuses its loss.
+  /// `from` is the sending machine, and `sender` is the node incarnation that runs on it. `sender` and `number`
+  /// together identify the message in `on_delivered`.
   bool on_sent(node_index from, const actor_node& sender, std::uint64_t number, const actor_address& to,
                instant reachable_since);
   void on_delivered(const actor_node& from, std::uint64_t number) { in_flight_.erase({from, number}); }

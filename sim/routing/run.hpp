@@ -11,8 +11,8 @@ namespace muster::sim::routing {
 /// Deliberate defects of the simulated programs. Tests inject them to prove that the checks find violations.
 enum class sabotage : std::uint8_t {
   none,
-  ignores_role,
-  misnames_worker,
+  ignores_role,     ///< also routes jobs to nodes that lack the role "worker"
+  misnames_worker,  ///< spawns workers under another path than the one that jobs are routed to
   drops_jobs,
   drops_news,  ///< drops publications; "news" is the name of their topic
   publishes_twice,

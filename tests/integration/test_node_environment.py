@@ -105,7 +105,7 @@ class ProcessTest(ScriptTest):
         self.assertEqual(self.output_of("ls /proc/self/fd"), ["0", "1", "2", "3"])
         # This server runs without a shell, because a shell would reset the blocked signals.
         self.deploy(server("b", exe="grep", options=["-sE", "^Sig(Blk|Ign)", "--", "/proc/self/status"]))
-        self.start_failure("b")
+        self.start_failure("b")  # the start fails because grep exits without activating the server's adapter
         self.assertRegex(self.node.log(), r"SigBlk:\s0+\n.*SigIgn:\s0+\n")
 
     def test_output_goes_to_files_of_the_server(self) -> None:
@@ -176,6 +176,7 @@ class UserTest(ScriptTest):
         self.check_mapping()
 
     def test_a_node_that_allows_root_still_maps_the_default_user(self) -> None:
+        # If the node runs as root, a server without a `user` gets the user "nobody", even if servers may run as root.
         self.start_grid(IceGrid__Node__UserAccounts=self.accounts_file("nobody"),
                         IceGrid__Node__AllowRunningServersAsRoot=1)
         self.assertEqual(self.output_of("id -un"), [ACCOUNT])

@@ -36,10 +36,11 @@ const property_spec* find_in(std::span<const property_spec> specs, std::string_v
   return found == specs.end() ? nullptr : &*found;
 }
 
-const property_spec* find_suffix(std::span<const std::string_view> owners, std::span<const property_spec> specs,
-                                 std::string_view name) {
-  for (const std::string_view owner : owners) {
-    if (const auto suffix = suffix_after(name, owner)) return find_in(specs, *suffix);
+/// If `name` is `<prefix>.<suffix>` for one of `prefixes`, looks up the suffix in `specs`.
+const property_spec* find_by_suffix(std::span<const std::string_view> prefixes, std::span<const property_spec> specs,
+                                    std::string_view name) {
+  for (const std::string_view prefix : prefixes) {
+    if (const auto suffix = suffix_after(name, prefix)) return find_in(specs, *suffix);
   }
   return nullptr;
 }
@@ -154,9 +155,9 @@ const property_spec* find_property(std::string_view name) {
   const bool is_for_node = name.starts_with(node_adapter);
   const auto adapters = is_for_node ? std::span{&node_adapter, 1} : registry_adapters();
   if (const property_spec* spec = find_in(is_for_node ? node_properties() : registry_properties(), name)) return spec;
-  if (const property_spec* spec = find_suffix(adapters, adapter_suffixes(), name)) return spec;
+  if (const property_spec* spec = find_by_suffix(adapters, adapter_suffixes(), name)) return spec;
   if (const property_spec* spec = find_adapter_proxy_suffix(adapters, name)) return spec;
-  return find_suffix(is_for_node ? std::span{&node_proxy, 1} : registry_proxies(), proxy_suffixes(), name);
+  return find_by_suffix(is_for_node ? std::span{&node_proxy, 1} : registry_proxies(), proxy_suffixes(), name);
 }
 
 std::optional<std::string> nearest_property(std::string_view name) {

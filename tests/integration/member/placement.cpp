@@ -38,7 +38,8 @@ class journal_writer final : public actor<placed_job> {
 }  // namespace
 
 void add_placement_commands(member& self) {
-  // Hosts a singleton and entities. Afterwards, the command "load placed" sends them requests with this timeout.
+  // Hosts a singleton and entities, and defines a request to them named "placed", which times out after `timeout_ms`.
+  // The command "load placed" then repeats that request.
   self.commands["host"] = [&self](const std::string& timeout_ms) {
     const placement_options options{.members_min = 3};
     const cluster::singleton leader{self.system, self.node, self.services, service_key<placed_job>{"leader"}, options};

@@ -136,6 +136,7 @@ class Replica(Member):
         self.internal_port = free_port()
         self.http_port = free_port()
         self.protocol = grid.protocol
+        # The ReplicaName for the next start. A test promotes a slave by setting this to "Master"; `name` stays.
         self.replica_name = name
 
     def endpoint(self, port):
