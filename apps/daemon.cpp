@@ -44,8 +44,9 @@ int serve(const daemon_description& description, event_log& log, os::daemon_link
   const auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
   os::notify_stopping();
   if (!reason.empty()) {
-    // The reason must appear exactly once on standard error. If the log goes there too, a failed start prints only a
-    // plain error message, and a later failure writes only a log line.
+    // The reason must appear exactly once on standard error.
+    // - If the log goes elsewhere, write both a log line and a plain message.
+    // - If the log goes to standard error, write only one: the plain message if the start failed, else the log line.
     const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
     const bool writes_to_log = opened || !logs_to_standard_error;
     if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));

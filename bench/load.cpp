@@ -116,13 +116,13 @@ class closed_loop {
 load_result run_timed_load(const timed_load& settings, std::uint64_t& next_number, const start_call& start) {
   closed_loop loop{settings.in_flight, next_number, std::numeric_limits<std::uint64_t>::max(), start};
   loop.begin();
-  std::this_thread::sleep_for(settings.warm_up);  // tidy: allow, because the load runs meanwhile
+  std::this_thread::sleep_for(settings.warm_up);  // tidy: allow, because this sleep is the warm-up period
   const auto start_time = clock::now();
   const auto before = loop.answer_count();
   loop.set_measuring(true);
   // Extend the measured period if too few calls have been answered in it.
   do {
-    std::this_thread::sleep_for(settings.length);  // tidy: allow, because the load runs meanwhile
+    std::this_thread::sleep_for(settings.length);  // tidy: allow, because this sleep is the measured period
   } while (loop.answer_count() - before < answers_min + settings.in_flight &&
            clock::now() - start_time < settings.length * 20);
   loop.set_measuring(false);

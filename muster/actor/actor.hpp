@@ -45,7 +45,7 @@ class actor {
   /// Called when a watched actor has stopped. By default, `notice` goes to `receive` if M can hold a `terminated`.
   /// Otherwise it becomes a dead letter.
   virtual void on_terminated(context& self, const terminated& notice);
-  /// Called only on request: see `actor_context::call_when_drained`.
+  /// Called only after this actor has called `actor_context::call_when_drained`, normally when the mailbox is empty.
   virtual void on_drained(context&) {}
   /// Called once, after the last message and after all children have stopped. A restart destroys this object
   /// without calling `on_stop`, so release resources in the destructor.

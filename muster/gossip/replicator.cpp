@@ -91,7 +91,8 @@ result<void> replicator::state::reincarnate(incarnation next) {
 
 void replicator::state::handle_member_up(const origin_id& origin, instant now) {
   if (is_self(origin.node)) {
-    check_own_identity(origin, origin, version{0}, /*is_forgotten=*/false);
+    // If `origin` is a higher incarnation of this node's name, this node needs a new incarnation.
+    check_own_identity(/*from=*/origin, /*mentioned=*/origin, version{0}, /*is_forgotten=*/false);
     return;
   }
   if (members_.is_forgotten(origin)) {
@@ -132,7 +133,8 @@ void replicator::state::handle_member_unreachable(const origin_id& origin) {
 
 void replicator::state::forget(const origin_id& origin, instant now) {
   if (is_self(origin.node)) {
-    check_own_identity(origin, origin, version{0}, /*is_forgotten=*/true);
+    // Unless `origin` is an earlier incarnation, this node itself was removed and needs a new incarnation.
+    check_own_identity(/*from=*/origin, /*mentioned=*/origin, version{0}, /*is_forgotten=*/true);
     return;
   }
   members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);

@@ -10,9 +10,10 @@
 
 namespace muster::placement {
 
-/// A user's message with its type erased, so that the routing code is compiled only once. A mailbox holds `envelope`s,
-/// and this class is one. So the `dispatcher` can put the message into a mailbox while it holds its lock: doing so runs
-/// no constructor or destructor of the user's type.
+/// A user's message with its type erased, so that the routing code is compiled only once.
+///
+/// It derives from `envelope`, the element type of a mailbox, so it enters a mailbox without a move or copy of the
+/// user's object. The `dispatcher` relies on this: it fills mailboxes under a lock, where no user code may run.
 class erased_message : public actor_kernel::envelope {
  public:
   /// A pointer to an instantiation of `deliver_as`.
@@ -42,8 +43,8 @@ class typed_message final : public erased_message {
   T content_;
 };
 
-/// Passes the content of `item` to `receiver`, an actor with message type M. Does nothing unless the content is a T. If
-/// T is a variant, the content must be one of T's alternatives instead.
+/// Passes the content of `item` to `receiver`, an actor with message type M. T is the type that senders may send; M may
+/// accept more. Does nothing unless the content's type is T or, if T is a variant, one of its alternatives.
 template <typename T, typename M>
 void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
   if constexpr (actor_kernel::is_variant<T>) {

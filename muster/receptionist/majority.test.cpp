@@ -15,6 +15,7 @@ class election : public ::testing::Test {
     nodes_->cluster.settings.membership.keep_majority = true;
     nodes_->cluster.settings.membership.majority_delay = seconds{4};
     nodes_->start_all(count);
+    // On each node, register one actor named "candidate" under `texts_key`.
     for (std::size_t i = 0; i < count; ++i) nodes_->add(test_cluster::name_of(i), "candidate");
     ASSERT_TRUE(nodes_->cluster.run_until([&] { return nodes_->all_nodes_list(count); }, seconds{2}));
     nodes_->cluster.run(seconds{5});

@@ -21,7 +21,7 @@ node_registry::request_done to_request_done(registration_done done, registration
     const auto& [origin, cause] = outcome.error();
     auto failure = unknown_id_failure;
     if (origin == deployment::failure_origin::replica) {
-      failure = registration_failure::unavailable;
+      failure = registration_failure::unavailable;  // this replica is stopping or has too many requests
     } else if (cause.code == errc::outcome_unknown) {
       failure = registration_failure::outcome_unknown;
     } else if (cause.code == errc::already_exists && unknown_id_failure == registration_failure::adapter_unknown) {
