@@ -53,7 +53,7 @@ struct arguments {
   std::vector<std::string> products{"pg", "muster"};
   std::filesystem::path pg_source = MUSTER_BENCH_PG_SOURCE;
   muster_node_options peer;
-  bool is_raw_peer = false;
+  bool is_raw_peer = false;  ///< run only the cluster transport, as a baseline for the "one-change" measurement
 };
 
 std::optional<int> read_arguments(int argc, char** argv, arguments& out) {

@@ -131,7 +131,7 @@ TEST(find_adapter, leaves_out_members_that_do_not_speak_the_encoding_of_the_requ
   EXPECT_EQ(client.ports("G", encoding::v1_0), (std::vector{1, 2})) << "a 1.1 server also supports 1.0";
 }
 
-TEST(find_adapter, answers_null_for_a_dynamic_group_whose_members_have_no_endpoints) {
+TEST(find_adapter, answers_null_for_a_dynamic_group_whose_members_have_no_endpoints_for_the_requested_encoding) {
   view_builder registry;
   registry.adapter("old", "G", dummy({1}, encoding::v1_0)).adapter("bare", "B", dummy({}));
   resolver_client client{registry};
@@ -213,7 +213,7 @@ TEST(find_adapter, takes_turns_among_the_active_members_only) {
   resolver_client client{registry};
   std::map<int, int> counts;
   for (int i = 0; i < 100; ++i) ++counts[client.ports("G").at(0)];
-  EXPECT_EQ(counts, (std::map<int, int>{{1, 50}, {3, 50}})) << "2 does not give its turns to 3";
+  EXPECT_EQ(counts, (std::map<int, int>{{1, 50}, {3, 50}})) << "the turns of the inactive m2 must not all go to m3";
 }
 
 TEST(find_adapter, orders_by_ascending_priority_and_skips_inactive_members) {
@@ -258,7 +258,7 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   auto registry = three_members(policy<IceGrid::RandomLoadBalancingPolicy>("1"), {});
   resolver_client client{registry};
   EXPECT_FALSE(client.adapter("m1").should_wait());
-  registry.node("n", node_presence::awaited);
+  registry.node("n", node_presence::awaited);  // the node is expected to connect soon
   EXPECT_TRUE(client.adapter("m1").should_wait());
   registry.node("n", node_presence::responsive).reported("m1", startability::startable).disabled("m2");
   EXPECT_EQ(client.adapter("m1").to_activate.adapters, ids{"m1"});
@@ -292,6 +292,7 @@ TEST(find_adapter, orders_by_load_times_load_factor_and_avoids_nodes_that_do_not
   registry.application(application("app", "G", std::make_shared<IceGrid::AdaptiveLoadBalancingPolicy>("0", "5"),
                                    {{.adapter = "m1", .group = "G"}, {.adapter = "m2", .group = "G", .node = "m"}}));
   // The policy returns all members ("0") and compares the 5-minute loads ("5"), which are 4 on node "n" and 2 on "m".
+  // Both members are active already, so they need not be startable.
   registry.node("n", node_presence::responsive, {0, 4, 0}).reported("m1", startability::none).active("m1", dummy({1}));
   registry.node("m", node_presence::responsive, {9, 2, 9}).reported("m2", startability::none).active("m2", dummy({2}));
   resolver_client client{registry};

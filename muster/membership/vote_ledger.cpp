@@ -149,7 +149,8 @@ bool vote_ledger::outvotes(const entry& rival, instant now, const Agrees& agrees
   for (const auto& [key, voter] : members_) {
     if (&voter == &rival) continue;
     const bool is_in_favour = agrees(voter, voter.stopped_at.value_or(now));
-    // If a voter has stopped, a last vote in our favour is dropped at once. A vote against us counts for another lease.
+    // A stopped voter keeps the vote that it had when it stopped. If that vote is in our favour, we drop it at once. If
+    // it is against us, we count it for one more lease, because the rival may still be using it.
     if (voter.stopped_at && (is_in_favour || *voter.stopped_at + long_lease() < now)) continue;
     // A vote in our favour counts only if the voter is certainly in the rival's table. Only then does the rival count
     // the same vote against itself.

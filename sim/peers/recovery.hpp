@@ -27,7 +27,8 @@ class recovery {
   void restart_ended();
   [[nodiscard]] bool is_one_cluster();
   [[nodiscard]] bool listings_are_correct();
-  /// Stops all watchable actors. Every watcher must get `terminated`, and no watch may remain.
+  /// Stops all actors that the workload uses as targets of watches. Every watcher must get `terminated`, and no watch
+  /// may remain.
   void end_watches();
   /// The nodes send messages to the actors in their listings while one node leaves and returns. Every message must
   /// arrive.

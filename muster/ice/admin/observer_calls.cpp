@@ -56,7 +56,7 @@ struct observer_parameters {
       for (const auto& adapter : server.status.adapters) node->second.adapters.push_back(info_of(adapter));
     };
     grid.servers.for_each(add_server);
-    grid.leaving_servers.for_each(add_server);
+    grid.leaving_servers.for_each(add_server);  // moved or removed, but still running on their old node
     return values_of(std::move(by_name));
   }
 
@@ -78,7 +78,7 @@ struct observer_parameters {
       const auto id = object.identity();
       if (!object.is_deployed()) by_name.emplace(std::pair{id.name, id.category}, info_of(object));
     };
-    state.own_objects.for_each(add_object);
+    state.own_objects.for_each(add_object);  // the registry's own well-known objects, which are not in the catalog
     state.contents.objects().for_each(add_object);
     return values_of(std::move(by_name));
   }

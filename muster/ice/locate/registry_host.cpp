@@ -72,6 +72,7 @@ result<void> registry_host::make_internal_adapter() {
   if (!adapter) return fail(std::move(adapter).error());
   internal_ = *std::move(adapter);
   const auto& settings = options_.settings;
+  // IceGrid's own ("stock") nodes and replicas call this identity. The servant tells them that they cannot join.
   internal_->add(std::make_shared<stock_refusal_servant>(log_),
                  {"InternalRegistry-" + settings.replica_name, settings.instance_name});
   if (options_.user_accounts) {
@@ -205,6 +206,7 @@ result<void> registry_host::make_adapters() {
 void registry_host::add_own_servants() {
   const auto& settings = options_.settings;
   const auto& instance = settings.instance_name;
+  // Other replicas and nodes look up this identity at the locator to learn this replica's internal endpoints.
   auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
   const auto locator = std::make_shared<locator_servant>(
       *service_, metrics_, log_,
