@@ -1,3 +1,7 @@
+// A row compares Muster with up to two baselines. `row::stock` holds the samples of Erlang's `pg`. `row::constant`
+// holds those of a yardstick that each measurement chooses; the table calls this column "limit". The target
+// `at_most(0.5, times_stock)` means at most half of `pg`'s figure, and `times_constant` refers to the yardstick.
+
 #include <chrono>
 #include <string>
 #include <thread>

@@ -16,7 +16,8 @@ template <typename Record>
 class trie_node;
 
 /// A slot of a trie node. It points to a record or to a child node; the lowest bit of the pointer is set for a child
-/// node. The reference is owned by the node that contains the slot, not by the slot.
+/// node. Records and nodes are reference-counted, but copying or destroying a slot changes no count. Instead, the node
+/// that contains the slot calls `retain` and `release`.
 template <typename Record>
 class trie_slot {
  public:

@@ -136,7 +136,8 @@ result<actor_envelope> decode_actor_envelope(byte_view input) {
 }
 
 std::size_t tell_overhead_bytes_max(std::string_view path, std::string_view name) noexcept {
-  // A byte each for version and kind; LEB128 for two incarnations, the sequence number and three lengths.
+  // The version and the kind take one byte each. Six numbers are in LEB128: the incarnations of the receiving node and
+  // of the receiving actor, the sequence number, and the lengths of the path, the name and the content.
   return 2 + path.size() + name.size() + 6 * leb128_bytes_max;
 }
 

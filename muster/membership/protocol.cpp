@@ -223,6 +223,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   if (is_vote && !all_fit) out.body = gossip{};
   news_.take(out.news, bytes_left);
   bytes content = encode(out);
+  // The argument says how many times a claim is sent before it leaves the queue.
   news_.mark_sent(options_.retransmit_factor *
                   static_cast<std::size_t>(std::ceil(std::log10(static_cast<double>(table_.size() + 1)))));
   post(to, /*address=*/{}, kind, std::move(content));
@@ -237,6 +238,7 @@ void participant::protocol::send_without_news(const member_ptr& to, std::string_
 bytes participant::protocol::introduction_to(const member& target) {
   const slot index = table_.find(target);
   if (phase_ == phase::leaving || phase_ == phase::ended || index == none || table_.at(index).knows_us) return {};
+  // `root` is the hash of the member table. The receiver reads it only if the purpose is `compare`.
   return encode(message{
       .from = header_to(target.incarnation),
       .body =
@@ -296,6 +298,7 @@ std::shared_ptr<const member_list> participant::protocol::members() const {
 }
 
 membership::status participant::protocol::status() const {
+  // `size_to_remember` is the cluster size to pass as `options::former_size` if this process rejoins.
   return {.phase = phase_,
           .up = table_.reachable(),
           .suspected = table_.suspected(),

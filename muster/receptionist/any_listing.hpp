@@ -17,7 +17,9 @@ namespace muster {
 /// cheap to copy, and any thread may use it.
 class any_listing {
  public:
-  static constexpr bool is_subscription_update = true;  ///< no dead letter if the subscriber has stopped
+  /// A subscriber may stop before the receptionist learns of it. This flag keeps the listings that are sent to it in
+  /// the meantime from becoming dead letters; see conflated_ref.hpp.
+  static constexpr bool is_subscription_update = true;
 
   struct entry {
     any_ref ref;

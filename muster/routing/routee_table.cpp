@@ -47,13 +47,14 @@ void routee_table::handle_members(const cluster::member_news& update) {
 void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
-  // An old build never answers. So this member ended the watch only because it has reached its limit on watches.
+  // `unsupported` means that the member ended the watch on its node actor, as an old build does. But an old build
+  // never answers. So this member must have refused that watch because it had reached its limit on watches.
   if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
-  // The answer says which actor, if any, the member has at `path_`. The table watches that answer, and asks again when
-  // the watch ends. Normally it ends because the answer has changed. But it also ends if the member refuses the watch,
-  // and then the next question gets the same answer. Ignore that answer until the next retry, or questions and watches
-  // would alternate in a tight loop.
+  // The answer says which actor, if any, the member has at `path_`. The table then watches `answer_watch_target`, and
+  // asks again when that watch ends. Normally it ends because the member would now answer differently. But it also ends
+  // if the member refuses the watch, and then the next question gets the same answer. Ignore that answer until the next
+  // retry, or questions and watches would alternate in a tight loop.
   if (found->second.last_answer == answer.incarnation) return;
   found->second = {query_stage::answered, answer.incarnation};
   effects_.watches.push_back({answer_watch_target(answer.node, answer.incarnation), /*is_wanted=*/true});

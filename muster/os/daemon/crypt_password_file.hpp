@@ -29,6 +29,7 @@ class crypt_password_file {
 
   /// The hash against which `accepts` checks a password. An unknown or locked user gets a decoy: the file's first hash.
   /// A denial thus takes as long for an unknown user as for the file's first user, and does not reveal who exists.
+  /// As in /etc/shadow, a user is *locked*, and cannot log in, if the hash in the user's line starts with `*` or `!`.
   [[nodiscard]] const std::string& hash_to_compare(std::string_view user) const;
 
   [[nodiscard]] std::size_t user_count() const noexcept { return hashes_.size(); }
