@@ -44,7 +44,7 @@ result<void> node_process::open(std::function<void()> on_ready) {
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
-  inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
+  inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
   if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;
   if (!settings_.registry) {
@@ -76,6 +76,7 @@ void node_process::start() {
     if (!lifetime_.wait(registry_ready_)) return;
     collocated_locator = use_collocated_locator();
   } else if (const auto message = ice::own_certificate{properties_}.warning()) {
+    // A collocated registry logs this warning itself.
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
   driver_.start(communicator_, collocated_locator, std::move(users_));

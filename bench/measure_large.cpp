@@ -53,9 +53,9 @@ void measure_million_objects(context& env) {
   fill_objects(*small_master, /*count=*/1000);
   const Ice::CommunicatorHolder client{make_client()};
   struct locate_load {
-    start_call calls;
+    start_call start_locate;
     row& rates;
-    std::uint64_t next_number = 0;
+    std::uint64_t next_call_number = 0;
   };
   std::array loads{locate_load{locate_calls(locators(client.communicator(), *small_master, client_connections),
                                             located_kind::object, /*count=*/1000),
@@ -66,7 +66,7 @@ void measure_million_objects(context& env) {
   interleaved(env.settings.rounds, loads.size(), [&](std::size_t n) {
     auto& load = loads[n];
     load.rates.muster.push_back(
-        run_timed_load(env.load_with(/*in_flight=*/128), load.next_number, load.calls).per_second);
+        run_timed_load(env.load_with(/*in_flight=*/128), load.next_call_number, load.start_locate).per_second);
   });
   for (std::size_t n = 0; n < small_locate_rate.muster.size(); ++n) {
     rate_ratio.muster.push_back(large_locate_rate.muster[n] / small_locate_rate.muster[n]);

@@ -1,3 +1,5 @@
+// The commands passed to `ask`, and the numbers that they return, are listed in muster_peer.hpp. A target with
+// `times_stock` is a multiple of the rate of Erlang's pg.
 #include <stdexcept>
 #include <vector>
 
@@ -30,7 +32,7 @@ void measure_reads(receptionist_context& env) {
     peer_group nodes{env, contender};
     auto& a = nodes[0];
     auto& b = nodes[1];
-    b.ask("follow crowd");
+    b.ask("follow crowd");  // subscribes to the key "crowd"
     a.ask(fmt::format("spawn {}", remote_actor_count));
     a.ask("crowd crowd");  // the command `crowd` registers all actors under a key, here "crowd"
     b.ask(fmt::format("await crowd {}", remote_actor_count));

@@ -100,7 +100,7 @@ class remote_target : public endpoint {
 
  protected:
   remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);
-  /// Refuses a message that cannot leave the process.
+  /// Refuses a message whose type is not `sendable`, and so cannot be encoded for another node.
   [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 

@@ -23,7 +23,7 @@ ONE_WAIT_S = 4  # the time limit for a call during which that timeout expires on
 NO_WAIT_S = 1  # the time limit for a call that waits for no silent slave
 
 
-class StoppedSlaveTest(unittest.TestCase):
+class SuspendedSlaveTest(unittest.TestCase):
     def setUp(self):
         self.grid = self.enterContext(Grid())
         self.master = self.grid.add("Master").start()
@@ -108,7 +108,7 @@ class KilledSlaveTest(unittest.TestCase):
             with communicator(grid.locator_of(master)) as client:
                 well_known = Ice.Identity("Query", grid.instance)
                 wait_until(lambda: f"-p {slave.client_port}" in str(locator_of(client).findObjectById(well_known)),
-                           "the well-known objects lead to the slave as well")
+                           "the proxy of the Query object includes the slave's endpoint")
             self.assertNotIn("slave_dropped", master.log())
             self.assertEqual(master.metrics()["muster_snapshots_sent_total"], 1)
 
@@ -128,7 +128,7 @@ class SilentConnectionTest(unittest.TestCase):
                 wait_active_slaves(master, 1)
                 self.assertEqual(object_names(slave), {"missed"})
 
-    def test_a_slave_searches_on_a_new_connection_if_the_old_one_is_silent(self):
+    def test_a_slave_searches_for_its_master_on_a_new_connection_if_the_old_one_is_silent(self):
         with Grid() as grid:
             master, slave1 = grid.add("Master").start(), grid.add("slave1").start()
             wait_active_slaves(master, 1)
@@ -153,7 +153,7 @@ class SilentPeersTest(unittest.TestCase):
             wait_active_slaves(master, 1)
             with Pinger(grid.locator_of(master), f"{grid.instance}/Query") as pinger, \
                     administration(master) as (admin_client, admin):
-                self.assertEqual(pinger.ping(1), (1, 0))
+                self.assertEqual(pinger.ping(1), (1, 0))  # one success, no failure
                 slave.suspend()
                 suspend(pinger.program.process)
                 try:
@@ -194,7 +194,7 @@ class FullMapTest(unittest.TestCase):
     SETTINGS = {
         "IceGrid.Registry.LMDB.MapSize": "1",
         "Muster.Registry.LMDB.MapSizeMax": "4",
-        # 50% of about 3 MiB: the registry reserves the rest of the 4 MiB so that deletions still succeed.
+        # Of the 4 MiB, about 1 MiB is reserved for deletions. The warning comes at 50% of the other 3 MiB.
         "Muster.Registry.LMDB.MapWarnPercent": "50",
         "Ice.MessageSizeMax": "0",
         "Muster.Registry.Log.MaxBytes": "65536",
@@ -420,7 +420,7 @@ class BackupTest(unittest.TestCase):
             slave.stop()
             master.stop()
             master.start()
-            self.assertEqual(master.health()["term"], 2, "the database no longer counts as a copy")
+            self.assertEqual(master.health()["term"], 2, "the master took its database for a copy a second time")
 
     def test_a_restored_master_refuses_a_slave_that_has_changes_made_after_the_backup(self):
         with Grid() as grid:

@@ -46,6 +46,8 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
   // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself.
   if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
+  // The server also opens the file itself if it is not a regular file, or has several hard links. A hard link may lead
+  // to another user's file, whose owner must not be changed below.
   struct stat status {};
   if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
     return file_descriptor{};
