@@ -145,7 +145,7 @@ int main(int argc, char** argv) {
                  "placement (of singletons and entities), routing (to paths and topics), or all")
       ->capture_default_str()
       ->transform(CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "all"}))
-      ->transform([](const std::string& name) { return name == "both" ? "all" : name; });
+      ->transform([](const std::string& name) { return name == "both" ? "all" : name; });  // "both" is a hidden alias
   auto* nightly_flag = app.add_flag("--nightly", args.nightly, "A long run: 200,000 seeds, each six times as long");
   nightly_flag->excludes(seed_option);
   app.add_flag("--long", args.is_long, "Make the fault phase of each seed six times as long");

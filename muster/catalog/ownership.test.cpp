@@ -64,7 +64,7 @@ TEST_F(clashes, are_won_by_the_server_without_a_template_and_the_winner_stays_wh
   EXPECT_NE(state_.find_server("S"), nullptr);
   EXPECT_NE(state_.find_deployed_adapter("A"), nullptr);
   EXPECT_NE(state_.find_object({"o", ""}), nullptr);
-  EXPECT_EQ(state_.disputed(), nullptr);
+  EXPECT_EQ(state_.disputed(), nullptr) << "no application still wants a name that it cannot have";
 }
 
 TEST_F(clashes, end_when_the_application_that_owns_the_name_is_removed) {
@@ -99,7 +99,7 @@ TEST_F(clashes, include_a_removed_group_that_a_template_still_uses) {
   EXPECT_EQ(state_.find_replica_group("base-group"), nullptr);
 }
 
-TEST_F(clashes, and_invalid_applications_can_be_repaired_by_an_update) {
+TEST_F(clashes, a_stored_application_with_an_undefined_variable_is_repaired_by_an_update_that_defines_it) {
   apply_logged(templated_application("app", "${missing}"));
   EXPECT_TRUE(problem_of("app").ends_with("undefined variable `missing'"));
   auto repair = std::make_shared<IceGrid::ApplicationUpdateDescriptor>();

@@ -83,6 +83,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
   void deliver(context& self, const delivery& delivery);
+  /// Tells the sender of a `path_question` which actor lives at the local path that it asks about.
   void answer_path_question(const delivery& question);
   void set_watched(context& self, const local_watch& request);
   /// Reports changes of members and registrations to `cluster::node` handles, observers and subscribers. Fails the
@@ -96,6 +97,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// this actor system had before it joined again.
   void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool is_inherited);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
+  /// Updates `node_state::routes`, where threads that send to another member look up its address and reachability.
   void update_routes(const member_snapshot& snapshot);
   void report_lost(const lost_message& message) const;
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.

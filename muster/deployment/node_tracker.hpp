@@ -23,9 +23,9 @@ class node_tracker final : private node_sessions::observer {
 
   /// Takes this replica's current state. This is cheap unless applications have changed.
   ///
-  /// The tracker waits for the nodes to carry out a change, and then lets them delete the data of removed servers. It
-  /// does so only for changes that this replica has committed itself: the replica must be a master that accepts changes
-  /// in both the previous and the current state, with the same term.
+  /// If this replica has itself committed a change of applications since the previous call, a *rollout* begins: the
+  /// tracker follows the nodes as they carry out the change, and then lets them delete the data of removed servers. A
+  /// change counts as this replica's own if both calls show a master that accepts changes, in the same term.
   void handle_replica_state(replica_state current, instant now);
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);

@@ -43,7 +43,7 @@ struct counters {
   std::uint64_t suspicions{0};   ///< how often this participant has raised a suspicion against a member
   std::uint64_t refutations{0};  ///< how often this participant has refuted a suspicion of itself
   std::uint64_t tables_sent{0};  ///< messages that carried all or a part of the member table
-  std::uint64_t pauses{0};       ///< how often this process was paused
+  std::uint64_t pauses{0};       ///< how often a timer was so late that this process must have been suspended
 };
 
 /// A copy of the participant's figures, cheap enough to make for every request for metrics.

@@ -7,7 +7,8 @@ namespace {
 
 using node_protocol::server_state;
 
-// Empty if the server is as desired.
+// Empty if the server is as desired. `setting` is the value of the server's property "Setting", which the simulation
+// changes to test updates of properties.
 std::string_view problem_of(const node_protocol::server_status& status, const desired_server& desired,
                             const machine& host) {
   const auto files = host.directories().find(status.id);
