@@ -86,7 +86,8 @@ bool activations::try_adapter(search& pending_search, const std::string& adapter
   if (startability == locator::startability::none) return false;
   if (startability == locator::startability::awaited) {
     if (shared_.now - pending_search.start_time >= shared_.settings.arrival_timeout) return false;
-    // The adapter's node is about to report. Any earlier attempt ended with the node's old session, so allow a new one.
+    // Keep waiting: the adapter's node is expected to report its servers soon, in a new session. Any earlier
+    // activation ended with the node's old session, so allow a new one.
     pending_search.tried_adapters.erase(adapter);
     return true;
   }

@@ -22,7 +22,10 @@ namespace muster::membership {
 /// that exclude the rival win our count. The rival may serve only while the voters that support it win its own count.
 /// We and the rival cannot both win, even if our member tables differ; docs/protocols/membership.md has the proof.
 ///
-/// Internal to this folder. All times include pauses of the process.
+/// The side with more votes wins a count; `outvotes` decides whose votes count. In a tie, the voter with the lowest
+/// address decides.
+///
+/// Internal to this folder. The clock behind `now` must keep running while the process is paused, so that votes expire.
 class vote_ledger {
  public:
   /// A fact that our ping tells a voter about a third member, the subject. The voter confirms it by answering.
@@ -52,13 +55,14 @@ class vote_ledger {
   /// The statements for the next ping to a member, least recently confirmed first.
   [[nodiscard]] std::vector<statement> statements_for(const member& receiver, instant now) const;
   /// Call this for each message that can carry gossip. From then on, `to` may know any member that is now in our table.
+  /// In our count against `to`, we ignore a vote against us if we added the voter after the last such message.
   void record_sent(const member& to, instant now);
   /// `mentioned` holds the keys of the current members that the ping names.
   void handle_ping(const member& from, std::span<const std::uint64_t> mentioned);
   /// `from` has answered a ping with these statements. The caller must first apply the answer's news to the table.
   void handle_confirmation(const member& from, std::span<const statement> statements, instant sent_at, instant now);
   void handle_support(const member& from, instant sent_at);
-  /// Whether a third member may still rely on our vote to exclude `from`.
+  /// True while our earlier vote to exclude `from` might still be valid in a third member's count.
   [[nodiscard]] bool must_withhold_support(const member& from, instant now) const;
 
   // --- decisions ---

@@ -60,6 +60,7 @@ TEST_F(an_any_listing, has_registrations_of_every_type_ordered_by_node_and_path)
   receptionist_.tell(register_{odd_key, odd});
   receptionist_.tell(register_{api_key, api});
   receptionist_.tell(register_{service_key<nameless_message>{"api-service"}, spawn<nameless_message>("plain")});
+  // An actor on the node n2 registers. With `vanished` set to true, it would deregister.
   directory_->report("api-service", "n2", "/user/x", /*vanished=*/false, /*type=*/"far.away");
   env_.run();
   const auto snapshot = receptionist_.lookup(untyped_api_key);
@@ -132,7 +133,7 @@ TEST_F(an_any_listing, answers_a_find_whose_key_has_no_message_type) {
   EXPECT_EQ(take_listings(), listings{{"/user/odd:test.odd"}});
   receptionist_.tell(find{untyped_api_key, actor_ref<any_listing>{}});
   env_.run();
-  EXPECT_EQ(receptionist_.counters().messages_without_use, 1U);
+  EXPECT_EQ(receptionist_.counters().messages_without_use, 1U) << "the second find has a null ref to answer to";
 }
 
 TEST_F(an_any_listing, is_not_the_answer_to_a_find_with_a_typed_key) {

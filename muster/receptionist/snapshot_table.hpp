@@ -103,7 +103,8 @@ class snapshot_table {
 
   mutable rcu_domain rcu_;
   std::atomic<table*> table_;
-  std::atomic<const unreachable_origins*> unreachable_{nullptr};  ///< owns one reference
+  /// The unreachable members; an *origin* is one incarnation of a cluster node. The pointer owns one reference.
+  std::atomic<const unreachable_origins*> unreachable_{nullptr};
   std::size_t key_count_{0};
 };
 

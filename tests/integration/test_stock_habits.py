@@ -104,6 +104,8 @@ class ConfigurationTest(StockAndMusterTest):
             "Ice.Default.Locator": f"{replica.grid.instance}/Locator:{replica.endpoint(free_port())}"})
 
     def test_a_new_master_does_not_take_the_instance_name_from_its_locator_even_at_its_second_start(self) -> None:
+        """The master uses the default name, "IceGrid". Muster starts twice, because a master with an existing database
+        may take the name from `Ice.Default.Locator`, as the promoted slave in the next test does."""
         for replica in (self.stock, self.ours, self.ours):
             self.log_in(self.start_without_instance_name(replica), "IceGrid")
             replica.stop()
