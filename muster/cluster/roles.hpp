@@ -18,7 +18,7 @@ struct meta_and_roles {
   friend bool operator==(const meta_and_roles&, const meta_and_roles&) = default;
 };
 
-/// Fails with `invalid_argument` unless the role is a name of up to 64 characters.
+/// Fails with `invalid_argument` unless the role consists of 1 to 64 ASCII letters, digits or any of `_-.:@`.
 [[nodiscard]] result<void> check_role(std::string_view role);
 /// Checks each role, and checks that the roles and the meta together fit in `membership::meta_bytes_max`.
 [[nodiscard]] result<void> check_roles(const meta_and_roles& unpacked);

@@ -63,12 +63,13 @@ TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects
   EXPECT_EQ(last_grid_state.nodes.find("n")->address, "address 2");
 }
 
-TEST_F(node_session, of_a_live_node_stays_and_a_rival_with_the_same_name_is_refused_with_that_nodes_address) {
+// A *rival* is another process that claims the name of a node that has a session.
+TEST_F(node_session, is_refused_to_a_rival_if_the_connected_node_still_answers) {
   connect("n");
   const auto rival = send_hello("n", /*incarnation=*/2);
   const auto reason = take<wire::refusal>(rival).at(0).reason;
   EXPECT_EQ(reason.code, errc::already_exists);
-  EXPECT_THAT(reason.message, HasSubstr("address 1"));
+  EXPECT_THAT(reason.message, HasSubstr("address 1")) << "the refusal names the address of the connected node";
   EXPECT_EQ(closed, std::set{rival});
 }
 
@@ -82,11 +83,12 @@ TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
   EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
 }
 
-TEST_F(node_session, goes_to_the_rival_after_two_seconds_despite_a_pong_to_an_earlier_ping) {
+TEST_F(node_session, goes_to_the_rival_after_two_seconds_if_the_node_does_not_answer_a_new_ping) {
   const auto old_link = connect("n");
   paused.insert(old_link);
   pass(1s);
   const auto rival = send_hello("n", /*incarnation=*/2);
+  // This pong answers the ping from before the rival appeared, so it does not prove that the node is still alive.
   send_from(old_link, wire::pong{});
   pass(1999ms);
   EXPECT_TRUE(inboxes[rival].empty());

@@ -28,6 +28,7 @@ claim participant::protocol::final_claim(const member& member, claim_state state
 
 void participant::protocol::ask_for_vote(slot index) {
   const auto& voter = table_.at(index);
+  // Unlike `now_`, `now_with_pauses_` includes the time in which this process was paused, so votes expire in a pause.
   majority_lease::vote_request request{.sequence = ++sequence_, .sent_at = now_with_pauses_, .is_ping = voter.knows_us};
   if (!request.is_ping) {
     // The voter may not know us yet and would then drop a ping, so ask with a `hello`.
@@ -43,6 +44,7 @@ void participant::protocol::ask_for_vote(slot index) {
                         .name = self_->name,
                         .incarnation = self_->incarnation,
                         .counter = table_.at(member_table::self).counter};
+  // If we consider the voter suspect or unreachable, `send` adds a claim that says so. Leave room for that claim.
   const auto accusation = accusation_of(index);
   std::size_t bytes_left = news_bytes_max() - encoded_bytes(own_claim) - (accusation ? encoded_bytes(*accusation) : 0);
   std::vector<claim> claims;
@@ -101,6 +103,7 @@ void participant::protocol::update_lease() {
   }
   const auto changes = majority_lease_->update(now_with_pauses_);
   if (changes.serves) out_.serves = changes.serves;
+  // A *silenced* member has certainly stopped serving, so its work may be taken over.
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
   if (changes.must_rejoin && is_staying) {
     request_rejoin(self_->incarnation, /*invited_by=*/{},

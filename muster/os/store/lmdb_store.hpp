@@ -92,6 +92,7 @@ class lmdb_store final : public replication::store {
   [[nodiscard]] result<void> detect_copy();
   [[nodiscard]] result<void> record_instance_name();
   [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
+  /// Warns if another program has put its own tables into the database, or if the file is on a network file system.
   void warn_if_shared_or_on_network();
   void warn(event warning, std::string_view message) const;
 
@@ -128,6 +129,7 @@ class lmdb_store final : public replication::store {
   std::uint64_t generation_;
   std::uint64_t own_last_transaction_ = 0;  ///< detects commits by other programs
   replacement replacement_;
+  /// Writing the replacement's rows failed. Its remaining steps are refused, so the snapshot must be sent again.
   bool is_replacement_lost_ = false;
   bool has_failed_ = false;
   bool is_copy_ = false;
