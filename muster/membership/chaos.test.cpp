@@ -42,6 +42,7 @@ class chaos {
     out.majority_delay = seconds{8};
     out.message_bytes_max = 1024 + net_.random().below(500);
     out.chunk_bytes_max = 2048;
+    // How long a removed member is remembered.
     out.removed_horizon = net_.random().chance(1, 4) ? minutes{3} : minutes{60};
     return out;
   }
@@ -105,6 +106,7 @@ class chaos {
   std::string report() {
     std::string out = "\ntruth: " + net_.truth(names_);
     for (const auto& name : names_) {
+      // `replaced` holds an error text if another running process had the same name.
       out += fmt::format("\n{}: {}", name,
                          is_running(name) ? net_.view(name) : net_.at(name).replaced.value_or("does not run"));
     }

@@ -46,6 +46,7 @@ class participant::protocol {
   [[nodiscard]] instant serves_until(instant now) const {
     return majority_lease_ ? majority_lease_->serves_until(now) : instant_never;
   }
+  /// The time until which at least `count` other members vote for this participant; see `participant::supported_until`.
   [[nodiscard]] instant supported_until(std::size_t count) const {
     return majority_lease_ && count != 0 ? majority_lease_->supported_until(count) : instant_never;
   }
@@ -90,7 +91,7 @@ class participant::protocol {
   /// One probe under way.
   struct probe {
     member_ptr target;
-    bool is_hello{false};          ///< the probe is a `hello`, which carries no claim
+    bool is_hello{false};          ///< sends `hello`, not `ping`, because the target may not know us yet
     bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
@@ -153,6 +154,7 @@ class participant::protocol {
   // --- claims.cpp ---
   void merge_claim(const claim& claim, claim_source source);
   void merge_about_self(const claim& claim, claim_source source);
+  /// Merges a *final* claim: one that says that a member has left or was removed.
   void merge_final(const claim& claim, claim_source source);
   void merge_about_member(slot index, const claim& claim, claim_source source);
   void merge_about_unknown(const claim& claim, claim_source source);
@@ -211,6 +213,7 @@ class participant::protocol {
   void send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose);
   void join_seeds();
   void compare_tables();
+  /// Replaces `options::sync_interval` as the wait for the next `compare_tables`, after a join or if tables differed.
   [[nodiscard]] duration short_sync_interval() const;
   void try_to_heal();
   void mark_joined();
@@ -222,6 +225,8 @@ class participant::protocol {
   void decide_majority();
   void reconsider_majority();
   [[nodiscard]] std::string_view lowest_address(bool reachable_only) const;
+  /// Ends this participant, and asks the driver for a new one with an incarnation higher than `above`. `invited_by` is
+  /// the address of the member that told us to rejoin, or empty.
   void request_rejoin(incarnation above, std::string_view invited_by, std::string reason);
   void end();
 
@@ -229,8 +234,9 @@ class participant::protocol {
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);
-  /// Records that `from` knows the members that its ping mentions. Returns corrections of the ping's outdated claims,
-  /// to be sent in the `ack`. The `ack` implicitly confirms all claims that it does not correct.
+  /// If a ping from A mentions member B, then A has B in its table. Records this in the `vote_ledger`, which counts B's
+  /// vote for us and against A only if A knows B. Returns corrections of the ping's outdated claims, to be sent in the
+  /// `ack`. The `ack` implicitly confirms all claims that it does not correct.
   [[nodiscard]] std::vector<claim> record_ping_and_list_corrections(const member& from, std::span<const claim> news);
   /// With keep_majority, the answer to a ping counts as a vote that `asker` may keep doing its work. Returns the
   /// claim that the answer must carry to deny this vote, or nothing if this participant may give the vote.
@@ -256,7 +262,7 @@ class participant::protocol {
   instant next_gossip_{instant_never};
   instant last_gossip_{instant::min()};
   instant next_challenge_{instant_never};
-  instant next_sync_{instant_never};
+  instant next_sync_{instant_never};  // when to call `compare_tables`
   instant next_heal_{instant_never};
   instant next_join_{instant_never};
   instant next_leave_{instant_never};

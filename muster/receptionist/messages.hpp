@@ -68,6 +68,7 @@ struct any_subscribe_rejected {
   std::size_t limit{0};
 };
 
+/// The object through which the receptionist, which does not know T, sends `listing<T>` and `subscribe_rejected<T>`.
 template <typename T>
 inline constexpr typed_sender<listing<T>, subscribe_rejected<T>> sender_of{};
 [[nodiscard]] const listing_sender& any_listing_sender() noexcept;

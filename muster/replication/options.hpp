@@ -64,8 +64,9 @@ struct options {
   duration retry_delay_max{std::chrono::seconds{5}};
   /// How often a master announces itself to other replicas and looks for other masters.
   duration announce_interval{std::chrono::seconds{10}};
-  /// The serials `history::acknowledged` and `history::replicated` are usually stored with the next commit. If no
-  /// commit comes within this delay, they are stored on their own.
+  /// A replica records up to which change callers may have been answered (`history::acknowledged`), and up to which
+  /// change another replica has a copy (`history::replicated`). It usually stores these two numbers with the next
+  /// commit. If no commit comes within this delay, it stores them on their own.
   duration idle_flush_delay{std::chrono::seconds{1}};
 
   /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged

@@ -18,6 +18,7 @@ class checker {
     instant deadline;
   };
 
+  /// Replaces the *offer*: the list of servers and objects that sessions can allocate.
   void handle_offer(const session::offer& new_offer);
   void handle_request(session::allocation_ticket ticket, const request& pending) { waiting_.emplace(ticket, pending); }
   /// Returns whether the table must accept the same release.
@@ -34,6 +35,8 @@ class checker {
   /// The states of the servers that have an object for this request.
   [[nodiscard]] std::set<session::availability> server_states_for(const request& pending) const;
   [[nodiscard]] std::set<session::session_id> holders_of(const session::offered_server& server) const;
+  /// Whether only one session at a time may hold objects of this server. If a new offer clears `server.is_exclusive`,
+  /// the server stays exclusive while its owner holds any of its objects.
   [[nodiscard]] bool is_exclusive(const session::offered_server& server) const;
   void update_owners();
 

@@ -13,14 +13,15 @@ namespace {
 /// Wraps the runnable of an alarm to keep it alive in the pool's queue. The wrapper deletes itself at the end of `run`.
 class due_alarm final : public runnable {
  public:
-  explicit due_alarm(std::shared_ptr<runnable> turn) : runnable{turn->turns()}, turn_{std::move(turn)} {}
+  explicit due_alarm(std::shared_ptr<runnable> wrapped)
+      : runnable{/*kind=*/wrapped->turns()}, wrapped_{std::move(wrapped)} {}
   void run() noexcept override {
     const std::unique_ptr<due_alarm> self{this};
-    turn_->run();
+    wrapped_->run();
   }
 
  private:
-  const std::shared_ptr<runnable> turn_;
+  const std::shared_ptr<runnable> wrapped_;
 };
 
 }  // namespace
