@@ -20,6 +20,7 @@ namespace muster::membership {
 /// empty queue frees its memory. Internal to this folder.
 class news_queue {
  public:
+  /// The stored form of a `claim`; messages.hpp explains `counter`, `accuser` and `ttl_s`.
   struct item {
     member_ptr member;
     claim_state state{};

@@ -46,7 +46,8 @@ class writer {
     const std::size_t begin_;
   };
 
-  /// Marks the content as invalid. The receiver rejects the message, and the sending node reports a dead letter.
+  /// Marks the content as invalid. The message is still sent, with a single 0 byte as its content. The receiver
+  /// rejects it and notifies the sending node, which reports a dead letter.
   void set_failed() noexcept { failed_ = true; }
   [[nodiscard]] bool failed() const noexcept { return failed_; }
   [[nodiscard]] const bytes& written() const noexcept { return out_; }

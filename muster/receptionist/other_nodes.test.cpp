@@ -46,7 +46,7 @@ TEST_F(other_nodes, receive_a_local_registration_before_it_is_acknowledged) {
 TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x");
+  cluster_->report("api-service", "n2", "/user/x");
   env_.run();
   EXPECT_EQ(paths_of(current_listing().refs), (paths{"n2/user/x", "/user/api"}));
   const auto remote = current_listing().refs[0];
@@ -58,19 +58,19 @@ TEST_F(other_nodes, are_listed_with_refs_of_their_actors) {
 TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not_in_refs) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x");
+  cluster_->report("api-service", "n2", "/user/x");
   env_.run();
   (void)subscriber_.take();
-  cluster_->tell("n2", reachability::state::unreachable);
+  cluster_->report("n2", reachability::state::unreachable);
   env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   const auto update = std::get<listing<api_message>>(subscriber_.take()[0]);
   EXPECT_EQ(paths_of(update.refs), paths{"/user/api"});
   EXPECT_EQ(paths_of(update.all_refs), (paths{"n2/user/x", "/user/api"}));
-  cluster_->tell("n2", reachability::state::unreachable);
+  cluster_->report("n2", reachability::state::unreachable);
   env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
-  cluster_->tell("n2", reachability::state::reachable);
+  cluster_->report("n2", reachability::state::reachable);
   env_.run();
   EXPECT_EQ(current_listing().refs.size(), 2U);
   EXPECT_EQ(subscriber_.messages().size(), 1U);
@@ -78,12 +78,12 @@ TEST_F(other_nodes, that_cannot_be_reached_have_their_actors_in_all_refs_but_not
 
 TEST_F(other_nodes, that_become_unreachable_and_reachable_before_the_receptionist_runs_cause_no_listing) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x");
+  cluster_->report("api-service", "n2", "/user/x");
   env_.run();
   (void)subscriber_.take();
   for (int i = 0; i < 100; ++i) {
-    cluster_->tell("n2", reachability::state::unreachable);
-    cluster_->tell("n2", reachability::state::reachable);
+    cluster_->report("n2", reachability::state::unreachable);
+    cluster_->report("n2", reachability::state::reachable);
   }
   env_.run();
   EXPECT_TRUE(subscriber_.messages().empty());
@@ -92,11 +92,11 @@ TEST_F(other_nodes, that_become_unreachable_and_reachable_before_the_receptionis
 TEST_F(other_nodes, that_are_removed_leave_a_smaller_listing) {
   receptionist_.tell(register_{api_key, api_.ref()});
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x");
+  cluster_->report("api-service", "n2", "/user/x");
   env_.run();
   (void)subscriber_.take();
-  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/true);
-  cluster_->tell("n2", reachability::state::gone);
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/true);
+  cluster_->report("n2", reachability::state::gone);
   env_.run();
   ASSERT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_EQ(paths_of(std::get<listing<api_message>>(subscriber_.messages()[0]).all_refs), paths{"/user/api"});
@@ -116,32 +116,32 @@ TEST_F(other_nodes, with_large_batches_do_not_delay_other_requests) {
   };
   const service_key<api_message> last_key{fmt::format("k{}", key_count - 1)};
   probe<listing<api_message>> asker{env_.system};
-  cluster_->tell(make_update(/*vanished=*/false));
+  cluster_->report(make_update(/*vanished=*/false));
   receptionist_.tell(find{last_key, asker.ref()});
   env_.run();
   EXPECT_EQ(receptionist_.lookup(last_key).all_refs.size(), 1U);
   // When a node leaves the cluster, the receptionist hides all of that node's registrations at once. This test avoids
   // that shortcut: n2 stays and keeps one registration, so its other registrations must be removed one by one.
-  cluster_->tell("k-stays", "n2", "/user/x");
-  cluster_->tell(make_update(/*vanished=*/true));
+  cluster_->report("k-stays", "n2", "/user/x");
+  cluster_->report(make_update(/*vanished=*/true));
   receptionist_.tell(find{last_key, asker.ref()});
   env_.run();
   EXPECT_TRUE(receptionist_.lookup(last_key).all_refs.empty());
   ASSERT_EQ(asker.messages().size(), 2U);
-  EXPECT_EQ(asker.messages()[0].all_refs.size(), 0U) << "the find was answered before all rows were added";
-  EXPECT_EQ(asker.messages()[1].all_refs.size(), 1U) << "the find was answered before all rows were removed";
+  EXPECT_EQ(asker.messages()[0].all_refs.size(), 0U) << "the find must not wait until all rows are added";
+  EXPECT_EQ(asker.messages()[1].all_refs.size(), 1U) << "the find must not wait until all rows are removed";
 }
 
 TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged_once) {
   probe<listing<api_message>> asker{env_.system};
-  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
-  cluster_->tell("api-service", "n2", "/user/y", /*vanished=*/false, "test.other");
-  cluster_->tell("api-service", "n3", "/user/z");
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
+  cluster_->report("api-service", "n2", "/user/y", /*vanished=*/false, "test.other");
+  cluster_->report("api-service", "n3", "/user/z");
   for (int i = 0; i < 3; ++i) receptionist_.tell(find{api_key, asker.ref()});
   env_.run();
   ASSERT_EQ(asker.messages().size(), 3U);
   EXPECT_EQ(paths_of(asker.messages()[0].all_refs), paths{"n3/user/z"});
-  cluster_->tell("api-service", "n3", "/user/w");
+  cluster_->report("api-service", "n3", "/user/w");
   env_.run();
   EXPECT_EQ(current_listing().refs.size(), 2U);
   EXPECT_EQ(env_.log.values("service_type_differs", "registered"), paths{"test.other"});
@@ -154,7 +154,7 @@ TEST_F(other_nodes, that_give_a_key_another_type_are_left_out_counted_and_logged
 
 TEST_F(other_nodes, whose_only_registration_has_another_type_are_counted_without_a_lookup) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
-  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
   env_.run();
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n2/user/x#5"});
@@ -180,24 +180,25 @@ TEST_F(other_nodes, that_register_another_type_cause_no_typed_listing) {
   EXPECT_EQ(receptionist_.counters().listings_told, 3U);
   receptionist_.tell(register_{api_key, api_.ref()});
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/false, "test.other");
   EXPECT_EQ(take_counts(), counts(0, 1)) << "a remote registration of another type";
-  cluster_->tell("n2", reachability::state::unreachable);
+  cluster_->report("n2", reachability::state::unreachable);
   EXPECT_EQ(take_counts(), counts(0, 1)) << "an actor of another type becomes unreachable";
-  cluster_->tell("api-service", "n3", "/user/y");
+  cluster_->report("api-service", "n3", "/user/y");
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->tell("n3", reachability::state::unreachable);
+  cluster_->report("n3", reachability::state::unreachable);
   EXPECT_EQ(take_counts(), counts(1, 1)) << "an actor of the subscribed type becomes unreachable";
   receptionist_.tell(deregister{api_key, other_type_actor});
   receptionist_.tell(deregister{api_key, api_.ref()});
   EXPECT_EQ(take_counts(), counts(1, 1));
-  cluster_->tell("api-service", "n3", "/user/y", /*vanished=*/true);
+  cluster_->report("api-service", "n3", "/user/y", /*vanished=*/true);
   EXPECT_EQ(take_counts(), counts(1, 1)) << "the last registration of the subscribed type is removed";
-  cluster_->tell("api-service", "n2", "/user/x", /*vanished=*/true, "test.other");
+  cluster_->report("api-service", "n2", "/user/x", /*vanished=*/true, "test.other");
   EXPECT_EQ(take_counts(), counts(0, 1)) << "the key's last registration is removed";
   EXPECT_EQ(receptionist_.counters().mismatched_types, 1U);
 }
 
+// A listing builds its refs on first access. The subscriber never accesses them, so each change should be cheap.
 TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unread_listings_expensive) {
   receptionist_.tell(subscribe{api_key, subscriber_.ref()});
   directory_update update;
@@ -208,12 +209,12 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
          {gossip::shared_text{fmt::format("/user/{}", i)}, /*incarnation=*/5, gossip::shared_text{"test.api"}},
          /*vanished=*/false});
   }
-  cluster_->tell(std::move(update));
+  cluster_->report(std::move(update));
   env_.run();
   const auto measure_changes = [&] {
     const std::clock_t start_time = std::clock();  // the CPU time of this process
     for (int i = 0; i < 100; ++i) {
-      cluster_->tell("api-service", "n3", "/user/x", /*vanished=*/i % 2 == 1);
+      cluster_->report("api-service", "n3", "/user/x", /*vanished=*/i % 2 == 1);
       env_.run();
     }
     EXPECT_EQ(subscriber_.take().size(), 100U);
@@ -221,7 +222,7 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
   };
   (void)subscriber_.take();
   const auto one_type_cost = measure_changes();
-  cluster_->tell("api-service", "n1", "/user/odd", /*vanished=*/false, "test.other");
+  cluster_->report("api-service", "n1", "/user/odd", /*vanished=*/false, "test.other");
   env_.run();
   (void)subscriber_.take();
   EXPECT_EQ(env_.log.values("service_type_differs", "first_left_out"), paths{"n1/user/odd#5"});
@@ -231,7 +232,7 @@ TEST_F(other_nodes, that_mix_types_under_a_key_with_many_actors_do_not_make_unre
 }
 
 TEST_F(other_nodes, have_their_actors_left_out_if_the_message_type_has_no_name) {
-  cluster_->tell("unnamed", "n2", "/user/x", /*vanished=*/false, /*type=*/"");
+  cluster_->report("unnamed", "n2", "/user/x", /*vanished=*/false, /*type=*/"");
   const auto local = env_.system.spawn<unnamed_message>("u", [](const unnamed_message&) {});
   const service_key<unnamed_message> key{"unnamed"};
   receptionist_.tell(register_{key, local});
@@ -260,7 +261,7 @@ TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds
   (void)subscriber_.take();
   const gossip::entry entry{gossip::shared_text{"/user/api"}, api_.ref().address().incarnation.value(),
                             gossip::shared_text{api_message::message_name}};
-  cluster_->tell({{}, {}, /*refused=*/{{{api_key.text(), entry}, "the cluster has too many registrations"}}});
+  cluster_->report({{}, {}, /*refused=*/{{{api_key.text(), entry}, "the cluster has too many registrations"}}});
   env_.run();
   EXPECT_EQ(subscriber_.messages().size(), 1U);
   EXPECT_TRUE(current_listing().refs.empty());
@@ -268,7 +269,7 @@ TEST_F(other_nodes, cause_an_accepted_registration_to_be_withdrawn_if_it_exceeds
   EXPECT_EQ(receptionist_.counters().refused, 1U);
 }
 
-TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_a_registration) {
+TEST_F(other_nodes, a_directory_commit_that_throws_does_not_stop_the_receptionist_or_lose_a_registration) {
   probe<outcome> answers{env_.system};
   cluster_->fails_commit = true;
   receptionist_.tell(register_{api_key, api_.ref(), answers.ref()});
@@ -281,8 +282,9 @@ TEST_F(other_nodes, whose_directory_throws_do_not_stop_the_receptionist_or_lose_
 }
 
 TEST_F(other_nodes, cannot_be_sent_a_message_without_a_route) {
-  cluster_->tell("api-service", "n2", "/user/x");
+  cluster_->report("api-service", "n2", "/user/x");
   env_.run();
+  // A `remote_route` carries messages to other nodes. This test's actor system has none.
   current_listing().refs[0].tell(api_message{1});
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unreachable), 1U);
 }
@@ -327,7 +329,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
       case 4: receptionist.tell(find{api_key, subscribers[i]->ref()}); break;
       case 5:
         has_remote = random.chance(1, 2);
-        cluster->tell("api-service", "n2", "/user/x", /*vanished=*/!has_remote);
+        cluster->report("api-service", "n2", "/user/x", /*vanished=*/!has_remote);
         break;
       case 6: receptionist.tell(register_{api_key, actor_ref<api_message>{}}); break;
       default:
@@ -344,7 +346,7 @@ RC_GTEST_PROP(receptionist_in_any_order_of_turns, loses_nothing, (std::uint64_t 
   RC_ASSERT(receptionist.counters().failures == 0U);
   // After one more change, each actor that is still subscribed must receive the current listing.
   for (const auto& subscriber : subscribers) (void)subscriber->take();
-  cluster->tell("api-service", "n3", "/user/y");
+  cluster->report("api-service", "n3", "/user/y");
   env.run();
   std::size_t subscribed = 0;
   for (const auto& subscriber : subscribers) {

@@ -310,8 +310,9 @@ void checker::check_reachability(view& state, const cluster::node_core& core, co
   for (const auto& [name, member] : state.members) {
     const bool is_reported_unreachable =
         core.reported_unreachable().contains({name, node_incarnation{member.incarnation}});
-    // With `keep_majority`, a node that cannot be sure of a majority stops serving, and lists all other members as
-    // unreachable. Those members keep listing it as reachable until it has certainly stopped serving.
+    // Listings normally show a member as unreachable exactly if it is. `keep_majority` adds two exceptions:
+    // - If this node has stopped serving, its listings show all other members as unreachable.
+    // - Otherwise they show an unreachable member as reachable until that member has certainly stopped serving.
     require(is_reported_unreachable
                 ? !core.serves() || !member.is_reachable
                 : core.serves() && (member.is_reachable || settings_.node_options.membership.keep_majority),

@@ -67,6 +67,7 @@ void workload::make_random_call(node_index index) {
   } else if (is_drawn(weights.unwatch)) {
     run_.at(index).unwatch();
   } else {
+    // Each machine has `watchable` extra actors for other nodes to watch. Stop one of them.
     run_.at(index).stop_watchable(random.below(run_.settings().watchable));
   }
 }

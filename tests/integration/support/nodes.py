@@ -209,7 +209,7 @@ class NodeGrid(Grid):
         return file.read_text().splitlines() if file.exists() else []
 
     def open_gate(self, server: str) -> None:
-        """Releases a test server that waits for the file `descriptors.GATE`."""
+        """Creates the file that this test server waits for. `GATE` in descriptors.py is the path of that file."""
         (self.scratch / f"{server}.gate").touch()
 
     def close(self) -> None:
