@@ -12,7 +12,7 @@
 /// For tests: proxies with tcp endpoints on host "h" that differ only in their ports.
 namespace muster::locator::testing {
 
-/// Makes `category/name:tcp -h h -p <port>`, with one endpoint per port. `version` is the server's newest encoding.
+/// Makes `category/name -e <version>:tcp -h h -p <port>`, with one endpoint per port.
 inline catalog::encoded_proxy direct(catalog::identity_view id, std::initializer_list<int> ports,
                                      encoding version = encoding::v1_1) {
   descriptor::proxy_options options;

@@ -103,7 +103,9 @@ void participant::protocol::merge_about_member(slot index, const claim& claim, c
   const auto& entry = table_.at(index);
   if (claim.counter < entry.counter || (claim.counter == entry.counter && claim.state < entry.state)) {
     if (majority_lease_ && source == claim_source::news && claim.state == claim_state::unreachable) {
-      announce(index);  // the claim is outdated; tell the sender before it takes over the member's work
+      // The claim is outdated, so gossip the newer state. Otherwise the sender may conclude that the member has stopped
+      // serving, and take over its work, such as a singleton.
+      announce(index);
     }
     return;
   }
@@ -292,6 +294,7 @@ void participant::protocol::remove(slot index, claim_state state) {
   mark_changed();
   emit(state == claim_state::left ? event_kind::left : event_kind::removed, member);
   if (state == claim_state::removed) {
+    // The member may still be alive behind a partition. Remember it, so that `try_to_heal` can contact its address.
     if (former_members_.size() < options_.former_addresses_max) {
       former_members_.push_back(member);
     } else {

@@ -29,6 +29,7 @@ class a_key_snapshot : public ::testing::Test {
     for (std::uint64_t i = 0; i < count; ++i) edits.push_back({row_of(i * 2), /*is_removal=*/false});
     return edited(nullptr, edits);
   }
+  /// Counts the chunks of rows that both snapshots point to. A snapshot's `items()` are its chunks.
   [[nodiscard]] static std::size_t shared_chunks(const snapshot_ptr& a, const snapshot_ptr& b) {
     std::set<chunk_ptr> chunks_of_a;
     chunks_of_a.insert(a->items().begin(), a->items().end());
@@ -118,7 +119,7 @@ TEST_F(a_key_snapshot, knows_whether_its_rows_are_of_one_type) {
   EXPECT_TRUE(two_types->is_mixed());
   EXPECT_FALSE(edited(two_types, {{row_of(333, "other"), /*is_removal=*/true}})->is_mixed());
   EXPECT_TRUE(edited(nullptr, {{row_of(1, ""), /*is_removal=*/false}})->is_mixed())
-      << "a remote unnamed type matches no type";
+      << "another node's row with an empty type name has an unknown type, which counts as mixed";
 }
 
 TEST_F(a_key_snapshot, caches_one_view_of_each_kind) {

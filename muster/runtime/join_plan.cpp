@@ -122,8 +122,9 @@ void read_settings(property_reader& reader, options& node, ice::cluster_transpor
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
 }
 
-/// Chooses the node's name. `process.node` defaults to the actor system's name. That default is not used, because all
-/// copies of a program share it. With TLS no name is generated, because it would not match the certificate.
+/// Chooses the node's name: `configured_name`, else the actor system's node name, else a generated "<host>-<suffix>".
+/// The actor system's node name is skipped if it equals the system's name, its default, which all copies of a program
+/// share. With TLS no name is generated, because it would not match the certificate.
 result<std::string> choose_node_name(std::string configured_name, bool is_encrypted, const joining_process& process) {
   if (!configured_name.empty()) return configured_name;
   if (process.node != process.system) return process.node;
@@ -177,7 +178,7 @@ result<void> check_dependent_settings(const options& node) {
 
 result<join_plan> plan_join(join_options settings, const joining_process& process) {
   join_plan out;
-  out.node = std::move(settings.more);
+  out.node = std::move(settings.more);  // the base values; properties and the other fields of `settings` override them
   out.transport_options.now = os::now;
 
   property_reader properties{settings.properties};

@@ -21,7 +21,7 @@ enum class sabotage : std::uint8_t {
   raises_the_dead,         ///< a registration of a removed member is listed again
   invents_registrations,   ///< a registration that nobody made is listed
   forgets_withdrawals,     ///< now and then a deregistration never reaches the cluster
-  skips_versions,          ///< now and then a deregistration never reaches the receptionist
+  skips_versions,          ///< like `loses_changes` (each change is a version), but only for deregistrations
   repeats_listings,        ///< a subscriber gets the same listing twice
   withholds_listings,      ///< a subscriber is not notified of a change
   reverses_news,           ///< the receptionist gets two updates in the wrong order
@@ -130,9 +130,10 @@ struct scenario {
 [[nodiscard]] std::string name_of(node_index index);
 /// The inverse of `name_of`. Empty for other names.
 [[nodiscard]] std::optional<node_index> index_of_name(std::string_view name);
-/// These return a host's address and the host's name in the trace. A *host* is a place in the network. Machine n (a
-/// simulated node) starts on host n, and keeps its own name when it moves to another host.
+/// The network address of a host. A *host* is a place in the network. Machine n (a simulated node) starts on host n,
+/// and keeps its own name when it moves to another host.
 [[nodiscard]] std::string address_of(node_index host);
+/// The name of a host in the trace, such as "h2".
 [[nodiscard]] std::string host_name_of(node_index host);
 /// The inverse of `address_of`.
 [[nodiscard]] node_index index_of_address(std::string_view address);

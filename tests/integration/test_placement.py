@@ -18,7 +18,7 @@ def start_serving(members: list[Member], timeout_ms: int) -> None:
     """Tells each member to host the singleton and entities, and to keep sending them requests with this timeout."""
     for member in members:
         member.do(f"host {timeout_ms}")
-        member.do("load placed")
+        member.do("load placed")  # keeps repeating the request named "placed", which the command "host" defines
 
 
 def wait_served(members: list[Member]) -> None:
@@ -120,11 +120,12 @@ class LosslessTest(PlacementTest):
         start_serving(members, timeout_ms=25_000)
         wait_served(members)
         members[0].quit()
+        # The singleton registers under the key "leader".
         wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],
                    "the released node lists the singleton on B")
         members[1].do("rest")
         self.assertEqual(members[1].failures(), [])
-        self.assertNotIn("offence", old_node.errors())
+        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
 
 
 if __name__ == "__main__":

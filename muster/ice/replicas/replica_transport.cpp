@@ -273,7 +273,7 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
     return;
   }
   if (const auto* refusal = std::get_if<replication::refused>(&**message)) log_refused_question(*link, *refusal);
-  pending_question answered;  // outlives the lock, because the destructor of its round takes the same mutex
+  pending_question answered;  // outlives the lock, because `~discovery_round` takes the same mutex
   const bool is_answer = std::holds_alternative<replication::description>(**message);
   service_->handle_message(link->id(), std::move(**message));
   if (!is_answer) return;
