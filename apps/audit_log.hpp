@@ -19,7 +19,8 @@ namespace muster::apps {
 /// counted and dropped, and the replica continues. Only the replica's strand uses this object.
 class audit_log {
  public:
-  /// `log` is the daemon's ordinary log, not the event log. It gets an error when writing begins to fail.
+  /// The records go to `files`. Despite the name of its type, `log` is the daemon's ordinary log. It gets an error when
+  /// writing to `files` begins to fail.
   audit_log(os::event_file_writer files, event_log& log, metrics::registry_metrics& metrics)
       : files_{std::move(files)}, log_{log}, metrics_{metrics} {}
 

@@ -22,8 +22,8 @@ namespace muster::cluster {
 
 class node;
 
-/// A node's observers, subscribers and tenants (the actors that run singletons and entities; see tenant.hpp). If the
-/// actor system joins a cluster again, its new node takes them over.
+/// A node's observers of registrations, its subscribers to membership changes, and its tenants (the actors that run
+/// singletons and entities; see tenant.hpp). If the actor system joins a cluster again, its new node takes them over.
 struct node_listeners {
   std::vector<std::shared_ptr<registration_observer>> observers;
   std::vector<actor_ref<member_news>> subscribers;
@@ -46,8 +46,8 @@ struct node_state {
   std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
-  std::size_t waiting_bytes_max{0};
-  std::size_t arrived_bytes_max{0};
+  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member (`peer_route::waiting_bytes`)
+  std::size_t arrived_bytes_max{0};  ///< limits the incoming frames (`arrived_bytes` and `urgent` together)
 
   /// Inputs that bypass the mailbox, in arrival order. `has_urgent` is set when one is added.
   struct urgent_inputs {
@@ -63,7 +63,9 @@ struct node_state {
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
   actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
   actor_kernel::guarded<node_listeners> listeners;  ///< filled when the node stops, for the next join
-  std::weak_ptr<node> handle;                       ///< only for `try_join`, which reuses it on the next join
+  /// The object that `try_join` returned. If it still exists when the actor system joins again, `try_join` gives it the
+  /// new state and returns it again.
+  std::weak_ptr<node> handle;
   /// The size of the incoming frames that wait in the mailbox of the node's actor.
   const std::shared_ptr<std::atomic<std::size_t>> arrived_bytes{std::make_shared<std::atomic<std::size_t>>(0)};
   /// If this node was forced to leave: how many members the cluster had. If the actor system joins again, its new node

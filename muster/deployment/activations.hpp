@@ -20,6 +20,7 @@ class activations {
   void activate(const std::string& adapter);
   /// Adds the caller to the search for `id`, the id of an adapter or replica group. Begins the search if there is none.
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
+  /// Ends the activation of `adapter`. `outcome` is the result of the `activate_adapter` request to its node.
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
   /// Ends each search that has found an active adapter or has no adapter left to try, and starts activations for the
   /// other searches. The callers of an ended search learn only that the wait is over, not whether an adapter is active.
@@ -38,7 +39,9 @@ class activations {
   struct search {
     locator::activation_candidates candidates;
     instant start_time{};
-    instant doubled_at{};  ///< when `candidates.concurrency` last doubled
+    /// The search activates `candidates.concurrency` adapters at once. That number doubles at intervals, so that a
+    /// server that hangs does not block the callers. This is the time of the last doubling, or else `start_time`.
+    instant doubled_at{};
     name_set tried_adapters{};
     std::vector<ticket> callers{};
   };

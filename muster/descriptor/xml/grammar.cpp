@@ -42,6 +42,8 @@ struct element_kind {
   allowed_place place;
 };
 
+// `context.communicator` is the enclosing <server>, <icebox> or <service>. `context.description` is where the text of a
+// <description> would be stored; it is set everywhere inside an <application>.
 constexpr auto element_kinds = std::to_array<element_kind>({
     {"adapter",
      rules::adapter,

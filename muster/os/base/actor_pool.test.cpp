@@ -171,6 +171,7 @@ TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
 TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all_allow_it) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
+  // `tellers_help = false` forbids the pool to run a turn on the sender's thread.
   actor_system other{"other", {.runs_on = actor_pool::make({.threads = 2, .tellers_help = false}).value()}};
   const auto user_actor = system.spawn<inline_message>(brief_options, report_thread);
   const auto not_brief = system.spawn_system<inline_message>("long", report_thread);
@@ -184,7 +185,7 @@ TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all
   }
 }
 
-TEST(actor_pool, runs_no_user_actor_on_the_senders_thread) {
+TEST(actor_pool, runs_no_user_actor_on_the_senders_thread_even_if_a_system_actor_forwards_to_it) {
   constexpr int attempts = 200;
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   const auto user_actor = system.spawn<inline_message>(brief_options, report_thread);
@@ -248,7 +249,8 @@ TEST(actor_pool, keeps_order_and_one_turn_at_a_time_when_turns_run_on_senders_th
       threads.emplace_back([&target, sender] {
         for (int i = 0; i < per_sender; ++i) {
           target.tell({sender, i});
-          // Pause now and then, because the pool runs the receiver on this thread only after a pause between sends.
+          // Messages sent less than 15 microseconds apart (`send_pause_min`) go to the pool's threads. So pause now and
+          // then, to let some turns run on this thread.
           const auto pause_end = std::chrono::steady_clock::now() + std::chrono::microseconds{i % 64 == 0 ? 30 : 0};
           while (std::chrono::steady_clock::now() < pause_end) {
           }

@@ -12,7 +12,7 @@
 
 namespace muster::os {
 
-class turn_threads;
+class turn_threads;  // the threads of the pool that run actors
 
 /// The housekeeping thread of an `actor_pool`. It runs no actors. `wake_at` sets an *alarm*: a deadline with a
 /// runnable. When the deadline comes, this thread passes the runnable to the pool's other threads. It also calls
