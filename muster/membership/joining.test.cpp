@@ -86,7 +86,7 @@ TEST(joining, a_node_recognises_an_alias_of_its_own_address) {
   participant->handle_tick(now);
   effects = participant->poll_ready(now);
   EXPECT_TRUE(effects.joined);
-  EXPECT_TRUE(effects.messages.empty()) << "it is not asked again";
+  EXPECT_TRUE(effects.messages.empty()) << "the node sends no second hello to its own alias";
 }
 
 TEST(joining, a_seed_that_starts_late_is_found) {
@@ -147,6 +147,7 @@ TEST(joining, a_seed_of_another_cluster_refuses_the_join_with_an_explanation) {
   EXPECT_FALSE(net.at("b").joined);
   ASSERT_EQ(net.at("b").refusals.size(), 1U);
   EXPECT_EQ(net.at("b").refusals[0].reason, refusal::other_cluster);
+  // In the test network, node a has the address "at-a".
   EXPECT_EQ(net.at("b").refusals[0].message,
             "the process at at-a belongs to the cluster 'bank', and this one to 'shop': correct the seeds or the "
             "cluster's name");

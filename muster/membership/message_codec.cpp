@@ -261,6 +261,7 @@ void put(byte_writer& out, const records& part) {
   out.u8(part.is_last ? 1 : 0);
   out.u8(part.bucket_count);
   if (part.bucket_count != 0) {
+    // The two halves of a 128-bit mask, with a bit set for each bucket that the sender wants.
     out.u64(part.wanted_low);
     out.u64(part.wanted_high);
   }
@@ -284,6 +285,7 @@ records get_records(byte_reader& in) {
 kind kind_of(const removed_notice&) { return kind::removed_notice; }
 void put(byte_writer& out, const removed_notice& notice) {
   put(out, notice.sender);
+  // The sender's side of a network partition: how many members it reaches, and the lowest address among them.
   out.size(notice.side_size);
   out.string(notice.side_lowest);
   out.u8(notice.is_answer ? 1 : 0);
@@ -335,7 +337,7 @@ bytes encode(const message& message) {
         out.u8(static_cast<std::uint8_t>(message_kind));
         out.string(message.from.name);
         out.u64(message.from.incarnation.value());
-        out.u64(message.from.to.value());
+        out.u64(message.from.to.value());  // `from` is the whole header; `to` is the receiver's incarnation
         put(out, content);
         if (carries_news(message_kind)) put(out, message.news);
       },

@@ -122,6 +122,7 @@ TEST(slice_type, is_sendable) {
   EXPECT_TRUE(sendable<MusterTest::House>) << "it has instances of classes";
   EXPECT_TRUE(sendable<std::shared_ptr<MusterTest::Room>>);
   EXPECT_TRUE(sendable<std::shared_ptr<MusterTest::GatePrx>>);
+  // This file gives these two no `message_name`, which `sendable` requires. They can still be members of a message.
   EXPECT_TRUE(serialisable<std::shared_ptr<Ice::ObjectPrx>>);
   EXPECT_TRUE(serialisable<std::shared_ptr<Ice::Value>>);
 }
@@ -138,7 +139,7 @@ TEST(slice_type, is_not_serialisable_unless_it_is_a_struct_a_proxy_or_a_class_po
 
 TEST(null_proxy_in_a_message, is_encoded_as_by_ice_and_needs_no_communicator) {
   using proxy = std::shared_ptr<MusterTest::GatePrx>;
-  EXPECT_EQ(hex(encode_message(proxy{})), "01 02 00 00") << "a block with an empty identity";
+  EXPECT_EQ(hex(encode_message(proxy{})), "01 02 00 00") << "the version, a size, and an empty identity";
   const auto decoded = decode_message<proxy>(from_hex("01 02 00 00"));
   ASSERT_TRUE(decoded);
   EXPECT_EQ(*decoded, nullptr);

@@ -37,7 +37,7 @@ actor_ref<visit> spawn_visitor(actor_system& system) {
     report += ", " + hall->name + ", " + room->name;
     if (std::dynamic_pointer_cast<MusterTest::Hall>(hall) != nullptr) report += ", a hall";
     if (room == received.house.second) report += ", the same room";
-    if (room->next.at(0) == hall) report += ", round";
+    if (room->next.at(0) == hall) report += ", a cycle";
     room->next.clear();  // breaks the cycle, which would leak
     received.answer_to.tell(report);
   });
@@ -77,9 +77,9 @@ class visits : public ::testing::Test {
 };
 
 TEST_F(visits, carry_a_callable_proxy_and_a_cyclic_graph_of_instances) {
-  EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});
+  EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, a cycle"});
   EXPECT_EQ(gate_server_.opened(), 1);
-  EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, round"});
+  EXPECT_EQ(visit_from_b(), result<std::string>{"open, hall, room, a hall, the same room, a cycle"});
   EXPECT_EQ(gate_server_.opened(), 2);
 }
 

@@ -7,7 +7,8 @@ namespace muster::sim::programs {
 
 void process_executor::execute(runnable& work) {
   // Sometimes delay user code by up to 20 ms, which is much longer than the usual latency of the simulated network.
-  const bool is_late = work.turns() != turn_kind::system && random_.chance(1, 10);
+  const bool is_user_code = work.turns() != turn_kind::system;
+  const bool is_late = is_user_code && random_.chance(1, 10);
   const std::chrono::microseconds delay{random_.below(is_late ? 20'000 : 100)};
   clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { is_paused() ? execute(work) : work.run(); });
 }

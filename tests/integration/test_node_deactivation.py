@@ -1,6 +1,7 @@
 """How servers and nodes stop, and what happens to the servers of a killed node.
 
 A server with `Test.StartGate` or `Test.StopGate` pauses in its start or stop until the test calls `open_gate`.
+`assert_duration()` without arguments checks that its block ends promptly, within `IMMEDIATE_S` seconds.
 """
 
 import signal

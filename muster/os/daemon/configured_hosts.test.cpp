@@ -31,7 +31,7 @@ TEST(configured_hosts, are_addresses_and_names_of_this_machine) {
 }
 
 // "nowhere..invalid" is not a valid name, so no name server is asked for it.
-TEST(configured_hosts, that_are_unknown_are_refused_with_their_property) {
+TEST(configured_hosts, that_are_unknown_are_refused_with_an_error_that_names_the_property) {
   auto settings = valid_settings();
   settings.endpoints.server = "tcp -h 127.0.0.1:tcp -h nowhere..invalid";
   EXPECT_THAT(refusal_of(settings),
