@@ -17,13 +17,15 @@ struct work {
   std::uint64_t number{0};
 };
 
-/// The command-line options of a node that is started with `--peer`.
+/// The options of one node. The benchmark starts a node in another process by running itself with `--peer NAME`. That
+/// process reads these options from its command line.
 struct muster_node_options {
   std::string name;
   std::string listen;              ///< if empty, the node runs without a cluster
   std::vector<std::string> seeds;  ///< endpoints of other nodes
   bool keep_majority{false};
   bool should_spin{false};  ///< whether an idle thread of the actor pool spins for `spin_time` before it sleeps
+  /// With `keep_majority`: how long members must be unreachable before the smaller side of a partition leaves.
   static constexpr std::chrono::seconds majority_delay{2};
   static constexpr std::chrono::milliseconds spin_time{1};
 };

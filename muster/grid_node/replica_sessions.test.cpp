@@ -60,8 +60,10 @@ TEST(sessions, a_node_whose_name_is_taken_stops_only_if_it_has_no_servers_yet) {
   test_node running_node;
   running_node.run_server(test_plan());
   running_node.receive(name_taken);
-  EXPECT_EQ(running_node.take_steps(), "");
+  EXPECT_EQ(running_node.take_steps(), "") << "the node must not begin to stop its server";
 }
+
+// The *source* is the replica that tells the node which servers to run.
 
 TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_lost_master) {
   test_node node;

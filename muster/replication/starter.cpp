@@ -28,7 +28,7 @@ void starter::start(instant now) {
       new_meta_.history.terms = *std::move(new_meta_.previous_terms);
     }
     new_meta_.previous_terms.reset();
-    new_meta_.abandoned.reset();
+    new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
     new_meta_.last_role = role::slave;
   }
   stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
@@ -86,7 +86,7 @@ void starter::decide_start_as_master() {
   }
   if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
     // A read-only start does not change the role of the database. If a new term is needed, the next start without
-    // --readonly begins it.
+    // --readonly begins it. `storing_role` is the last phase of every start, even if there is nothing to store.
     shared_.phase = phase::storing_role;
     stage_ = stage::done;
     return;

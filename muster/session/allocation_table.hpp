@@ -105,7 +105,8 @@ class allocation_table {
   /// The requests for one target, and the objects that they may get.
   struct queue {
     std::vector<object_state*> candidates;
-    bool is_enabled{false};  ///< only for a type: some server with an object of this type is not disabled
+    /// Used only if the target is a type. False if all servers that have an object of this type are disabled.
+    bool is_enabled{false};
     std::set<allocation_ticket> tickets;
     std::set<std::pair<session_id, allocation_ticket>> by_session;
 

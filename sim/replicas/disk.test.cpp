@@ -17,6 +17,7 @@ replication::commit change_step(std::uint64_t number, std::uint8_t content) {
   return step;
 }
 
+/// A step that adds one row to the *replacement*: a received snapshot that will replace the content of the disk.
 replication::commit replacement_step(std::uint64_t key, bool begins) {
   replication::commit step;
   step.operation = kind::replacement_rows;
@@ -30,7 +31,7 @@ TEST(disk, a_commit_that_was_made_durable_survives_the_loss_of_power) {
   prng random{1};
   ASSERT_TRUE(storage.commit(change_step(/*number=*/1, /*content=*/7)));
   storage.settle();
-  EXPECT_FALSE(storage.crash(random));
+  EXPECT_FALSE(storage.crash(random)) << "no step was pending, so the crash cannot make one durable";
   EXPECT_EQ(storage.durable().meta, bytes{7});
   EXPECT_EQ(storage.durable().rows.size(), 1U);
   EXPECT_EQ(storage.durable().log.size(), 1U);

@@ -136,7 +136,7 @@ class ThreeNodesTest(unittest.TestCase):
         self.a.wait_listing("work", ["C/user/goes"])
         since = self.a.mark()
         start_us = now_us()
-        self.assertTrue(self.c.ask("leave", "left")["asked"])
+        self.assertTrue(self.c.ask("leave", "left")["asked"], "the node left on request and was not forced out")
         self.a.wait_listing("work", [], field="all_refs", since=since)
         left_event = self.a.wait_member("C", "left")
         self.assertLess(left_event["t_us"] - start_us, IMMEDIATE_S * 1e6)
@@ -254,7 +254,7 @@ class MembersTest(unittest.TestCase):
         c.wait_member("B", "removed")
         c.register("work", "meanwhile")
         b.resume()
-        b.wait_event("renamed")
+        b.wait_event("renamed")  # B has rejoined with the same name and a new incarnation.
         wait_all_reachable(*nodes)
         wait_same_listing("work", nodes, ["B/user/slow", "C/user/meanwhile"])
         self.assertNotEqual(old_ref["node_incarnation"], b.listing("work")["refs"][0]["node_incarnation"])

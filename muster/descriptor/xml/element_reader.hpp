@@ -32,6 +32,7 @@ class element_reader {
   /// Refuses attributes that were not asked for. `read_children` and `read_text` call this function.
   void check_attributes();
 
+  /// Runs the rule of each child element. `context` points to the descriptors that the children fill.
   void read_children(scope context);
   /// The content as text, with all its white space.
   [[nodiscard]] std::string read_text(scope context);
