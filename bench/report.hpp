@@ -42,8 +42,8 @@ inline constexpr auto absolute = target::kind::absolute;
 /// One row of the result table. If a measurement is repeated, `stock[n]` and `muster[n]` come from the same
 /// repetition. A column that was not measured stays empty.
 struct row {
-  std::string measurement;
-  std::string label;
+  std::string measurement;  ///< the short name of the measurement, such as "failover"; several rows may share it
+  std::string label;        ///< what this row shows, such as "master killed: longest time between two answers"
   std::string unit;
   std::vector<double> stock{};
   std::vector<double> muster{};

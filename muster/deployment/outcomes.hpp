@@ -22,6 +22,8 @@ struct request_failure {
   error cause{};
 };
 
+/// The outcome of any request to a node. The value is `std::monostate` unless the request reads a file or calls an
+/// admin facet.
 using request_outcome = tl::expected<node_protocol::inspection_result, request_failure>;
 
 /// How the nodes have carried out a change of applications. A node that was already down is in neither list: it gets

@@ -14,6 +14,7 @@ namespace muster::membership {
 class suspicion {
  public:
   /// `member_count` is the size of the cluster. If no other member could confirm, the minimum timeout applies.
+  /// An accuser is identified by its `incarnation`, the id of one run of a process.
   suspicion(const options& options, std::size_t member_count, incarnation first_accuser, instant now);
 
   /// Records that the member `accuser` shares the suspicion. Returns true if this shortens the timeout; the

@@ -108,9 +108,9 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
   if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
     // Send slaves the whole updated descriptor instead of the update, because a slave that runs an earlier version of
     // Muster might merge the update differently.
-    auto sync_change = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
-    if (!sync_change) return fail(sync_change.error());
-    *decoded = std::move(*sync_change);
+    auto replacement = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
+    if (!replacement) return fail(replacement.error());
+    *decoded = std::move(*replacement);
     change = catalog::encode(*decoded);
     if (change.size() > updated_application_bytes_max) {
       return fail(errc::invalid_argument, "the updated application would have {} bytes; the limit is {}", change.size(),

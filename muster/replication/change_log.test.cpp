@@ -59,13 +59,13 @@ TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one
                             .keep_after = serial{100},
                             .always_keep_after = serial{100}};
   EXPECT_EQ(log.trim_point(limits, {}), serial{91});
-  limits.keep_after = serial{40};
+  limits.keep_after = serial{40};  // a slave still needs the changes after 40
   EXPECT_EQ(log.trim_point(limits, {}), serial{41});
   limits.bytes_max = 100;
   limits.bytes_hard_max = 300;
   EXPECT_EQ(log.trim_point(limits, {}), serial{71});
-  limits.always_keep_after = serial{20};
-  EXPECT_EQ(log.trim_point(limits, {}), serial{21}) << "unacknowledged changes may have to be saved as a tail";
+  limits.always_keep_after = serial{20};  // the changes after 20 are unacknowledged
+  EXPECT_EQ(log.trim_point(limits, {}), serial{21}) << "a new master may lack them; they are then saved to a file";
 }
 
 TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {

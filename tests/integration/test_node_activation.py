@@ -111,11 +111,11 @@ class StartTest(NodeTest):
     def test_a_server_is_active_once_its_process_and_its_server_lifetime_adapters_have_registered(self) -> None:
         self.start_grid(IceGrid__Node__WaitTime=1)
         skip_late = {"Test.SkipAdapter": "Late"}
-        self.deploy(server("whole", skip_late, adapters=[adapter(), adapter("Late", serverLifetime=False)],
+        self.deploy(server("becomes-active", skip_late, adapters=[adapter(), adapter("Late", serverLifetime=False)],
                            activationTimeout="60"),
                     server("no-adapter", skip_late, adapters=[adapter(), adapter("Late")]),
                     server("no-process", {"Ice.Admin.DelayCreation": "1"}))
-        self.admin.startServer("whole")
+        self.admin.startServer("becomes-active")
         for name in ("no-adapter", "no-process"):
             with self.assert_duration(at_least_s=1):
                 self.assertRegex(self.start_failure(name), "timed out|timeout")
@@ -134,7 +134,7 @@ class StartTest(NodeTest):
         ]
         self.deploy(*(descriptor for descriptor, _ in cases))
         for descriptor, reason in cases:
-            with self.subTest(descriptor.id), self.assert_duration():
+            with self.subTest(descriptor.id), self.assert_duration():  # the start fails without delay
                 self.assertRegex(self.start_failure(descriptor.id), f"(?is){reason}")
                 self.assertEqual(self.admin.getServerState(descriptor.id), State.Inactive)
                 self.assertTrue(self.admin.isServerEnabled(descriptor.id))

@@ -34,7 +34,7 @@ void add_load_commands(member& self) {
     return "null";
   };
   self.commands["rest"] = [generator](const std::string&) {
-    generator->threads.clear();
+    generator->threads.clear();  // stops the load
     return "null";
   };
   self.commands["tally"] = [generator](const std::string&) {
