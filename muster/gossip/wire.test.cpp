@@ -25,7 +25,7 @@ registration some_registration() {
            shared_text{*rc::gen::element<std::string>("t", "::Demo::Api", "")}}};
 }
 
-origin_update some_part() {
+origin_update some_origin_update() {
   origin_update out;
   out.origin = some_origin();
   out.is_snapshot = *rc::gen::arbitrary<bool>();
@@ -47,7 +47,7 @@ message some_message() {
     case 0: {
       update out{*rc::gen::arbitrary<std::uint8_t>(), {}};
       for (int i = small_count(); i > 0; --i) {
-        out.parts.push_back(some_part());
+        out.parts.push_back(some_origin_update());
       }
       return out;
     }
@@ -184,6 +184,7 @@ TEST(gossip_golden_file, holds_every_kind_of_message) {
       "gossip-1",
       {{"update", update{3, {{a, false, version{298}, {{first, false}, {second, true}}, after, 1}}}},
        {"update_whole", update{0, {{a, true, version{}, {{first, false}}, after, 0}}}},
+       // An update without operations only tells the receiver that this version exists.
        {"update_hint", update{0, {{a, false, version{300}, {}, after, 0}}}},
        {"root", root{0x1122334455667788}},
        {"buckets", hashes},

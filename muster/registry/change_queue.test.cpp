@@ -21,20 +21,20 @@ TEST(change_queue, starts_a_change_that_reads_the_state_only_after_earlier_chang
   }
 }
 
-TEST(change_queue, is_bounded_and_continues_after_changes_that_are_refused_immediately) {
+TEST(change_queue, is_bounded_and_continues_after_changes_that_finish_as_soon_as_they_start) {
   change_queue queue;
-  std::size_t refused_count = 0;
-  const auto refuse_immediately = [&] {
-    ++refused_count;
+  std::size_t finished_count = 0;
+  const auto finish_immediately = [&] {
+    ++finished_count;
     queue.finish();
   };
   ASSERT_TRUE(queue.push(change_queue::kind::independent, [] {}));
   for (std::size_t count = 0; count < change_queue::waiting_max; ++count) {
-    ASSERT_TRUE(queue.push(change_queue::kind::reads_state, refuse_immediately));
+    ASSERT_TRUE(queue.push(change_queue::kind::reads_state, finish_immediately));
   }
-  EXPECT_FALSE(queue.push(change_queue::kind::reads_state, refuse_immediately));
+  EXPECT_FALSE(queue.push(change_queue::kind::reads_state, finish_immediately));
   queue.finish();
-  EXPECT_EQ(refused_count, change_queue::waiting_max);
+  EXPECT_EQ(finished_count, change_queue::waiting_max);
 }
 
 }  // namespace

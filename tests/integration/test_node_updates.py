@@ -1,4 +1,8 @@
-"""Updating an application while its servers are running."""
+"""Updating an application while its servers are running.
+
+`self.ask("a.Hello")` returns a property of the server behind the adapter `a.Hello`. The default is `Ice.ProgramName`:
+"a" for the server `a`, and "box-One" for the service `One` of the IceBox `box`.
+"""
 
 import unittest
 
@@ -28,6 +32,7 @@ class UpdateTest(NodeTest):
         file.write_text(XML)
         self.grid.icegridadmin(f"application add {file}", "server start a")
         pid = self.admin.getServerPid("a")
+        # -n means "without restart". `loud` is a <target> in the XML file, which sets the property Volume to 11.
         self.grid.icegridadmin(f"application update -n {file} loud", "server template instantiate app node1 Hello id=b")
         self.assertEqual([self.ask(f"{name}.Hello", self.slave, property_name="Volume") for name in "ab"], ["11", "11"])
         self.assertEqual(self.grid.icegridadmin("server state a"), f"active (pid = {pid}, enabled)\n")

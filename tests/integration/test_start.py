@@ -17,7 +17,7 @@ class InterruptedStartTest(unittest.TestCase):
         """Maps the name of each moment in the replica's start to a function that tells whether it has been reached."""
         return {
             "immediately": lambda: True,
-            "when its program runs": lambda: b"registry" in command_line(replica.process.pid),
+            "when /proc shows its command line": lambda: b"registry" in command_line(replica.process.pid),
             "when its directory is locked": lambda: os.path.exists(os.path.join(replica.database, "muster.lock")),
             "when it writes to its log": replica.log,
             "when it accepts connections": replica.accepts_clients,
@@ -104,7 +104,7 @@ class ServiceTest(unittest.TestCase):
         add(master, "both have it")
         master.kill()
         slave.stop()
-        slave.replica_name = "Master"
+        slave.replica_name = "Master"  # Restarting a slave under this name promotes it to master.
         slave.start(**{"Ice.Default.Locator": self.grid.locator})
         os.remove(master.log_file)
         # Start the old master several times. If it wrongly opens its port for a moment, a single try could miss that.

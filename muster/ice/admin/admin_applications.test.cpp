@@ -22,7 +22,8 @@ class admin_applications : public ::testing::Test {
   const IceGrid::ApplicationDescriptor app_ = descriptor::sample::application("app");
 };
 
-TEST_F(admin_applications, are_added_as_icegridadmin_adds_them) {
+TEST_F(admin_applications, can_be_added_patched_and_read_back) {
+  // The command `application add` of icegridadmin makes the same two calls: it adds, then patches.
   admin_->addApplication(app_);
   EXPECT_NO_THROW(admin_->patchApplication("app", /*shutdown=*/true)) << "there is nothing to patch";
   EXPECT_THAT(admin_->getAllApplicationNames(), ElementsAre("app"));
