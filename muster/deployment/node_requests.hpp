@@ -17,7 +17,7 @@ namespace muster::deployment {
 using requester = std::variant<ticket, std::string>;
 
 /// Sends requests to nodes, and finishes each exactly once within its time limit. A request is sent only when its node
-/// is *responsive*: the node has reported the state of its servers, and answers pings. An unresponsive node might carry
+/// is *responsive*: the node has reported the state of its servers, and answers pings. Otherwise the node might carry
 /// out the request long after the caller has received a failure.
 class node_requests {
  public:

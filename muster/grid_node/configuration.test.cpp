@@ -29,7 +29,7 @@ TEST(configure, gives_the_locator_to_communicators_without_one) {
   EXPECT_EQ(property_lines(box[1]), "Ice.Default.Locator=node\nP=1\n");
 }
 
-TEST(configure, keeps_the_discovery_plugin_of_a_server_in_another_language) {
+TEST(configure, does_not_replace_a_java_servers_discovery_plugin_with_the_nodes_cpp_plugin) {
   const auto box = configured_box({{"Plugin", "java"}}, {.discovery = {{"Plugin", "cpp"}, {"Instance", "Lab"}}});
   EXPECT_EQ(property_lines(box[0]), "Plugin=java\nInstance=Lab\n");
 }

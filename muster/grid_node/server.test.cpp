@@ -97,7 +97,7 @@ TEST(registration, an_active_adapter_refuses_other_endpoints_but_accepts_the_sam
   EXPECT_EQ(node.outcome(node.ask(register_adapter{"s", "a", proxy_at(101)})), "done");
 }
 
-TEST(registration, of_an_ended_process_leaves_no_dead_endpoints) {
+TEST(registration, that_arrives_after_the_process_has_ended_is_refused) {
   test_node node;
   node.assign(test_plan());
   const auto start = node.ask(start_server{"s"});
@@ -107,7 +107,7 @@ TEST(registration, of_an_ended_process_leaves_no_dead_endpoints) {
   EXPECT_TRUE(node.reported().adapters.empty());
 }
 
-TEST(registration, that_arrives_after_a_manual_server_was_stopped_leaves_no_dead_endpoints) {
+TEST(registration, that_arrives_after_a_manual_server_was_stopped_is_refused_for_a_while) {
   test_node node;
   node.assign(test_plan(activation_mode::manual));
   node.ask(start_server{"s"});
@@ -260,7 +260,7 @@ TEST(data, is_erased_only_after_the_removed_server_has_ended) {
   EXPECT_EQ(node.reported().state, server_state::destroyed);
 }
 
-TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have_the_service) {
+TEST(data, of_a_service_is_erased_without_a_restart_unless_the_running_server_hosts_that_service) {
   test_node node;
   auto plan = test_plan();
   plan.communicators.push_back({"present"});
@@ -272,6 +272,9 @@ TEST(data, of_a_service_is_erased_without_a_restart_if_the_process_does_not_have
 }
 
 TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
+  // A node erases the data of a `removed` server. It keeps the data of a `dropped` server, and warns about that.
+  // A `removal_notice` postpones the warning until the next assignment shows whether the removal has succeeded.
+  // In the first case it has. The other two drop the server again, which cancels the removal.
   const std::vector<std::pair<assignment, int>> cases{
       {{.removed = {{"s"}}}, 0}, {{.dropped = {"s"}}, 1}, {{.is_complete = true}, 1}};
   for (const auto& [next_assignment, expected_warnings] : cases) {
@@ -295,12 +298,13 @@ TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_serve
 }
 
 TEST(data, erasure_enables_a_disabled_server_only_if_it_succeeds) {
+  // The "disabled" mark is stored on disk, and is erased with the server's data.
   for (const bool is_erased : {true, false}) {
     test_node node{/*settings=*/{}, {{.id = "s", .is_enabled = false}}};
     node.assign(test_plan());
     node.failing_step = is_erased ? "" : "erase:";
-    // Disable the server. Unlike `ask`, `handle_message` does not run the resulting action, so the
-    // request is still pending when the removal arrives.
+    // A successful erasure must also override an earlier request to disable the server that is still pending. Unlike
+    // `ask`, `handle_message` does not run the resulting action, so the request is pending when the removal arrives.
     if (is_erased) node.core.handle_message(node.link, node_protocol::request{1, enable_server{"s", false}}, node.now);
     node.receive(assignment{.removed = {{"s"}}});
     node.assign(test_plan());

@@ -27,8 +27,9 @@ class local_actors {
   /// Sets the lease (the time-limited right to run) for actors that start from now on. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Passes the message to the key's actor. An entity that is not running is started first. Takes ownership of `item`
-  /// if the outcome is `accepted`. Returns nullopt if the message has to wait.
+  /// Passes the message to the actor for `to.key()`. An entity that is not running is started first. Takes ownership of
+  /// `item` if the outcome is `accepted`. Returns nullopt if the caller should keep the message and try again later:
+  /// there is no valid lease, the singleton has not started, or the key's actor is stopping.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, erased_message_ptr& item);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);

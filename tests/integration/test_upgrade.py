@@ -122,7 +122,7 @@ class RegistryTest(unittest.TestCase):
         names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
-    def test_a_master_says_that_a_released_slave_offers_no_files(self) -> None:
+    def test_opening_a_log_file_of_a_released_slave_fails_because_of_its_version(self) -> None:
         master = self.start("Master", MUSTER)
         self.start("old", RELEASED)
         wait_active_slaves(master, 1)
@@ -134,6 +134,8 @@ class RegistryTest(unittest.TestCase):
         self.assertIn("version", raised.exception.reason)
 
     def test_an_upgraded_master_keeps_the_instance_name_of_its_default_locator(self) -> None:
+        """Without IceGrid.InstanceName, the master must take the name "TestGrid" from Ice.Default.Locator, which is
+        "TestGrid/Locator:...". `add_object` connects to that locator, so it fails if the master has another name."""
         master = self.start("Master", RELEASED)
         master.stop()
         master.program = MUSTER
@@ -234,7 +236,7 @@ class InvalidApplicationsTest(unittest.TestCase):
 
     def test_the_slave_is_upgraded_first(self) -> None:
         self.check_logs_problems(self.start_with(self.slave, MUSTER), "stored")
-        self.add_invalid("logged")  # these applications reach the slave through the replication log
+        self.add_invalid("logged")  # "logged": they reach the slave through the replication log
         self.assertEqual(self.rename_and_remove_server(), 1)
         self.check_logs_problems(self.slave, "logged")
         self.assertNotIn("does not apply", self.slave.log())

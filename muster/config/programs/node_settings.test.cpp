@@ -78,7 +78,7 @@ TEST(node_settings, read_overrides_as_a_list_with_quotes) {
   EXPECT_THAT(node_refusal({{name, "A.Endpoints=tcp -h x"}}), HasSubstr("'-h' is not a property"));
 }
 
-TEST(node_settings, keep_the_discovery_properties_that_servers_need_to_find_the_nodes_replicas) {
+TEST(node_settings, keep_the_discovery_properties_that_servers_need_to_find_the_registry) {
   const auto parsed = read_node_with({{"Ice.Default.Locator", ""},
                                       {"Ice.Plugin.Find", "IceLocatorDiscovery:create"},
                                       {"IceGrid.InstanceName", "Lab"},

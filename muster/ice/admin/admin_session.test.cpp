@@ -173,7 +173,7 @@ TEST_F(admin_session, calls_its_observer_while_another_session_makes_changes) {
   EXPECT_TRUE(tests::eventually([&] { return observer->calls == 51; }));  // `objectInit`, then 50 additions
 }
 
-TEST_F(admin_session, reports_unknown_and_unreachable_owners_of_files) {
+TEST_F(admin_session, cannot_open_a_log_file_of_an_unknown_or_unreachable_replica_node_or_server) {
   const auto session = joe_.session();
   session->getAdmin()->addApplication(descriptor::sample::application("app"));
   EXPECT_THROW((void)session->openRegistryStdErr("nobody", /*count=*/5), IceGrid::RegistryNotExistException);
