@@ -29,7 +29,7 @@ std::string error_of(std::string_view line) {
   return parsed ? "not refused" : parsed.error().message;
 }
 
-TEST(console_command, names_a_key_and_an_actor) {
+TEST(console_command, parses_register_deregister_and_stop) {
   const auto command = parse<register_actor>("register printer laser");
   EXPECT_EQ(command.key, "printer");
   EXPECT_EQ(command.name, "laser");

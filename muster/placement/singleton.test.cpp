@@ -28,6 +28,7 @@ TEST_F(a_singleton, does_not_wait_for_a_member_that_does_not_use_it) {
 
 TEST_F(a_singleton, gets_all_messages_in_order_while_its_node_leaves) {
   start_hosts({"A", "B", "C"});
+  // `stream` sends a series of numbered messages, and calls the lambda once while it is sending.
   const auto sent = stream({singletons_.at("C").ref()}, [&] { nodes_.leave("A"); });
   EXPECT_EQ(singleton_history_.numbers, sent);
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
@@ -88,6 +89,7 @@ TEST_F(a_singleton, does_not_run_twice_when_the_majority_restarts_behind_a_parti
   start_hosts({"A", "B", "C"});
   nodes_.split({"A"});
   for (const char* name : {"B", "C"}) nodes_.kill(name, /*quietly=*/true);
+  // Unlike `start_hosts`, this lets no time pass between the two starts.
   for (const char* name : {"B", "C"}) {
     start_sender(name);
     host(name);
@@ -106,7 +108,8 @@ TEST_F(a_singleton, does_not_run_twice_when_members_that_left_come_back_behind_a
     nodes_.run(seconds{1});
     nodes_.kill(name);
   }
-  EXPECT_EQ(singleton_history_.orderly_stops, 1U) << "the last node can still store its state";
+  // A alone is no majority of the three seeds, so it has stopped the singleton.
+  EXPECT_EQ(singleton_history_.orderly_stops, 1U) << "on_stop must run, so that the singleton can store its state";
   nodes_.split({"B", "C"});
   start_hosts({"B", "C"});
   EXPECT_EQ(singleton_history_.running_on, names{"B"});
@@ -131,6 +134,7 @@ TEST_F(a_singleton, does_not_wait_for_missing_seeds_if_another_node_is_already_a
   start_sender("D");
   host("D");
   nodes_.run(milliseconds{500});
+  // The singleton stays on A, so use the fixture's entities (`carts_`) to see that D already runs actors.
   for (int key = 0; key < 40; ++key) carts_.at("A").ref(std::to_string(key)).tell({});
   nodes_.run(milliseconds{500});
   EXPECT_GT(carts_.at("D").local_count(), 0U);

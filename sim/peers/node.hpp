@@ -112,8 +112,10 @@ class node {
   void tell_listed(const actor_address& target);
   static void tell(process& sender, const actor_address& target, std::uint64_t number);
   void withdraw_all(process& proc);
+  /// Whether the link is now uncut in both directions, drops no frames, and delays them by less than `gap_timeout`.
   [[nodiscard]] bool has_lossless_link(node_index other_host) const;
   void apply_change(const receptionist_driver::registration_change& change);
+  /// `host_answers` is true if the machine stays up. Peers then see broken and refused connections instead of silence.
   void end_process(bool host_answers);
   [[nodiscard]] bool sabotaged(sabotage defect) const noexcept { return env_.defect == defect; }
   [[nodiscard]] duration random_delay(duration limit);

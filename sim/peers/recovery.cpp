@@ -16,7 +16,8 @@ using std::chrono::seconds;
 namespace {
 
 /// Long enough for three steps. The nodes remove dead members (`removal_timeout`). They contact the removed members, a
-/// few in each `heal_interval`. Removed members that still run then rejoin (`join_retry_max`).
+/// few in each `heal_interval`. Removed members that still run then rejoin (`join_retry_max`). The two minutes are a
+/// fixed allowance for the last two steps.
 duration convergence_timeout(const scenario& settings) {
   return 2 * settings.node_options.membership.removal_timeout + settings.node_options.membership.majority_delay +
          minutes{2};
@@ -53,6 +54,7 @@ void recovery::end_faults() {
     }
   }
   run_.net().always_report_disconnects();
+  // The checker must be told of a fault's end as well as its start, because messages may have been lost until now.
   run_.checks().messages().on_fault_everywhere();
   run_.set_restart_after_max(restart_delay_max);
   for (node_index i = 0; i < run_.size(); ++i) {
@@ -138,6 +140,7 @@ void recovery::run() {
   run_.log().line(run_.clock().now(), "sim", "** all faults end");
   end_faults();
   const instant start_time = run_.clock().now();
+  // With tight bounds (low limits on registrations or keys), the nodes can agree only if all registrations fit.
   if (run_.settings().has_tight_bounds()) workload_.reduce_registrations();
   // Let pending calls and departures finish.
   static_cast<void>(wait_until([] { return false; }, departure_timeout(run_.settings())));

@@ -67,6 +67,7 @@ watch_checker::cause watch_checker::on_terminated(node_index index, watch_number
   ++ends_reported_;
   if (has_stopped(target)) return cause::stopped;
   if (target_state == node_state::gone) return cause::node_gone;
+  // A watch beyond `watches_per_node_max` ends at once, even if its actor runs.
   if (settings_.has_low_watch_limit()) return cause::other;
   require(target_state != node_state::member, index,
           "{} is reported as terminated, but it runs and its node is a member", target);

@@ -17,9 +17,10 @@ inline constexpr std::string_view default_instance_name = "IceGrid";
 /// IceGrid.Registry.CryptPasswords and AdminCryptPasswords, so that the registry checks the passwords itself.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);
 
-/// Returns the instance name that Ice.Default.Locator suggests: `Grid` for `Grid/Locator:tcp …`. The caller reads the
-/// database to choose between that name and `default_instance_name`. Returns nullopt if there is no such choice: the
-/// replica is a slave, the properties set an instance name, or the two names are equal.
+/// Returns the instance name that Ice.Default.Locator suggests: `Grid` for `Grid/Locator:tcp …`. The caller chooses
+/// between that name and `default_instance_name`, mainly by the instance name that the database records. Returns
+/// nullopt if there is no such choice: the replica is a slave, the properties set an instance name, or the two names
+/// are equal.
 [[nodiscard]] std::optional<std::string> name_suggested_by_locator(const property_map& properties);
 
 /// Sets the instance name. Also changes each verifier proxy `IceGrid/Null…Verifier` to `<name>/Null…Verifier`, so that

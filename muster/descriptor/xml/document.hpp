@@ -25,9 +25,9 @@ struct document {
   std::size_t tree_bytes{};  ///< roughly the memory that `root` takes
 };
 
-/// Parses UTF-8 text without an XML declaration. Replaces internal entities, but never reads external entities or
-/// external DTDs. Fails with `invalid_argument` if the text is not well formed or exceeds a limit in bounds.hpp. The
-/// error's message begins with `file:line:column`.
+/// Parses UTF-8 text. The text must not contain an XML declaration (`<?xml ...?>`); `decode_text` blanks it out.
+/// Replaces internal entities, but never reads external entities or external DTDs. Fails with `invalid_argument` if the
+/// text is not well formed or exceeds a limit in bounds.hpp. The error's message begins with `file:line:column`.
 [[nodiscard]] result<document> parse_document(std::string_view file, std::string_view text);
 
 }  // namespace muster::descriptor::xml
