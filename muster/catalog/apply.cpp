@@ -183,8 +183,9 @@ struct no_op_visitor {
   }
 };
 
-/// Tells whether a change may take or free a *disputed* name, one that a stored application wants but cannot use. If
-/// so, `state_editor::put_applications` must decide again who owns each name.
+/// Tells whether a change may take or free a *disputed* name. If so, `state_editor::put_applications` must decide again
+/// who owns each name. For example, a name is disputed if a stored application defines an adapter whose id is already
+/// taken. Only an earlier version of Muster accepts such a clash; see ownership.hpp.
 struct dispute_visitor {
   const state& current;
   const disputed_names& disputed;
@@ -233,8 +234,8 @@ result<void> replay(state& current, const change& logged, std::uint64_t serial, 
     return applied;
   }
   // A master that runs an earlier Muster version does not expand templates. It may have accepted an object or adapter
-  // whose name a template also uses. The attempt above refuses such a change, so retry without the applications.
-  // When they are put back, the new object or adapter keeps the name.
+  // although an application defines one with the same name through a template. The attempt above refuses such a change,
+  // so retry without the applications. When they are put back, the new object or adapter keeps the name.
   state_editor editor{current};
   auto applications = editor.take_applications();
   applied = apply_with_origin(change_origin::log, current, logged, serial, rows);

@@ -24,7 +24,8 @@ using in_flight = std::shared_ptr<const void>;
 /// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
 /// them. A router is not an actor: any thread may use it, and it never blocks.
 ///
-/// `Derived` supplies `routees()`, `publish_unrouted()` and `no_actor_error()`.
+/// `Derived` supplies `routees()`, `publish_unrouted()` and `no_actor_error()`. `publish_unrouted()` records a dead
+/// letter for a message that found no routee.
 template <typename T, typename Derived>
 class router {
  public:

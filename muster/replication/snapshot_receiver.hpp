@@ -30,8 +30,8 @@ class snapshot_receiver {
 
   /// Adds the chunk to the new state. Returns the rows that the caller must write to the store.
   [[nodiscard]] result<std::vector<row_write>> add_to_state(const snapshot_chunk& chunk);
-  /// Checks that `last_chunk.recent` has one entry for each change after `last_chunk.history.acknowledged`. Then checks
-  /// the new state as a whole. Fails with `corrupt` if either check fails.
+  /// Checks that `last_chunk.recent` has one log entry for each change in the snapshot that is not yet acknowledged to
+  /// its caller. Then checks the new state as a whole. Fails with `corrupt` if either check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last_chunk);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 

@@ -27,7 +27,8 @@ namespace muster::sim::peers {
 /// 1. A node shows exactly the registrations that the origin had at the reported version, or a subset if they exceed a
 ///    size limit. The reported version never decreases, and never exceeds the origin's latest version.
 /// 2. Only members have visible registrations. When an incarnation departs or is replaced, its registrations vanish in
-///    the same turn. Neither the registrations nor the incarnation return within half of `removed_horizon`.
+///    the same turn. Neither the registrations nor the incarnation return within half of `removed_horizon`, the time
+///    for which a node remembers a removed incarnation.
 /// 3. A vanished registration returns only if its origin registers it again.
 /// 4. Each incarnation is up, then alternately unreachable and reachable, then left or removed. The member list and the
 ///    `registration_news` agree with these events.
@@ -126,8 +127,9 @@ class checker {
     /// turn, while the member was still unknown.
     std::set<actor_node> just_up;
     std::map<gossip::origin_id, origin_view> origins;
-    std::uint64_t root_hash{0};
-    std::uint64_t remote_sum{0};                    ///< the sum of `hash_of_row` for visible remote registrations
+    std::uint64_t root_hash{0};  ///< the node's hash of all origins' versions, as of the last check
+    /// The sum of the hashes of the visible remote registrations. `listings` must arrive at the same sum.
+    std::uint64_t remote_sum{0};
     std::map<actor_node, std::uint64_t> delivered;  ///< the number of each sender's last delivered message
     gossip::counters counters;
     std::unique_ptr<listing_checker> listings;
