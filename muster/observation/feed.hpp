@@ -52,6 +52,7 @@ class feed {
   // without observers, except for applications, because `application_serial` must count every change.
   void handle_catalog(const catalog::state& contents);
   void handle_nodes(const deployment::grid_state& nodes);
+  /// `own_objects` are the registry's own well-known objects, such as its locator. They depend on the active replicas.
   void handle_replicas(replica_hosts replicas, const locator::well_known& own_objects);
 
   [[nodiscard]] ready poll_ready();
@@ -59,6 +60,8 @@ class feed {
   [[nodiscard]] bool is_observed(topic subject) const noexcept {
     return observer_counts_[static_cast<std::size_t>(subject)] != 0;
   }
+  /// Counts the changes of applications. Application observers get this number with each change, and
+  /// `AdminSession::startUpdate` returns it.
   [[nodiscard]] std::int32_t application_serial() const noexcept { return current_.application_serial; }
 
  private:

@@ -169,7 +169,7 @@ class TlsTest(NodeTest):
         self.master.start(**{"IceGrid.Registry.RequireNodeCertCN": "1"})
         self.check_refused(self.authority.issue("impostor"), "RequireNodeCertCN")
 
-    def test_a_node_without_a_common_name_is_not_told_about_the_property_for_replicas(self) -> None:
+    def test_refusal_of_a_node_without_a_common_name_cites_require_node_cert_cn(self) -> None:
         self.master.start(**{"IceGrid.Registry.RequireNodeCertCN": "1"})
         node = self.grid.add_node("node1", **self.authority.issue("")).start(wait=False)
         node.wait_log("certificate has no CN")

@@ -49,6 +49,7 @@ enum class daemon_kind { registry, node };
 /// gives no endpoints.
 [[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
 
+/// Adds a warning if the log goes to standard error and the program will close it (`--daemon` without `--noclose`).
 void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

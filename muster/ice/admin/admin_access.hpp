@@ -24,7 +24,8 @@ class admin_access : public std::enable_shared_from_this<admin_access> {
                const session_host::open_request& request, std::string category,
                owned_object::request_callback on_request);
 
-  /// The proxy of a process's `Ice.Admin` object, for this session's owner.
+  /// The proxy of a process's `Ice.Admin` object. If the session belongs to a Glacier2 router that sent a certificate,
+  /// the proxy has only secure endpoints, because the registry recognises that router by its certificate.
   [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> admin_of(const registry::process_name& process) const;
   /// The proxy for `AdminSession::getAdminCallbackTemplate`: servers reach the administrator's own objects through it.
   /// Null for a session through Glacier2, because Glacier2 routes such callbacks.
