@@ -24,6 +24,7 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::import_database& command);
 [[nodiscard]] int run(const config::show_database& command);
 [[nodiscard]] int run(const config::check_database& command);
+/// `muster db diverged`: shows or applies the changes that a former master had accepted but did not replicate.
 [[nodiscard]] int run(const config::show_diverged_tail& command);
 
 /// Prints one line on standard error: `program: error: message`.

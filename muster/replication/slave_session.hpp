@@ -31,11 +31,11 @@ struct slave_session {
   session_id id;
   peer_id peer;
   std::uint8_t version{1};   ///< the negotiated protocol version
-  std::uint64_t attempt{0};  ///< from the slave's `open` message
+  std::uint64_t attempt{0};  ///< the number of the slave's attempt to open this session; a retry has a higher one
   open_purpose purpose{open_purpose::follow};
   catch_up_plan plan{catch_up_plan::log};
   replica_info info;
-  uuid incarnation;
+  uuid incarnation;  ///< the random id of the slave's process
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change
@@ -51,6 +51,7 @@ struct slave_session {
   std::optional<instant> heartbeat_since;
   instant last_sent{};
   instant active_since{};
+  /// The latest version of the master's list of serving replicas (`replica_set`) that the slave has acknowledged.
   std::uint64_t known_replica_set_version{0};
   std::unique_ptr<snapshot_sender> snapshot;
 

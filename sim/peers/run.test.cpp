@@ -34,7 +34,7 @@ TEST(simulation_of_peers, delivers_many_listings_despite_faults) {
   EXPECT_GT(listings, 200U) << "a simulation in which nothing happens proves nothing";
 }
 
-TEST(simulation_of_peers, covers_every_situation) {
+TEST(simulation_of_peers, each_situation_that_the_checker_counts_occurs_in_some_run) {
   std::vector<std::uint64_t> counts(checker::situation_count);
   for (std::uint64_t seed = 1; seed <= 300 && std::ranges::count(counts, 0U) != 0; ++seed) {
     const auto out = run_seed(seed, {});

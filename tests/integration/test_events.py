@@ -118,9 +118,9 @@ class EventLogTest(NodeTest):
 
     def test_a_router_can_pass_on_the_address_of_its_client(self) -> None:
         master = self.grid.add("Master", **ADMIN_SESSIONS).start()
-        stock_router = self.enterContext(
+        router_process = self.enterContext(
             Router(self.grid, "AdminSessionManager", **{"Glacier2.AddConnectionContext": 2}))
-        with communicator(Ice__Default__Router=stock_router.proxy) as client:
+        with communicator(Ice__Default__Router=router_process.proxy) as client:
             router = Glacier2.RouterPrx.uncheckedCast(client.getDefaultRouter())
             session = IceGrid.AdminSessionPrx.uncheckedCast(router.createSession("alice", "any"))
             session.getAdmin().addApplication(application())
@@ -164,7 +164,7 @@ class EventLogTest(NodeTest):
                 add_and_await_event(name)
             self.assertEqual((len(follower.lines), follower.errors), (4, []))
 
-    def test_since_selects_by_time_and_an_incomplete_line_damages_no_other(self) -> None:
+    def test_the_since_option_selects_by_time_and_an_incomplete_line_damages_no_other(self) -> None:
         master = self.grid.add("Master").start()
         Path(master.database, "events-1.log").write_text(
             '{"time":"2020-02-29T10:30:00.000Z","event":"add_object","subject":"old"}\n{"time":"20')
