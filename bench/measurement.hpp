@@ -20,8 +20,8 @@ inline constexpr double mebibyte = 1024.0 * 1024.0;
 /// The settings of a run, from the command line.
 struct run_settings {
   program_paths programs;
-  std::vector<product> products{product::stock, product::muster};
-  int rounds = 5;      // how often each measurement is repeated (--pairs)
+  std::vector<product> products{product::stock, product::muster};  // `stock` is IceGrid
+  int rounds = 5;                                                  // how often each measurement is repeated (--pairs)
   bool quick = false;  // shorter runs and less data, only to check that everything works
   std::chrono::milliseconds warm_up{250};
   std::chrono::milliseconds length{1000};  // how long a load is measured, after `warm_up`

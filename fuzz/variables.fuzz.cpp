@@ -37,13 +37,14 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto expanded = scope.substitute(text, small_budget);
   if (!expanded) {
     const bool has_cycle = expanded.error().message.starts_with("variables refer to themselves");
-    MUSTER_INVARIANT(!has_cycle || !is_nesting_valid, "the check of definitions finds every cycle");
+    MUSTER_INVARIANT(!has_cycle || !is_nesting_valid, "check_nesting finds every cycle");
     return 0;
   }
   MUSTER_INVARIANT(expanded->size() <= 2 * work_max, "the budget bounds the result");
   MUSTER_INVARIANT(variables{}.substitute(*expanded, large_budget) == expanded,
                    "a second substitution changes nothing");
+  // The second pass replaces `${node.os}` with "$" here. So the text can only get shorter.
   MUSTER_INVARIANT(substitute_deferred(*expanded, {{"node.os", "$"}}, large_budget).size() <= expanded->size(),
-                   "the values of node facts are not expanded");
+                   "the second pass does not expand the values that it inserts");
   return 0;
 }

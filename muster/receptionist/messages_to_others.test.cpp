@@ -45,7 +45,7 @@ class recording_route final : public remote_route {
   std::vector<std::string> sent;
 };
 
-class message_by_key : public ::testing::Test {
+class message_of_a_service_key : public ::testing::Test {
  protected:
   template <typename T>
   actor_ref<T> lookup_remote(const service_key<T>& key) {
@@ -65,19 +65,19 @@ class message_by_key : public ::testing::Test {
   }
 };
 
-TEST_F(message_by_key, is_decodable_from_the_start_of_the_program) {
+TEST_F(message_of_a_service_key, is_decodable_from_the_start_of_the_program) {
   EXPECT_NE(muster::message::find_inbound("test.wish"), nullptr);
   EXPECT_NE(muster::message::find_inbound("test.complaint"), nullptr) << "each alternative of a variant";
-  EXPECT_NE(muster::message::find_inbound("test.api"), nullptr);
+  EXPECT_NE(muster::message::find_inbound("test.api"), nullptr) << "the type of api_key in test_receptionist.hpp";
   EXPECT_EQ(muster::message::find_inbound("test.local_wish"), nullptr);
 }
 
-TEST_F(message_by_key, is_encoded_member_by_member_for_a_remote_actor) {
+TEST_F(message_of_a_service_key, is_encoded_member_by_member_for_a_remote_actor) {
   lookup_remote(service_key<wish>{"wishes"}).tell({"tea"});
   EXPECT_EQ(route_->sent, std::vector<std::string>{"n2/user/x#5 test.wish 01 04 03 74 65 61"});
 }
 
-TEST_F(message_by_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter) {
+TEST_F(message_of_a_service_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter) {
   const auto remote = lookup_remote(service_key<local_wish>{"local"});
   remote.tell({});
   EXPECT_TRUE(route_->sent.empty());
@@ -85,7 +85,7 @@ TEST_F(message_by_key, that_cannot_be_encoded_becomes_an_unsendable_dead_letter)
   EXPECT_EQ(remote.try_tell({}).error().code, errc::unsupported);
 }
 
-TEST_F(message_by_key, may_hold_keys) {
+TEST_F(message_of_a_service_key, may_hold_keys) {
   const auto decoded = muster::message::testing::decode_message<complaint>(
       muster::message::testing::encode_message(complaint{service_key<wish>{"wishes"}, any_key{"tea"}}));
   ASSERT_TRUE(decoded);

@@ -114,12 +114,13 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   slave.info = {received.from.name, received.from.endpoints};
   slave.incarnation = received.from.incarnation;
   slave.last_sent = now;
+  // If this slave recently failed to keep up, callers must not wait for it while it catches up in the new session.
   if (const auto found = join_not_before_.find(slave.info.name); found != join_not_before_.end()) {
     slave.join_not_before = found->second;
   }
   slave.matched = verdict.fork;  // the last change that both have
   // A slave that has missed more than `log_entries_max` changes gets a snapshot, even if the log happens to hold them
-  // all. The snapshot is faster.
+  // all. The snapshot is faster. A slave that holds changes which this replica lacks (`has_tail`) also gets one.
   const std::uint64_t missed = shared_.history().last.value() - verdict.fork.value();
   const bool uses_log = received.purpose == open_purpose::follow && received.from.history.has_database() &&
                         !received.wants_snapshot && !verdict.has_tail && missed <= shared_.options.log_entries_max &&
@@ -133,7 +134,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
     shared_.report(event_kind::slave_opened, slave.info.name,
                    fmt::format("replica '{}' copies this database", slave.info.name));
   } else {
-    shared_.journal.mark_term_followed(now);
+    shared_.journal.mark_term_followed(now);  // a slave now depends on this term, so it cannot be undone
     shared_.report(
         event_kind::slave_opened, slave.info.name,
         fmt::format(

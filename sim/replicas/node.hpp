@@ -108,6 +108,7 @@ class node {
   void change_endpoints();
 
   void propose(ticket id, bytes change);
+  /// Completes `id` once every earlier proposal is refused or held by every active slave (`replica::handle_barrier`).
   void barrier(ticket id);
   void deliver(peer_id from, bytes content);
   void peer_gone(peer_id peer);

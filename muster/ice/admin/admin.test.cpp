@@ -146,7 +146,7 @@ TEST_F(admin, explains_why_it_could_not_get_an_objects_type) {
   EXPECT_THROW((void)admin_->getObjectInfo({"gone", ""}), IceGrid::ObjectNotRegisteredException);
 }
 
-TEST(admin_of_a_silent_object, gives_up_in_time_and_serves_others_meanwhile) {
+TEST(admin_asking_a_silent_object_for_its_type, gives_up_in_time_and_serves_others_meanwhile) {
   administered_replica master{open_access_properties({{"Muster.Registry.ProbeTimeout", "2000"}})};
   const administrator joe{master};
   const auto admin = joe.admin();
@@ -164,7 +164,7 @@ TEST(admin_of_a_silent_object, gives_up_in_time_and_serves_others_meanwhile) {
   EXPECT_LT(std::chrono::steady_clock::now() - start_time, std::chrono::seconds{10});
 }
 
-TEST(admin_of_a_silent_object, does_not_delay_the_end_of_the_replica) {
+TEST(admin_asking_a_silent_object_for_its_type, does_not_delay_the_end_of_the_replica) {
   administered_replica master{open_access_properties({{"Muster.Registry.ProbeTimeout", "3600000"}})};
   const administrator joe{master};
   const auto admin = joe.admin();

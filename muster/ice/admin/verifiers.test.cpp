@@ -144,7 +144,7 @@ TEST_F(verifiers, give_up_on_a_silent_object_after_the_timeout) {
   EXPECT_EQ(answer.error().code, errc::timed_out);
 }
 
-TEST_F(verifiers, use_the_timeout_of_their_own_property) {
+TEST_F(verifiers, prefer_the_invocation_timeout_of_their_proxy_to_the_verifier_timeout) {
   settings_.requests.verifier_timeout = std::chrono::hours{1};
   settings_.client_permissions.verifier = verifier_proxy_->ice_toString();
   const auto properties = communicator_holder_->getProperties();
@@ -181,7 +181,7 @@ TEST_F(verifiers, use_the_password_file_only_without_a_proxy) {
   EXPECT_TRUE(ask(*all_verifiers.client, "joe", "right")->is_allowed);
 }
 
-TEST_F(verifiers, with_a_proxy_that_cannot_be_read_name_its_property) {
+TEST_F(verifiers, refuse_a_malformed_proxy_and_name_its_property) {
   settings_.admin_permissions.ssl_verifier = "verifier:tcp -p nonsense";
   const auto all_verifiers = make_verifiers(communicator_holder_.communicator(), settings_, sources_);
   ASSERT_FALSE(all_verifiers);
@@ -189,7 +189,7 @@ TEST_F(verifiers, with_a_proxy_that_cannot_be_read_name_its_property) {
   EXPECT_NE(all_verifiers.error().message.find("IceGrid.Registry.AdminSSLPermissionsVerifier"), std::string::npos);
 }
 
-TEST_F(verifiers, get_no_description_of_a_connection_without_tls) {
+TEST_F(verifiers, get_no_ssl_info_for_a_connection_without_tls) {
   verifier_proxy_->ice_ping();
   const auto info = ssl_info_of(verifier_proxy_->ice_getConnection());
   ASSERT_FALSE(info);
