@@ -57,6 +57,7 @@ void print(const os::database_report& report) {
 }  // namespace
 
 int run(const config::backup_database& command) {
+  // `become_reader` prepares this process to read a database that a running replica may be using.
   if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
   const auto size = os::backup_database(command.database, command.folder);
   if (!size) return fail_db_command("backup", size.error());

@@ -71,7 +71,10 @@ inline constexpr message_type type_of<slot_token<M>>{
 /// a new message takes its place in the queue. So at most one such message waits for a slow receiver. Use it for state
 /// updates such as the receptionist's listings, with one ref for each subscriber and service key.
 ///
-/// No message is replaced if the actor is remote, or if M is a variant and the actor takes a variant with more types.
+/// In two cases it replaces nothing and sends every message, like a plain `actor_ref`:
+/// - The actor is on another node.
+/// - M is a variant and the actor takes a larger one: for example, M is `variant<A, B>` and the actor takes
+///   `variant<A, B, C>`.
 template <typename M>
 class conflated_ref {
  public:

@@ -18,7 +18,7 @@ namespace muster::descriptor {
 
 /// Returns the plan for running the server on the node that `facts` describes. The plan lacks what the node adds later:
 /// the node's locator, the node's property overrides, the redirection of output and the server's `--Ice.Config`
-/// argument. Fails like `resolved_descriptor`.
+/// argument. `owner` is the client session that has allocated the server. Fails like `resolved_descriptor`.
 [[nodiscard]] result<server_plan> make_plan(const server_entry& entry, const node_facts& facts,
                                             const server_owner& owner = {});
 

@@ -14,6 +14,7 @@ namespace muster::receptionist {
 /// The state that the receptionist's actor shares with each `receptionist::handle`. Only the actor writes the snapshots
 /// and counters, and any thread may read them.
 struct shared_state {
+  /// `receptionist::counters` in row_resolver.hpp says what each field counts.
   struct atomic_counters {
     std::atomic<std::uint64_t> registered{0};
     std::atomic<std::uint64_t> deregistered{0};
@@ -25,7 +26,7 @@ struct shared_state {
   };
 
   receptionist::settings settings;
-  std::shared_ptr<row_resolver> resolver;
+  std::shared_ptr<row_resolver> resolver;  ///< finds the actor that a stored registration refers to
   std::shared_ptr<snapshot_table> snapshots;
   std::shared_ptr<receptionist::directory> directory;
   bool is_local{true};  ///< true if the receptionist was started without a cluster

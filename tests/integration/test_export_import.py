@@ -137,6 +137,7 @@ class TextTest(TransferTest):
         self.assertCountEqual(objects.object_names(slave), ["later"])
         self.assertEqual(len(json.loads(self.export())["objects"]), 21)
         self.assertEqual(muster("db", "export", slave.database, "-"), self.export())
+        # The import has replaced the server "before" with "after". The node keeps the directory of "before".
         node.wait_up().wait_log("server_data_kept")
         self.grid.admin().startServer("after")
         slave.stop()

@@ -17,6 +17,7 @@ DROPPED_WITHIN_S = 30 if os.environ.get("MUSTER_SANITIZED") else 5
 
 def lacks_actors_of(node):
     """Returns a predicate that matches a listing whose `refs` contain no actor of this node."""
+    # The field "answers" names the command that caused the listing: "find" or "subscribe".
     return lambda event: event["answers"] == "subscribe" and all(ref["node"] != node.name for ref in event["refs"])
 
 

@@ -32,6 +32,8 @@ TEST(xml_reader, puts_properties_from_attributes_before_property_elements) {
 }
 
 TEST(xml_reader, selects_a_target_by_its_plain_or_qualified_name) {
+  // The target is in application "A", node "n.1", server "S". "A.n.t" selects it too, because the node's name begins
+  // with "n.".
   const memory_files files{{"a.xml", in_one_server("<target name='t'><option>o</option></target>")}};
   for (const char* target : {"t", "A.t", "A.n.t", "A.n.1.t", "A.n.1.S.t"}) {
     EXPECT_EQ(only_server(files, {.targets = {target}})->options.size(), 1U) << target;
@@ -123,7 +125,7 @@ memory_files chain_of_includes(std::size_t length, std::size_t times, std::strin
   return files;
 }
 
-TEST(xml_reader, bounds_includes_without_a_cycle) {
+TEST(xml_reader, limits_the_depth_number_and_size_of_includes) {
   EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/100, /*times=*/1, "<icegrid/>")),
               HasSubstr("nested more than 64 deep"));
   EXPECT_THAT(refusal_of(chain_of_includes(/*length=*/40, /*times=*/2, "<icegrid/>")),

@@ -29,6 +29,7 @@ thread_local thread_counter counted_thread;
 
 TEST(turn_threads, exit_when_they_are_no_longer_needed_for_blocked_turns) {
   constexpr int blocked_turns = 5;
+  // `.shared = 1` lets one turn run at a time. If that turn blocks, `check_threads` starts a thread for the next one.
   turn_threads threads{{.name = "test", .shared = 1, .idle_timeout = std::chrono::milliseconds{1}},
                        /*pool=*/nullptr,
                        /*wake_monitor=*/[] {}};

@@ -7,7 +7,7 @@ namespace {
 
 using texts = std::vector<std::string>;
 
-TEST(environment, expands_values_from_the_variables_before_the_changes) {
+TEST(environment, expands_variables_in_a_change_to_their_old_values) {
   const environment variables = environment{}.with_changes(texts{"A=1", "B_2=x", "GONE=1"});
   EXPECT_EQ(variables.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A 5$", "GONE"}).entries(),
             (texts{"A=0:1", "B_2=x", "C=1bxx/", "D=$ ${A 5$"}));
