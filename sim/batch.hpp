@@ -27,7 +27,7 @@ struct batch_failure {
 struct batch_outcome {
   std::uint64_t seeds_run{0};
   std::uint64_t events{0};
-  std::uint64_t work_done{0};  ///< the sum of `run_outcome::work_done`
+  std::uint64_t work_done{0};  ///< useful work, such as requests answered, summed over all seeds
   double virtual_seconds{0};
   double cpu_seconds_max{0};  ///< the CPU time of the slowest seed
   std::uint64_t slowest_seed{0};

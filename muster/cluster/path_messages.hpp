@@ -10,7 +10,7 @@
 /// How a node learns which actor lives at a path of another node. See "Paths" in docs/protocols/cluster.md.
 namespace muster::cluster {
 
-/// The path of the node's own actor.
+/// The path of `node_actor`, the actor that speaks the cluster's protocols on each node.
 inline constexpr std::string_view node_path = "/system/cluster/node";
 
 /// Asks which actor lives at a path. It is sent to that path, with `any_incarnation`, but the node answers it.
@@ -27,7 +27,7 @@ struct path_answer {
 inline constexpr actor_incarnation no_actor{0};
 
 /// To learn when a `path_answer` becomes outdated, watch the address in it, with this prefix before the path:
-/// "?/user/worker". The watch ends as soon as the node would give a different answer.
+/// "?/user/worker". The watcher is notified, as if the actor had stopped, once the node would answer differently.
 inline constexpr std::string_view answer_prefix = "?";
 
 template <typename Message>

@@ -61,7 +61,7 @@ class service {
     executor& strand;
     replication::store& store;
     transport& peers;
-    diverged_tail_files& tails;
+    diverged_tail_files& tails;  ///< saves the changes that this replica must drop because its master lacks them
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;
@@ -102,6 +102,7 @@ class service {
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_manager() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
+  /// Routes administrators' requests to call a replica's admin facet or to read one of its files.
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
   [[nodiscard]] observer_registry& observers() noexcept { return observers_; }
   [[nodiscard]] audit_trail& audit() noexcept { return audit_; }
@@ -119,6 +120,7 @@ class service {
   // The transport calls these, from any thread.
   void handle_message(replication::peer_id from, replication::message message);
   void handle_peer_gone(replication::peer_id peer);
+  /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
   /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
@@ -130,7 +132,9 @@ class service {
   service(const service_options& options, const ports& dependencies, std::uint64_t seed);
 
   result<void> load(const replication::options& options);
+  /// Runs after each batch of the strand's tasks. Lets the components handle deadlines and perform their effects.
   void turn();
+  /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
   void publish_batch();
   void handle_event(const replication::event& core_event);

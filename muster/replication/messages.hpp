@@ -152,8 +152,9 @@ struct refused {
 
 enum class catch_up_plan : std::uint8_t { log, snapshot };
 
-/// The positive answer to `open`. If `plan` is `log`, the slave first stores the master's list of terms. The master
-/// sends nothing more until the slave answers with `appended` or `snapshot_received`.
+/// The positive answer to `open`. The master sends nothing more until the slave answers with `appended` or
+/// `snapshot_received`. If `plan` is `log`, the slave stores the master's terms (`from.history.terms`) before it
+/// answers.
 struct opened {
   std::uint64_t attempt{0};
   session_id session;

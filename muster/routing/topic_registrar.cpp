@@ -32,7 +32,7 @@ void topic_registrar::update_registration(context& self, const topic_id& id) {
   self.cancel(status.timer);
   const auto with_reply_to = [&](const actor_ref<receptionist::registered>& reply_to) {
     request->reply_to = reply_to;
-    return request->while_alive();
+    return request->while_alive();  // the registration ends when the relay stops
   };
   self.ask<receptionist::registered>(topics_->receptionist_handle().ref(), with_reply_to, std::chrono::minutes{1},
                                      [this, &self, id](const result<receptionist::registered>& answer) {
