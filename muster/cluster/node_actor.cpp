@@ -381,6 +381,7 @@ void node_actor::set_watched(context& self, const local_watch& request) {
 
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
+    // If this node was forced to leave, keep the number of members. The next join needs it to recognize a majority.
     if (!members_->why_ended.empty()) state_->former_size = core_->membership_status().size_to_remember;
     state_->members.with([&](auto& snapshot) { snapshot = members_; });
   }
@@ -431,7 +432,7 @@ void node_actor::add_new_observers(context& self) {
 void node_actor::add_observer(context& self, const std::shared_ptr<registration_observer>& observer,
                               bool is_inherited) {
   registration_news snapshot;
-  snapshot.reopened = is_inherited;
+  snapshot.reopened = is_inherited;  // tells the observer that this actor system has joined a cluster again
   core_->registrations().for_each_origin([&](const gossip::origin_status& origin) {
     core_->registrations().for_each_registration(
         origin.origin.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {

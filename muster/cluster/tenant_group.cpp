@@ -51,7 +51,8 @@ bool tenant_group::update_lease() {
   const bool is_member = !has_ended_ && core_.phase() == phase::joined;
   // With `keep_majority`, a majority of the current members is not enough for the lease. A cluster can shrink to one
   // node, and the other nodes could then restart as a second cluster with its own majority. So the lease also needs a
-  // quorum of more than `seed_count() / 2` votes. This node votes for itself; others vote by answering its pings.
+  // quorum: more votes than half the number of configured seed nodes. This node votes for itself; others vote by
+  // answering its pings. For example, three nodes that are all seeds need two votes, so a lone node has no quorum.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.quorum_expiry());
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_incarnation_ != core_.self().incarnation)) {

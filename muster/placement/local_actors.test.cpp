@@ -41,7 +41,7 @@ TEST(an_expired_lease, stops_an_actor_and_its_child_before_any_timer_or_ask_call
   actors.set_lease(lease);
   ASSERT_TRUE(actors.start(/*slot=*/0, singleton_key));
   process.advance(std::chrono::seconds{5});
-  EXPECT_EQ(calls, 1) << "only the child's first message came in time";
+  EXPECT_EQ(calls, 1) << "only the ask's request reached the child before the lease expired";
   EXPECT_EQ(process.system.actor_count(), 0U);
 }
 

@@ -167,6 +167,8 @@ class cluster {
     perform_effects(target);
     return numbers;
   }
+  /// Like `propose`, but changes nothing. The answer comes once every earlier proposal is refused or has reached all
+  /// active slaves.
   std::uint64_t barrier(const std::string& name) {
     const std::uint64_t number = ++last_ticket_;
     node& target = nodes_.at(name);
@@ -386,7 +388,7 @@ class cluster {
   std::vector<packet> in_flight_;
   std::vector<std::pair<instant, std::function<void()>>> timers_;
   std::uint64_t last_process_{0};
-  std::uint64_t last_sequence_{0};  // one counter for both messages and packets
+  std::uint64_t last_sequence_{0};  // gives `to_frames` unique message numbers, and orders packets due together
   std::uint64_t last_ticket_{0};
 };
 

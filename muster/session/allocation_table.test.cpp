@@ -1,4 +1,4 @@
-// The order of grants, exclusivity and changing offers are tested in sim/allocations.
+// sim/allocations tests the order of grants, exclusive servers, and changes to the list of allocatable objects.
 
 #include "muster/session/allocation_table.hpp"
 
@@ -10,6 +10,8 @@ namespace {
 class allocating : public ::testing::Test {
  protected:
   allocating() {
+    // Server "a" has the object "seat". It is exclusive: the session that holds "seat" owns the whole server.
+    // Server "b" has the object "stool".
     table_.handle_offer({{.id = "a", .is_exclusive = true, .objects = {{seat_, "::Seat"}}},
                          {.id = "b", .objects = {{{"stool", ""}, "::Seat"}}}});
   }

@@ -90,6 +90,8 @@ class network {
   void deliver(const end_id& to, bytes content);
   void deliver_from_stream(const end_id& to);
   void break_connection(std::size_t index);
+  /// Tells the process at `receiver_end` that its connection has broken. If the link is cut, tries again later.
+  /// `attempts` counts the earlier tries.
   void report_disconnect(const end_id& receiver_end, int attempts);
 
   options options_;

@@ -173,7 +173,7 @@ TEST(line_reader, reads_no_faster_than_lines_are_used) {
 TEST(line_reader, can_be_destroyed_while_the_writer_and_the_consumer_stall) {
   const pipe_ends pipe;
   collector lines;
-  std::shared_ptr<const void> permit;
+  std::shared_ptr<const void> permit;  // while the test keeps it, line "a" counts against `lines_max`
   const auto reader = line_reader::start({.fd = pipe.read.get(),
                                           .lines_max = 1,
                                           .on_line =
