@@ -32,6 +32,7 @@ result<void> mark_for_new_term(os::lmdb_store& store) {
   if (!meta) return fail(std::move(meta).error());
   replication::commit commit;
   commit.meta = *std::move(meta);
+  // From this commit on, the file counts as the original database: `store.is_copy()` is false.
   return store.commit_and_adopt(std::move(commit));
 }
 

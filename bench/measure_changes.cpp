@@ -12,7 +12,7 @@ namespace {
 struct grid_with_admins {
   grid replicas;
   std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins{};
-  std::uint64_t next_number = 0;
+  std::uint64_t next_call_number = 0;
 };
 
 // Measures how fast a master adds objects, once for each entry of `targets_by_in_flight`. For example, the entry
@@ -38,7 +38,8 @@ void measure_add(context& env, int slaves, std::string_view slaves_label,
                 .unit = "µs"};
     interleaved(env.settings.rounds, setups.size(), [&](std::size_t n) {
       auto& setup = setups[n];
-      const auto result = run_timed_load(env.load_with(in_flight), setup.next_number, add_object_calls(setup.admins));
+      const auto result =
+          run_timed_load(env.load_with(in_flight), setup.next_call_number, add_object_calls(setup.admins));
       column(rate, setup.replicas.master->contender()).push_back(result.per_second);
       column(latency, setup.replicas.master->contender()).push_back(quantile(result.latencies_us, 0.5));
     });
@@ -65,7 +66,7 @@ void measure_registering_again(context& env) {
   struct grid_with_registries {
     grid replicas;
     std::vector<std::shared_ptr<Ice::LocatorRegistryPrx>> registries{};
-    std::uint64_t next_number = 0;
+    std::uint64_t next_call_number = 0;
   };
   const Ice::CommunicatorHolder client{make_client()};
   std::vector<grid_with_registries> setups;
@@ -87,7 +88,7 @@ void measure_registering_again(context& env) {
     auto& setup = setups[n];
     const auto& master = *setup.replicas.master;
     const auto before = master.database_written_at();
-    const auto result = run_timed_load(env.load_with(/*in_flight=*/128), setup.next_number,
+    const auto result = run_timed_load(env.load_with(/*in_flight=*/128), setup.next_call_number,
                                        register_adapter_calls(setup.registries, adapters));
     column(rate, master.contender()).push_back(result.per_second);
     column(database_written, master.contender()).push_back(master.database_written_at() == before ? 0 : 1);

@@ -286,7 +286,8 @@ TEST_F(at_a_console, a_watched_actor_that_stops_is_reported) {
   enter("watch k");
   EXPECT_EQ(last_event("watching").at("count").as_int64(), 1);
   enter("stop one");
-  EXPECT_EQ(events_named("terminated").size(), 1U) << "the end is reported once, although the actor is watched twice";
+  EXPECT_EQ(events_named("terminated").size(), 1U)
+      << "one event, although both register and watch make the console watch the actor";
 }
 
 TEST_F(at_a_console, a_subscription_above_the_limit_is_rejected) {
@@ -502,7 +503,7 @@ TEST_F(at_a_console, quit_after_leave_does_not_lose_the_answer_to_find) {
   EXPECT_EQ(events_named("left").size(), 1U);
 }
 
-TEST_F(at_a_console, keys_and_stats_after_leave_do_not_stay_unanswered) {
+TEST_F(at_a_console, keys_and_stats_after_leave_are_errors) {
   enter_at_once({"leave", "keys", "stats"});
   cluster_.run(seconds{3});
   EXPECT_EQ(events_named("error").size(), 2U);

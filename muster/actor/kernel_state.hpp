@@ -74,7 +74,9 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void remove_ask(const endpoint& pending);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
-  /// Lets `handler` resolve all addresses that have `any_incarnation` and a path that begins with `prefix`.
+  /// Lets `handler` supply the endpoints for all paths that begin with `prefix`. For example, with the prefix
+  /// "/system/entities/cart/", `find("/system/entities/cart/42", any_incarnation)` returns `handler`'s `find("42")`.
+  /// A search for a specific incarnation ignores mounts.
   void add_mount(std::string prefix, std::weak_ptr<mount> handler);
   /// The live actor or ask with this path and incarnation, or null. `any_incarnation` matches any actor at the path. If
   /// `add_mount` has assigned the address to a mount, returns the result of `mount::find` instead.

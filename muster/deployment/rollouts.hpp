@@ -22,6 +22,7 @@ class rollouts {
 
   /// Starts one rollout for the changes from `first_serial` to the latest. A serial numbers a change in the log.
   void begin(std::uint64_t first_serial, name_set nodes);
+  /// Adds an answer for `caller` to `ready::rollouts` once the rollout of the change `serial` has ended.
   void await(ticket caller, std::uint64_t serial);
   void handle_confirmation(const std::string& node, const confirmation& confirmed);
   /// Gives up on nodes that have disconnected, miss pings, or take too long.

@@ -40,7 +40,7 @@ class random_faults {
                         .in_order = random_.chance(1, 2)};
     for (int i = 0; i < steps && failure_.empty(); ++i) {
       step();
-      reincarnate_refused();
+      reincarnate_removed_nodes();
       if (random_.chance(1, 3)) net_.run(milliseconds{random_.below(1500)});
     }
   }
@@ -51,7 +51,7 @@ class random_faults {
     net_.heal_all();
     for (const std::string& name : names_) {
       net_.resume(name);
-      reincarnate_refused();
+      reincarnate_removed_nodes();
     }
     for (const std::string& name : names_) {
       for (const std::string& other : names_) {
@@ -60,7 +60,7 @@ class random_faults {
     }
     const bool has_converged = net_.run_until(
         [&] {
-          reincarnate_refused();
+          reincarnate_removed_nodes();
           return net_.all_see_same_registrations() && net_.view(names_.front()) == expected_view();
         },
         seconds{90});
@@ -152,7 +152,7 @@ class random_faults {
   }
 
   /// Does what a real node does when it learns that others have removed it: takes a new incarnation and announces it.
-  void reincarnate_refused() {
+  void reincarnate_removed_nodes() {
     for (const std::string& name : names_) {
       network::node& node = net_.at(name);
       if (!node.forgotten_self || node.paused) continue;
@@ -183,13 +183,13 @@ class random_faults {
       visible_count += count;
       node.gossip->for_each_entry(key.view(), [&](const origin_id& origin, const entry& entry) {
         if (!ever_registered_[origin].contains({std::string{key.view()}, entry.incarnation})) {
-          record_failure(fmt::format("{} of {}, which it never registered,", key, origin));
+          record_failure(fmt::format("key {}, which {} never registered, is visible", key, origin));
         }
         if (forgotten_by_[node_name].contains(origin)) {
           record_failure(fmt::format("{} of the forgotten {}", key, origin));
         }
         if (!node.visible_entries.contains({std::string{key.view()}, origin, entry})) {
-          record_failure(fmt::format("{} of {}, which no change reported,", key, origin));
+          record_failure(fmt::format("key {} of {}, which no change event announced, is visible", key, origin));
         }
       });
     });
@@ -200,7 +200,10 @@ class random_faults {
       auto& last = last_versions_[node_name][status.origin];
       if (status.version < last) record_failure(fmt::format("a version of {} that decreased", status.origin));
       last = status.version;
-      if (!status.complete) record_failure(fmt::format("{} at {}, incomplete,", status.origin, status.version));
+      if (!status.complete) {
+        record_failure(
+            fmt::format("the registrations of {} are incomplete at version {}", status.origin, status.version));
+      }
     });
   }
 
@@ -221,7 +224,7 @@ class random_faults {
   std::uint64_t trust_mode_{0};
   std::map<std::string, std::set<std::pair<std::string, std::uint64_t>>> expected_;
   std::map<origin_id, std::set<std::pair<std::string, std::uint64_t>>> ever_registered_;
-  std::map<std::string, std::set<origin_id>> forgotten_by_;
+  std::map<std::string, std::set<origin_id>> forgotten_by_;  // for each node, the origins that it has forgotten
   std::map<std::string, std::map<origin_id, version>> last_versions_;
   std::string failure_;
 };

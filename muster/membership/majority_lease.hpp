@@ -26,8 +26,9 @@ namespace muster::membership {
 /// the answer, so a paused process cannot use answers that were queued during the pause.
 ///
 /// This majority decides which side of a split continues. But two members with different member tables can each find
-/// a majority. So this participant must also outvote each other member separately (see `vote_ledger`). Of two members
-/// that cannot reach each other, at most one wins that vote.
+/// a majority. So `vote_ledger` also keeps one count of votes against every other member: who sides with this
+/// participant, and who with that member? Of two members that cannot reach each other, at most one wins its count and
+/// may serve.
 class majority_lease {
  public:
   using slot = member_table::slot;
@@ -67,8 +68,8 @@ class majority_lease {
   struct changes {
     std::optional<bool> serves;
     std::vector<slot> silenced;
-    /// This participant is in the majority, but can never win the `vote_ledger`'s count against some removed member. It
-    /// has to rejoin as a new incarnation.
+    /// This participant is in the majority, but has to rejoin as a new incarnation. A removed member may still run, and
+    /// this participant lacks the votes to silence it. No more votes will come: the removal is already confirmed.
     bool must_rejoin{false};
   };
   /// Returns the changes since the last call.
@@ -110,6 +111,7 @@ class majority_lease {
   [[nodiscard]] bool started_long_before_us(const member& member) const noexcept;
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
+  /// Requires a majority in both `voter_set`s, with `own_tie_break`. Unless `knows_established`, all must agree.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
   /// Whether this participant is established itself, or knows an established member.
@@ -134,7 +136,7 @@ class majority_lease {
   std::string own_address_;
   incarnation own_incarnation_;
   duration head_start_min_;       // a member that started this long before us counts as established
-  bool may_have_majority_;        // false after this process has rejoined, until it meets a member
+  bool may_have_majority_;        // false from a rejoin until the first `add`, so that we do not serve alone
   std::map<slot, voter> voters_;  // all but this participant
   std::vector<absent_voter> absent_voters_;
   bool is_self_established_{false};  // this participant has seen a stable period of `majority_delay_`

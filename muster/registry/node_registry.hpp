@@ -52,9 +52,10 @@ class node_registry {
   void handle_closed(node_protocol::link_id link);
 
   /// Sends a command to a node. The command fails immediately if the node has no session and is not expected to connect
-  /// soon (`grid_state::is_awaited`); only a server's registration first waits for the node to reconnect. Any command
-  /// fails within a few seconds if the node does not answer pings. A responsive node may take as long as the server's
-  /// timeouts to start or stop a server.
+  /// soon (`grid_state::is_awaited`). The exceptions are `register_adapter` (with a proxy) and `register_process`: they
+  /// wait for the node to reconnect, because their failure would make the server exit. Any command fails within a few
+  /// seconds if the node does not answer pings. A responsive node may take as long as the server's timeouts to start or
+  /// stop a server.
   void send(std::string node, node_protocol::command command, request_done done);
 
   /// Records that a client's session has allocated or released a server. The server's node gets the server's updated

@@ -15,7 +15,8 @@ namespace muster::os {
 /// Dedicated threads, one for each runnable that was passed to `admit`. Thread-safe.
 class own_threads {
  public:
-  /// `name` is the name of the threads. `pool` only identifies the pool that they belong to (see turn_chain.hpp).
+  /// `name` is the name of the threads. `pool` is the address of the thread pool that runs the other actors. It is
+  /// never dereferenced, only passed on to `turn_chain::run`, which uses it to tell pools apart.
   own_threads(std::string name, const void* pool) : pool_{pool}, threads_{std::move(name)} {}
   own_threads(const own_threads&) = delete;
   own_threads& operator=(const own_threads&) = delete;

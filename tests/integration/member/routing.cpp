@@ -21,7 +21,8 @@ void add_router_commands(member& self) {
                                   [name = self.node->self().name](const routed_job& job) { job.reply_to.tell(name); });
     return "null";
   };
-  // Makes a router to the workers. Afterwards, a test can run "routees", "load jobs" and "load brief-jobs".
+  // Makes a router to the workers, and adds the command "routees". Also adds the requests "jobs" and "brief-jobs",
+  // which the command "load" repeats (see load.cpp).
   self.commands["route"] = [&self](const std::string& role) {
     const path_router<routed_job> workers{self.system, self.node, well_known_path<routed_job>{"/user/worker"}, role};
     self.commands["routees"] = [workers](const std::string&) -> std::string {
