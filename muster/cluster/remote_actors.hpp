@@ -65,8 +65,9 @@ class remote_actors {
   void handle_node_up(const actor_node& node, instant now);
   void handle_node_unreachable(const actor_node& node);
   void handle_node_removed(const actor_node& node, instant now);
-  /// This node has rejoined the cluster and has not found `node` again. Ends the watches between the two. `node` may
-  /// still return, so the sequence numbers of the messages to and from it are kept.
+  /// This node knew `node` before it rejoined the cluster, and has given up waiting for `node` to reappear as a member.
+  /// Ends the watches between the two. Unlike a removed node, `node` may return with the same incarnation, so the
+  /// sequence numbers of the messages to and from it are kept.
   void handle_node_dropped(const actor_node& node);
   /// This node has left the cluster. Ends the watches on actors whose node is still unknown.
   void handle_cluster_left();
@@ -80,7 +81,8 @@ class remote_actors {
 
   /// Returns false if the target's node is unknown.
   bool tell(const actor_address& to, std::string_view name, bytes content);
-  /// `is_known_gone`: this node will never meet the target's node, so the watch ends at once.
+  /// If `is_known_gone` is true, the watcher is told at once that the watched actor has ended. The caller sets it if,
+  /// for example, that actor's node has been removed or has restarted, or if this node has left the cluster.
   void watch(const death_watch& watcher, bool is_known_gone, instant now);
   void unwatch(const death_watch& watcher, instant now);
   void stop(const actor_address& address, stop_when when);

@@ -28,7 +28,8 @@ namespace muster::locator {
 /// `find_all_objects_of_type` sorts at most this many objects. More would block Ice's dispatch thread for too long.
 inline constexpr std::size_t ordered_objects_max = 10'000;
 
-/// All objects of a type. Unless they are too many to sort, they have the order of `list_objects_of_type`.
+/// All objects of a type. Unless they are too many to sort, they are in the same order as in the reply to
+/// `Admin::getObjectInfosByType` (see `list_objects_of_type` in listing.hpp).
 [[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's

@@ -89,9 +89,10 @@ TEST(refs_of_a_remote_listing, can_be_sent_to_and_watched) {
   EXPECT_EQ(service.messages()[0].text, "hello");
   nodes.cluster.run(seconds{1});
   nodes.cluster.system("A").stop(service.ref());
-  EXPECT_TRUE(nodes.cluster.run_until([&] { return received == paths{"go", "ended"}; }, seconds{1}));
+  const std::vector<std::string> expected{"go", "ended"};
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return received == expected; }, seconds{1}));
   nodes.cluster.run(seconds{3});
-  EXPECT_EQ(received, (paths{"go", "ended"})) << "the end is reported once";
+  EXPECT_EQ(received, expected) << "the end is reported once";
   EXPECT_EQ(nodes.refs("B"), paths{"A/user/one"}) << "without while_alive(), a stopped actor stays registered";
 }
 
@@ -232,7 +233,7 @@ TEST(a_node_restarted_at_the_same_address, leaves_nothing_stale) {
   EXPECT_EQ(nodes.at("A").lookup(texts_key).refs[0].address().node, nodes.cluster.at("C").handle->self());
 }
 
-TEST(a_registration_after_a_deregistration, is_not_blocked) {
+TEST(a_registration_after_a_deregistration, lists_the_same_actor_again_on_all_nodes) {
   receptionists nodes;
   nodes.start_all(2);
   const auto service = nodes.add("A", "one").ref();
@@ -460,6 +461,7 @@ TEST(the_gossip_interval, that_differs_from_the_one_given_to_the_node_is_refused
   EXPECT_EQ(defaulted->settings().gossip_interval, milliseconds{250}) << "the default is the node's interval";
 }
 
+// The *removed horizon* is how long the members remember a removed incarnation of a node. The default is one hour.
 TEST(the_gossip_interval, that_is_too_long_for_the_removed_horizon_is_refused) {
   test_cluster nodes;
   nodes.start("A");
@@ -471,7 +473,7 @@ TEST(the_gossip_interval, that_is_too_long_for_the_removed_horizon_is_refused) {
             "cluster.removed-horizon, or 1s if that is longer)");
 }
 
-TEST(the_gossip_interval, may_be_as_long_as_the_settings_page_says) {
+TEST(the_gossip_interval, may_be_up_to_a_twelfth_of_the_removed_horizon_or_one_second_if_that_is_longer) {
   test_cluster nodes;
   const auto accepts_interval = [&](const std::string& name, duration horizon, duration interval) {
     nodes.settings.membership.removed_horizon = horizon;
@@ -525,7 +527,7 @@ TEST(a_registration_over_a_cluster_wide_limit, is_withdrawn_with_an_error_in_the
   const auto service = nodes.actor("A", "mine").ref();
   for (const std::string id : {"k1", "k2"}) nodes.at("A").tell(register_{service_key<text_message>{id}, service});
   nodes.cluster.run(seconds{1});
-  EXPECT_EQ(nodes.cluster.at("A").log.values("registration_withdrawn", "key"), paths{"k2"});
+  EXPECT_EQ(nodes.cluster.at("A").log.values("registration_withdrawn", "key"), std::vector<std::string>{"k2"});
   EXPECT_EQ(nodes.at("A").lookup(service_key<text_message>{"k1"}).refs.size(), 1U);
   EXPECT_TRUE(nodes.at("A").lookup(service_key<text_message>{"k2"}).refs.empty());
   nodes.at("A").tell(deregister{service_key<text_message>{"k1"}, service});

@@ -105,7 +105,7 @@ void service::turn() {
   driver_.tick(now);
   sessions_.tick(now);
   driver_.perform_effects();
-  publisher_.republish_if_trouble_changed();
+  publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) publisher_.republish();
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.

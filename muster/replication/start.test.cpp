@@ -187,7 +187,7 @@ TEST_F(start, of_a_slave_asks_no_other_replica_and_serves_its_copy_without_the_m
   EXPECT_TRUE(cluster_.is("A", phase::searching));
 }
 
-TEST_F(start, is_logged_and_continues_when_known_replicas_are_silent) {
+TEST_F(start, as_master_reports_the_known_replicas_that_do_not_answer_and_continues) {
   start_master_and_slave();
   cluster_.crash("A");
   cluster_.crash("M");
@@ -285,7 +285,9 @@ TEST_F(start, as_master_by_mistake_in_a_grid_without_changes_does_not_depose_the
   EXPECT_TRUE(cluster_.is("M", phase::serving));
 }
 
-TEST_F(start, as_master_by_mistake_forgets_no_term_that_was_known_before) {
+// A replica that begins a term as master and then restarts as a slave *undoes* that term, unless it has committed a
+// change in the term or a slave has followed it.
+TEST_F(start, as_slave_undoes_only_the_term_that_it_began_as_master_by_mistake) {
   start_master_and_slave();
   join("B");
   cluster_.crash("M");
@@ -317,7 +319,7 @@ TEST_F(start, as_slave_keeps_the_term_that_it_began_as_master_if_a_slave_has_fol
   cluster_.crash("B");
   start_replica("A", role::slave);
   start_replica("C", role::master);
-  ASSERT_TRUE(is_refused("C"));
+  ASSERT_TRUE(is_refused("C")) << "C knows only term 1, and A has not undone term 2, because B has followed it";
   start_replica("C", role::master, /*force=*/true);
   ASSERT_TRUE(serves("C"));
   EXPECT_EQ(term_of("C").number, 3U);

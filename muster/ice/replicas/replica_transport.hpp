@@ -23,8 +23,9 @@ namespace muster::ice {
 struct replica_transport_options {
   std::string instance_name;
   std::string replica_name;
-  /// Whether the default locator comes from the discovery plug-in. Such a locator has no endpoints to ask one by one,
-  /// so the replicas are found through the registry's `Query` object.
+  /// Whether the default locator comes from the discovery plug-in. Normally `discover` looks for a replica at each
+  /// endpoint of the default locator. The plug-in's locator has no endpoints, so `discover` first gets the replicas'
+  /// endpoints from the registry's `Query` object.
   bool locator_is_discovered{false};
   std::chrono::milliseconds discovery_timeout{2000};
   std::chrono::milliseconds forward_timeout{5000};
@@ -91,6 +92,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
+  /// Logs that the peer has refused to answer this replica's `describe` message. Ignores any other refusal.
   void log_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;
