@@ -57,6 +57,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
   if (!replica.is_serving) {
     sessions_.close_all("this replica is no longer serving");
   } else if (!previous.is_serving) {
+    // This replica has just begun to serve. Give each node some time to connect and send its first report.
     for (const auto& node : nodes_named_in(replica.catalog)) grid_.expect(node);
   } else {
     if (nodes_need_new_status(previous.status, replica.status)) sessions_.broadcast(replica.status);
@@ -192,6 +193,7 @@ ready node_tracker::poll_ready(instant now) {
   const bool is_due = now >= next_deadline();
   if (is_due) tick();
   if (is_due || grid_.has_changed() || requests_.has_finished()) {
+    // A server that moves may be withheld from its new node until it has stopped on its old one.
     assignments_.send_withheld();
     do {
       deliver_request_outcomes();

@@ -68,7 +68,8 @@ struct found_server {
   bool is_enabled{true};
   /// The server's process, if it has survived a restart of the node; otherwise 0. The host also reports its end.
   std::int32_t pid{0};
-  std::int32_t deactivation_timeout_s{0};  ///< the timeout with which the process `pid` was started
+  /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
+  std::int32_t deactivation_timeout_s{0};
 };
 
 }  // namespace muster::grid_node

@@ -110,7 +110,8 @@ locate_result find_deployed(const view& current, const descriptor::adapter_entry
 
 locate_result find_adapter_or_group(const view& current, std::string_view id, encoding requested,
                                     round_robin_counters* counters, prng& random, bytes& buffer) {
-  // A dynamic adapter's proxy is returned unchecked, exactly as its server registered it.
+  // A dynamic adapter's proxy is returned exactly as its server registered it, even if it does not support the
+  // `requested` encoding.
   if (const auto* adapter = current.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
 
   if (const auto* group = current.state.find_replica_group(id); group != nullptr) {

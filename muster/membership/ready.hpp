@@ -67,9 +67,10 @@ struct ready {
   /// With keep_majority: whether this process *serves*, that is, may do work that only one side of a split may do. Set
   /// only on a change; a participant starts out serving.
   std::optional<bool> serves;
-  /// Unreachable members that have certainly stopped serving, so their work may be taken over. A report is valid until
-  /// the member is reachable again or this process stops serving. When this process serves again, these members are
-  /// reported again. Without keep_majority every unreachable member is reported immediately.
+  /// Unreachable members whose work may now be taken over. With keep_majority they have certainly stopped serving.
+  /// Without it, each member is listed as soon as it is unreachable, although it may still serve.
+  /// A member stays silenced until it is reachable again. But when `serves` changes, the driver must forget all
+  /// silenced members. Those whose work may still be taken over will be listed again.
   std::vector<member_ptr> silenced;
   /// This process has left the cluster gracefully.
   bool left{false};

@@ -18,7 +18,8 @@ namespace muster::replication {
 /// makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
  public:
-  /// `position` says which changes the snapshot contains. `recent` holds the changes after `position.acknowledged`.
+  /// `position` says which changes the snapshot contains. `recent` holds those of them that are not yet confirmed to
+  /// their callers. They are sent in the last chunk, for the receiver's log (see `snapshot_chunk::recent`).
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
                   const options& options);
 

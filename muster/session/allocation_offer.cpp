@@ -41,6 +41,7 @@ void allocation_table::index_offer() {
     if (std::holds_alternative<Ice::Identity>(target)) continue;
     const auto best_state = state_of(std::ranges::min(target_queue.candidates, {}, state_of));
     const auto required_state = best_state == availability::unreachable ? best_state : availability::ready;
+    // If all servers with objects of this type are disabled, a new request for the type fails instead of waiting.
     target_queue.is_enabled = best_state != availability::disabled;
     std::erase_if(target_queue.candidates,
                   [&](const object_state* object) { return state_of(object) != required_state; });
