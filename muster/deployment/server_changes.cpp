@@ -40,6 +40,7 @@ by_name<std::vector<server_change>> changes_between(const catalog::state& before
 std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                 const catalog::state& state) {
   const auto* application = state.find_application(old_entry.application);
+  // `owned` is the part of the application that is in effect. Its `problems` report the entries that were left out.
   if (application != nullptr && !application->owned->problems.empty()) return {};
   const auto* current = state.find_server(old_entry.id);
   if (current == nullptr) return {{.server = old_entry.id}};

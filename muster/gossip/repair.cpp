@@ -257,11 +257,13 @@ void replicator::state::refetch_incomplete_copies(instant now) {
   constexpr duration retry_delay{std::chrono::minutes{1}};
   for (auto i = to_refetch_.begin(); i != to_refetch_.end();) {
     const origin_record* const record = table_.find(i->first);
+    // A copy is not repairable if one of its registrations is too long for this node to store.
     if (record == nullptr || record->complete || !record->is_repairable) {
       i = to_refetch_.erase(i);
       continue;
     }
     instant& not_before = (i++)->second;
+    // `current.count` is how many registrations the origin announced, and `stored.count` is how many this node holds.
     const std::size_t missing_count =
         record->current.count - std::min<std::uint64_t>(record->current.count, record->stored.count);
     if (not_before > now || request_deadlines_.contains(record->id.node) ||

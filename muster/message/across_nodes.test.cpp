@@ -67,7 +67,8 @@ struct with_instance {
   std::shared_ptr<MusterTest::Room> room;
 };
 
-/// Counts requests for streams, and always returns null.
+/// Decoding an instance of a Slice class needs an Ice input stream. This fake counts the requests for one. It returns
+/// null, so the decoding fails.
 class counting_streams final : public ice_streams {
  public:
   [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view) const override {
@@ -234,7 +235,7 @@ TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
   probe<with_instance> receiver{b_.system, {.name = "receiver"}};
   remote_to<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }))
-      << "no stream was available";
+      << "`counting_streams` gives node B no stream, so B should fail to decode the message";
   EXPECT_EQ(streams_->request_count, 1);
   EXPECT_TRUE(receiver.messages().empty());
 }

@@ -80,7 +80,7 @@ class cluster final : private network::receiver, private node_observer {
   trace& log_;
   scheduler clock_;
   network net_;
-  world world_;
+  world world_;  // gives each node references to what all nodes share, such as `clock_` and `net_`
   std::vector<std::unique_ptr<node>> nodes_;
   checker checker_;
   workload workload_;

@@ -114,7 +114,8 @@ class DiscoveryTest(unittest.TestCase):
         wait_active_slaves(master, 1)
         master.kill()
         slave.wait_phase("searching")
-        # Discovery leads the slave only to itself. It learns the new ports when the restarted master contacts it.
+        # While the master is down, the slave's plug-in finds the slave's own locator, and then keeps using it. So the
+        # slave learns the new ports only when the restarted master contacts it.
         master.client_port = free_port()
         master.start()
         wait_active_slaves(master, 1)
