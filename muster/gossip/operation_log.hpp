@@ -17,7 +17,7 @@ class operation_log {
  public:
   struct record {
     gossip::operation operation;
-    summary after;           ///< the origin's summary after the operation
+    summary after;           ///< version, count and checksum of the origin's registrations after the operation
     std::uint64_t previous;  ///< position of the origin's previous operation, or 0
   };
   /// A position in the log; 0 means none.

@@ -73,7 +73,8 @@ class test_node {
     core.handle_process_ended({"s", exit_code != 0, fmt::format("exit code {}", exit_code)}, now);
     turn();
   }
-  /// Completes the node's latest remote call.
+  /// Completes the node's latest remote call. For a `map_user` call, `account` is the answer: the operating system
+  /// account that runs the server.
   void finish_call(std::optional<error> failure = {}, std::string account = {}) {
     core.handle_call_done({"s", calls.back().ticket, std::move(failure), std::move(account)}, now);
     turn();
@@ -95,6 +96,7 @@ class test_node {
     for (const auto closed_link : effects.closed_links) closed_links.push_back(closed_link);
     for (const auto& entry : effects.events) events.emplace_back(entry.name);
     for (auto& call : effects.calls) {
+      // The names stand for `shut_down_process`, `set_properties` and `map_user`.
       steps_.emplace_back(std::array{"shutdown", "properties", "map"}[call.content.index()]);
       calls.push_back(std::move(call));
     }

@@ -44,9 +44,9 @@ class journal {
   /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
   /// because the replica needs it after a restart and it rarely changes.
   void remember_replica(const replica_info& replica, instant now);
-  /// Records that a slave follows this master in its present term. That slave depends on the term, so the term must
-  /// stay in this replica's history, even if this replica restarts as a slave (see
-  /// `durable_meta::previous_terms`).
+  /// Records that a slave follows this master in its present term. A master that restarts as a slave removes its
+  /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
+  /// call, the term stays.
   void mark_term_followed(instant now);
   /// When to begin a step that stores what the four functions above have recorded. Returns `instant_never` if all of it
   /// is stored, or if a step is in progress.

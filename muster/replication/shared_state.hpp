@@ -90,6 +90,7 @@ struct shared_state {
   }
 
   /// Sets the list of serving replicas. If the list has changed, it is also put into `effects`.
+  /// `master_first` tells whether the first replica in `serving` is the master.
   void set_replicas(bool master_first, std::vector<replica_info> serving) {
     if (replica_set.version == 0 || master_first != replica_set.master_first || serving != replica_set.replicas) {
       replica_set = {.version = replica_set.version + 1, .master_first = master_first, .replicas = std::move(serving)};

@@ -43,6 +43,7 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
                          {"cluster.published", ""},
                          {"Something.Else", "x"}};
   settings.removal_timeout = 90s;
+  // `more` holds all other node settings. Unlike the options, they are overridden by properties.
   settings.more.membership.probe_interval = 1s;
   settings.more.membership.probe_timeout = 2s;
   const auto plan = plan_join(settings, shop_process);
@@ -66,7 +67,7 @@ TEST(join_plan, an_option_overrides_a_property_which_overrides_the_default) {
   EXPECT_FALSE(overridden->node.membership.keep_majority);
 }
 
-TEST(join_plan, accepts_registrations_only_from_their_own_node_if_configured_and_by_default_with_tls) {
+TEST(join_plan, only_from_origin_defaults_to_true_with_tls_and_can_be_set_either_way) {
   using gossip::news_source;
   // `property` and `option` are the two ways to set only-from-origin; "" and {} leave them unset.
   const auto source_for = [](const std::string& listen, const std::string& property, std::optional<bool> option,

@@ -74,7 +74,7 @@ class LifeTest(unittest.TestCase):
             log_follower.getAdminCallbackTemplate().ice_ping,
             lambda: busy.addObjectWithType(dummy_proxy(busy.ice_getCommunicator(), f"o{next(numbers)}"), TYPE),
             self.open_session("3.6-keep-alive").keepAlive,
-            self.open_session("3.8-mistaken").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
+            self.open_session("3.8-calling-unknown-object").ice_identity(Ice.Identity("nobody")).ice_pingAsync,
             self.open_session("3.8-reading").openRegistryStdOut("Master", 0).ice_ping,
             self.open_session("3.8-inspecting").getAdmin().getRegistryAdmin("Master").ice_facet("Properties").ice_ping,
             self.open_session("3.8-locating").ice_getCommunicator().getDefaultLocator().getRegistry)

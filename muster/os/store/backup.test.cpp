@@ -133,7 +133,7 @@ TEST(measure, counts_records_pages_and_the_log) {
   EXPECT_EQ(report->log_first, expected.log.begin()->first);
   EXPECT_EQ(report->log_last, expected.log.rbegin()->first);
   EXPECT_EQ(report->state, expected.meta);
-  EXPECT_EQ(report->pages_lost, 0U);
+  EXPECT_EQ(report->pages_lost, 0U) << "every page must be either used or free";
   EXPECT_GT(report->pages_used, 10U);
   EXPECT_GE(report->file_bytes, (report->pages_used + report->pages_free) * report->page_bytes);
 }
