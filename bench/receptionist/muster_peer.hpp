@@ -35,7 +35,8 @@ namespace muster::bench {
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
 ///     clock              registers an actor that answers with each message's arrival time (muster only)
-///     first              times messages to the `clock` actor of another node; returns `message_times` (muster only)
+///     first              times the first and later messages to the `clock` actor of another node; returns the three
+///                        fields of `message_times` in first_message.hpp (muster only)
 ///     host               offers to run a singleton that answers with the name of its node (muster only)
 ///     singleton NODE     waits until that singleton answers from NODE; returns that time (muster only)
 class muster_peer {

@@ -26,7 +26,7 @@ struct tenant_news;
 
 /// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node.
 /// The node ends when it leaves the cluster or the system stops. If the system joins again after a leave, the same
-/// handle refers to the new node, which takes over the subscribers and the observers of registrations.
+/// handle refers to the new node. Subscriptions to `member_news` stay in effect, and so do observers of registrations.
 class node {
  public:
   explicit node(std::shared_ptr<node_state> state);
@@ -62,8 +62,8 @@ class node {
   [[nodiscard]] const gossip::options& bounds() const noexcept;
   /// How often this node compares its registrations with those of a random member.
   [[nodiscard]] duration gossip_interval() const noexcept;
-  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `interval` is out of bounds, or
-  /// with `conflict` if the node joined with an interval that is neither `interval` nor the default.
+  /// Takes effect when the node's actor next runs. Fails with `invalid_argument` if `interval` is out of bounds. If
+  /// the node joined with an interval other than the default, that interval is fixed: any other fails with `conflict`.
   [[nodiscard]] result<void> set_gossip_interval(duration interval) const;
 
  private:

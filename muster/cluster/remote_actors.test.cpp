@@ -462,7 +462,7 @@ TEST(remote_watch, of_an_actor_on_an_unknown_node_ends_when_the_watching_node_le
   cluster.leave("A");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::ended; }, seconds{5}));
   cluster.run(milliseconds{10});
-  EXPECT_EQ(observer.terminations().size(), 1U) << "it can no longer meet that node";
+  EXPECT_EQ(observer.terminations().size(), 1U) << "after leaving, A cannot learn of the unknown node";
   cluster.run(cluster.settings.unknown_node_timeout * 2);
   EXPECT_EQ(observer.terminations().size(), 1U);
 }
@@ -519,7 +519,7 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   cluster.run(seconds{2});
   cluster.system("B").stop(target.ref());
   cluster.run(seconds{2});
-  EXPECT_EQ(second_observer.terminations().size(), 1U) << "B was never asked a second time";
+  EXPECT_EQ(second_observer.terminations().size(), 1U) << "A must repeat the lost watch request";
   EXPECT_TRUE(observer.terminations().empty());
 }
 
@@ -543,7 +543,7 @@ TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_
         name, [](const node_core& core) { return core.actors().watch_count() + core.actors().incoming_watch_count(); });
   };
   EXPECT_EQ(watch_count("A"), 0U);
-  EXPECT_EQ(watch_count("B"), 0U) << "B missed the last unwatch";
+  EXPECT_EQ(watch_count("B"), 0U) << "A must repeat the lost unwatch request";
 }
 
 TEST(remote_watch, yields_exactly_one_terminated_despite_message_loss) {

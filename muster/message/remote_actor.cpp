@@ -23,6 +23,7 @@ class untyped_actor final : public actor_kernel::remote_target {
 
 void write_ref(writer& into, const any_ref& ref) {
   if (!ref) return into.string({});
+  // If `ref` is the `reply_to` of an ask, record that the node which receives the ref may answer the ask.
   actor_kernel::refs::target(ref)->handle_ref_sent();
   const actor_address address = ref.address();
   into.string(address.path);

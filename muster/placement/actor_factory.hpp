@@ -26,6 +26,7 @@ struct actor_factory {
   std::function<boost::intrusive_ptr<actor_kernel::cell>(actor_kernel::cell::init_args args, std::string_view key,
                                                          const actor_ref<actor_ended>& region)>
       make_cell;
+  /// Restores the type of a message from the mailbox, and passes the message to the actor.
   erased_message::deliver_function deliver{nullptr};
 };
 

@@ -36,6 +36,7 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
                                                           "/system/" + actor_name, std::move(options), find_acceptor});
   const auto new_actor = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
   actor_ = new_actor;
+  // Let the dispatcher resolve the paths below the region's own, such as "/system/entities/cart/42".
   system.kernel()->add_mount(new_actor.path() + '/', dispatcher_);
   cluster_node->add_tenant(new_actor);
 }

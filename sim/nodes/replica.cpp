@@ -6,8 +6,8 @@
 namespace muster::sim::nodes {
 namespace {
 
-// Every call must be answered within this time. `node_tracker` itself gives up earlier: it waits longest, 70 s, for a
-// request to start or stop a server whose timeouts it does not know yet.
+// Every call must be answered within this time. It exceeds the longest timeout of `node_tracker`, 70 s. That timeout
+// applies to starting or stopping a server whose node has not yet reported the server's own timeouts.
 constexpr duration answer_timeout = std::chrono::seconds{90};
 
 catalog::encoded_proxy proxy_of(const locator::locate_result& answer) {
@@ -119,6 +119,7 @@ void replica::send(deployment::outgoing message) {
   if (auto* assignment = std::get_if<node_protocol::assignment>(&message.content)) {
     if (run_.defect == sabotage::loses_plans && !assignment->is_complete) assignment->servers.clear();
     if (run_.defect == sabotage::removes_dropped) {
+      // A node keeps the data of a `dropped` server, but deletes that of a `removed` one.
       for (const auto& id : assignment->dropped) assignment->removed.push_back({id});
     }
   }

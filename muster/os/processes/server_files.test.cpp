@@ -87,6 +87,7 @@ TEST_F(hosted_files, are_not_written_chowned_or_erased_through_a_symbolic_link) 
   const auto outside = scratch.path() / "outside/config";
   put_file(outside);
   create_directories(server_dir / "config");
+  // The node writes each file under the temporary name ".new", and then renames it.
   for (const auto& link : {server_dir / "config/config", server_dir / "config/.new", logs / "s.out"}) {
     create_symlink(outside, link);
   }
