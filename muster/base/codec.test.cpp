@@ -35,8 +35,7 @@ RC_GTEST_PROP(byte_codec, values_survive_a_round_trip,
   RC_ASSERT(reader.finish("the record").has_value());
 }
 
-RC_GTEST_PROP(byte_codec, any_truncation_is_corrupt_and_never_read_beyond_the_end,
-              (std::uint64_t u64_value, const std::string& text)) {
+RC_GTEST_PROP(byte_codec, truncated_input_is_reported_as_corrupt, (std::uint64_t u64_value, const std::string& text)) {
   byte_writer writer;
   writer.u64(u64_value);
   writer.string(text);

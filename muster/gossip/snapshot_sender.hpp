@@ -30,8 +30,9 @@ class snapshot_sender {
   [[nodiscard]] std::optional<chunk> chunk_of(const origin_id& origin, version snapshot_version, std::uint32_t index,
                                               instant now);
 
+  /// Drops the snapshots whose origin is any incarnation of `node`.
   void drop(const node_id& node);
-  /// Drops the snapshots that have been unused for `options::frozen_timeout`.
+  /// Drops the snapshots ("frozen" copies of registrations) that have been unused for `options::frozen_timeout`.
   void expire(instant now);
   [[nodiscard]] std::size_t size() const noexcept { return snapshots_.size(); }
 

@@ -38,6 +38,7 @@ std::string describe_frame(const bytes& frame) {
   }
   if (decoded->header.layer == cluster::channel::membership) text = kind_name(membership_kinds, decoded->payload);
   if (decoded->header.layer == cluster::channel::gossip) text = kind_name(gossip_kinds, decoded->payload);
+  // For example "membership ping of n1#3, 40 B", where n1#3 is the sender's name and incarnation.
   return fmt::format("{} {} of {}#{}, {} B", to_string(decoded->header.layer), text, decoded->header.name,
                      decoded->header.incarnation, frame.size());
 }

@@ -80,7 +80,8 @@ struct node::process {
   std::optional<result<void>> commit_outcome;  ///< passed to the replica when the commit's duration has elapsed
   bool commit_ended_in_pause{false};
   durable_step committed_step;
-  replication::commit commit_to_tear;  ///< only for `sabotage::tears_commits`
+  /// Only for `sabotage::tears_commits`: a copy of the commit. A crash during the commit stores only its rows.
+  replication::commit commit_to_tear;
 
   std::uint64_t messages_sent{0};
   std::map<peer_id, replication::frame_assembly> assemblies;
@@ -164,7 +165,7 @@ void node::kill() {
 }
 
 void node::end_process(bool refused_to_start) {
-  if (disk_.unsettled()) {
+  if (disk_.unsettled()) {  // a commit has begun, but is not durable yet
     if (has_defect(sabotage::tears_commits)) {
       replication::commit torn;
       torn.rows = std::move(process_->commit_to_tear.rows);
@@ -441,6 +442,7 @@ void node::begin_discovery(const replication::discover& request) {
   proc.discovery_round = request.question.round;
   proc.awaited_peers.clear();
   std::set<node_index> targets;
+  // A process that knows the Ice locator can find all replicas. Otherwise it asks only those that it has met before.
   if (options_.role == replication::role::slave || options_.copy_from || world_.settings.masters_know_locator) {
     for (node_index other = 0; other < world_.settings.nodes; ++other) targets.insert(other);
   }

@@ -53,7 +53,7 @@ class Registry:
                               f"-p {master.internal_port}": "-p Internal", grid.directory: "/grid"}
         self._client = grid.client()
         self.locator = locator_of(self._client)
-        self.registrations = self.locator.getRegistry()
+        self.locator_registry = self.locator.getRegistry()
         self.query = IceGrid.QueryPrx.uncheckedCast(self._client.stringToProxy(f"{INSTANCE}/Query"))
         self.admin = grid.admin()
 
@@ -196,8 +196,8 @@ class RandomCalls(random.Random):
     def call(self) -> Call:
         adapter, pick = self.choice((*ADAPTERS, *GROUPS, *DYNAMIC_GROUPS[:2], "unknown")), self.choice
         return self.choice((
-            ("registrations", "setAdapterDirectProxy", (pick(ADAPTERS), self.adapter_proxy())),
-            ("registrations", "setReplicatedAdapterDirectProxy",
+            ("locator_registry", "setAdapterDirectProxy", (pick(ADAPTERS), self.adapter_proxy())),
+            ("locator_registry", "setReplicatedAdapterDirectProxy",
              (pick(ADAPTERS), pick(DYNAMIC_GROUPS), self.adapter_proxy())),
             ("locator", "findObjectById", (self.identity(),)),
             ("locator", "findAdapterById", (adapter,)),

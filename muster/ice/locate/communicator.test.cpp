@@ -24,7 +24,7 @@ TEST(communicator, gives_each_adapter_one_thread_of_its_own_unless_configured_ot
   EXPECT_EQ(completed.at("IceGrid.Registry.Server.ThreadPool.Size"), "3");
   EXPECT_EQ(completed.at("IceGrid.Registry.Internal.ThreadPool.Serialize"), "1");
   EXPECT_EQ(completed.at("Ice.ThreadPool.Client.Serialize"), "1")
-      << "a slave's master sends its messages on a client connection";
+      << "a slave receives its master's messages in Ice's client thread pool, which must keep their order";
 }
 
 TEST(communicator, bounds_idle_connections_by_the_session_timeouts) {
@@ -79,7 +79,7 @@ TEST(communicator, names_the_unusable_tls_property_but_shows_no_password) {
             "IceSSL.DefaultDir");
 }
 
-TEST(communicator, logs_the_messages_of_the_run_time_as_events) {
+TEST(communicator, turns_the_log_messages_of_ice_into_events) {
   tests::event_recorder log;
   const auto created = make_communicator(settings_with("tcp -h 127.0.0.1"), {}, log);
   ASSERT_TRUE(created);

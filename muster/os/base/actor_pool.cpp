@@ -41,13 +41,13 @@ struct actor_pool::parts {
                 .spin = settings.spin},
                &pool,
                [this] { monitor.request_check(); }},
-        own{settings.name + "-own", &pool} {}
+        dedicated{settings.name + "-own", &pool} {}
 
   pool_monitor monitor;
   std::mutex wait_mutex;
   std::condition_variable notified;
   turn_threads shared;
-  own_threads own;
+  own_threads dedicated;  ///< one thread for each runnable of `turn_kind::own_thread`
 };
 
 result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
@@ -76,20 +76,21 @@ actor_pool::actor_pool(const options& settings, std::size_t threads)
 actor_pool::~actor_pool() {
   // Stop the monitor thread last. A running turn may be waiting for a timer or for an extra thread, and the monitor
   // provides both.
-  parts_->own.join();
+  parts_->dedicated.join();
   parts_->shared.drain();
   parts_->monitor.stop();
 }
 
-result<void> actor_pool::admit(runnable& turn) { return parts_->own.admit(turn); }
+result<void> actor_pool::admit(runnable& turn) { return parts_->dedicated.admit(turn); }
 
-void actor_pool::dismiss(runnable& turn) { parts_->own.dismiss(turn); }
+void actor_pool::dismiss(runnable& turn) { parts_->dedicated.dismiss(turn); }
 
 void actor_pool::submit(runnable& turn) {
-  turn.turns() == turn_kind::own_thread ? parts_->own.execute(turn) : parts_->shared.execute(turn);
+  turn.turns() == turn_kind::own_thread ? parts_->dedicated.execute(turn) : parts_->shared.execute(turn);
 }
 
 void actor_pool::execute(runnable& turn) {
+  // If possible, make `turn` the *successor* of the current turn: it then runs next on this thread, without a queue.
   if (!turn_chain::try_set_successor(this, turn)) submit(turn);
 }
 
