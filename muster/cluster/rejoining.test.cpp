@@ -89,7 +89,8 @@ TEST(node, reunites_with_a_peer_after_mutual_removal_despite_message_loss) {
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     test_cluster cluster{seed};
     // Each node's membership protocol remembers only its latest removal. Below, A and B remove each other, and then
-    // remove C and D. So A and B accept each other as members again, while each still refuses the other's gossip.
+    // remove C and D. So A and B accept each other as members again. But the gossip protocol keeps its own, longer
+    // list of removed nodes, so each still refuses the other's gossip.
     cluster.settings.membership.removed_max = 1;
     cluster.start_all(4);
     cluster.add("A", "of A");
@@ -184,7 +185,7 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_when_the_higher_o
   cluster.network.heal_all();
   cluster.run(seconds{1});
   const auto& last_event = cluster.at("A").last_event;
-  EXPECT_FALSE(last_event.contains(alive)) << "B might not have learned of the later incarnation yet";
+  EXPECT_FALSE(last_event.contains(alive)) << "A ignores the lower incarnation until it has removed the higher one";
   ASSERT_TRUE(cluster.run_until([&, live = alive] { return last_event.contains(live); },
                                 cluster.settings.membership.removal_timeout + seconds{4}));
   EXPECT_EQ(last_event.at(dead), member_event_kind::removed);

@@ -65,6 +65,7 @@ TEST_F(node_request, fails_within_seconds_on_a_silent_node_and_is_not_sent_to_it
 TEST_F(node_request, waits_for_the_first_report_after_the_replica_has_started) {
   deploy(application_with({{"a"}, {.adapter = "b", .node = "away"}}));
   restart();
+  // The replica waits only for the nodes that an application names, here "n" and "away".
   EXPECT_TRUE(has_failed(send_request(wire::ping_node{}, "unnamed"), failure_origin::unreachable));
   const auto early_request = send_request();
   const auto to_absent_node = send_request(wire::ping_node{}, "away");
@@ -83,6 +84,7 @@ TEST_F(node_request, does_not_refuse_a_server_that_registers_just_before_its_nod
   const auto early_requests = {send_request(wire::register_process{"a", proxy}),
                                send_request(wire::register_adapter{"a", "a", proxy})};
   const auto to_absent_node = send_request(wire::register_process{"b", proxy}, "away");
+  // A null proxy removes a registration. Such a request does not wait for the node.
   EXPECT_TRUE(has_failed(send_request(wire::register_adapter{"a", "a", {}}), failure_origin::unreachable));
   pass(1500ms);
   const auto node = connect("n");

@@ -74,6 +74,8 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     return {};  // An earlier start with --force has given up the changes of `other`.
   }
   const serial fork = fork_point(self.history, other.history);
+  // Callers may have been told that the changes up to `acknowledged` succeeded. Those up to `replicated` were also
+  // stored on a second replica. A final takeover has given up the changes that only `other` ever had.
   const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
   if (must_keep_up_to > fork) {
     return fmt::format(
@@ -223,6 +225,7 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   }
   const term own_term = self.history.terms.current();
   const term other_term = other.history.terms.current();
+  // A starting master first asks the other replicas whether it may serve, and then stores its role.
   const bool is_starting_or_read_only =
       other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
   if (other.role == role::master && is_starting_or_read_only) return std::nullopt;

@@ -118,7 +118,7 @@ class CollocatedTest(NodeTest):
             self.start("--deploy", str(self.file), *targets)
             self.assertEqual(self.ask("a.Hello", property_name="Volume"), volume)
             pid = self.admin.getServerPid("a")
-            with self.assert_duration():
+            with self.assert_duration(at_most_s=IMMEDIATE_S):
                 self.assertEqual(self.node.stop(), 0)
             self.assertFalse(is_alive(pid))
 
