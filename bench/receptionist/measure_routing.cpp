@@ -32,6 +32,7 @@ void measure_topic(receptionist_context& env) {
   const std::uint64_t before = group.message_frames();
   for (std::size_t i = 0; i < count; ++i) news.publish({i});
   poll_until([&] { return group.received == count * subscribers; });
+  // The target is a fixed number, not a ratio to a baseline: each message takes at most one frame per subscribing node.
   env.rows.push_back({.measurement = "topic",
                       .label = "a message to 1,000 subscribers on four other nodes",
                       .unit = "frames",

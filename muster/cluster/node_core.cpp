@@ -31,7 +31,7 @@ node_core::node_core(options options, std::string address, std::uint64_t wall_cl
       start_time_{now},
       cluster_key_{cluster_key(options_.cluster)},
       self_{options_.name, node_incarnation{membership::make_incarnation(wall_clock_ms, random).value()}},
-      actors_{options_, self_, [this](const actor_node& node) -> std::optional<bool> {
+      actors_{options_, self_, /*reachability_of=*/[this](const actor_node& node) -> std::optional<bool> {
                 if (peers_.find(node) == nullptr) return std::nullopt;
                 return peers_.is_reachable(node.name) && !peers_.is_stale(node.name);
               }} {}
@@ -194,8 +194,9 @@ void node_core::handle_drain(instant now) {
     return;
   }
   // Before it leaves, this node waits for messages that peers may still send to its actors. Peers find these actors
-  // through registrations, or through path routers. (A router's watches on this node are marked with `answer_prefix`.)
-  // If there are neither, the node waits only for its own last messages to arrive.
+  // through registrations, or through path routers. A peer's router for "/user/worker" shows up here as a watch of the
+  // path "?/user/worker" ("?" is `answer_prefix`). With neither registrations nor such watches, the node waits only for
+  // its own last messages to arrive.
   const bool has_registrations = !peers_.empty() && gossip_->own_registration_count() > 0;
   const bool can_be_found = has_registrations || actors_.is_prefix_watched(answer_prefix);
   drain_.emplace(options_.drain_quiet, options_.drain_timeout, now, can_be_found ? now : last_sent_);

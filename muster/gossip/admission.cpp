@@ -20,6 +20,8 @@ bool replicator::state::admits(const origin_id& from, const origin_id& origin, v
   return false;
 }
 
+// `from` has mentioned an incarnation of this node. `peer_version` is the version that `from` knows of that
+// incarnation's registrations. `is_forgotten` means that `from` has removed that incarnation.
 void replicator::state::check_own_identity(const origin_id& from, const origin_id& mentioned, version peer_version,
                                            bool is_forgotten) {
   std::optional<forgotten_reason> reason;
@@ -47,6 +49,8 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
   drop_origin(older.node);
 }
 
+// `refused_members_` holds the incarnations that this node has forgotten, but that the driver reports as up. At each
+// gossip interval, this node *reminds* them to take a new incarnation, by sending them a `forgotten` message.
 void replicator::state::stop_reminding(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
   if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);
@@ -57,7 +61,7 @@ void replicator::state::remind_refused_members(instant now) {
     const origin_id origin{node, refused_incarnation};
     if (members_.is_forgotten(origin)) {
       send(origin, forgotten{members_.highest_forgotten(node)});
-    } else {
+    } else {  // The refusal has expired, so accept the member.
       refused_members_.erase(node);
       handle_member_up(origin, now);
     }

@@ -82,13 +82,15 @@ class replicator {
   /// Moves all local registrations to a new incarnation; the next `poll_ready` reports and sends the changes. Call it
   /// when the cluster no longer accepts the current incarnation. It also stops refusing the members that were passed
   /// to `forget`, because they may be alive: perhaps this node was the one that was cut off. Fails with
-  /// `invalid_argument` unless `next` exceeds both the current incarnation and `forgotten_self::above`.
+  /// `invalid_argument` unless `next` exceeds both the current incarnation and every incarnation that a peer has
+  /// rejected. (`poll_ready` reports the highest rejected one in `ready::forgotten_self`.)
   [[nodiscard]] result<void> reincarnate(incarnation next);
 
   // --- members, as reported by the driver ---
 
   /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
-  /// ignored. An incarnation that was passed to `forget` is refused with a `forgotten` message.
+  /// ignored. An incarnation that was passed to `forget` is refused: this node sends that member a `forgotten` message,
+  /// which tells it to take a new incarnation.
   void handle_member_up(const origin_id& origin, instant now);
   /// Sends the member a greeting, which states the version of this node's registrations. The greeting is sent after all
   /// pending local changes. The member requests the changes that it lacks, and sends a greeting back.

@@ -372,7 +372,7 @@ bool server::has_mode(activation_mode mode) const noexcept {
 }
 
 bool server::starts_on_demand() const noexcept {
-  if (has_mode(activation_mode::session)) return desired_plan_->allocation != 0;
+  if (has_mode(activation_mode::session)) return desired_plan_->allocation != 0;  // A session has allocated the server.
   return has_mode(activation_mode::on_demand) || has_mode(activation_mode::always);
 }
 

@@ -21,7 +21,8 @@ static_assert(std::is_same_v<std::variant_alternative_t<last_handshake_kind, mes
 constexpr std::size_t replica_set_size_max = 2'048;
 
 // --- parts of messages ---
-// `out.size(n)` writes any number as a varint, and `in.size()` reads one. Pass `get_enum` the last enumerator.
+// `out.size(n)` writes any number as a varint, and `in.size()` reads one.
+// The second argument of `get_enum` is the enum's last value. A higher value in the input makes the reader fail.
 
 void put(byte_writer& out, const replica_info& replica) {
   out.string(replica.name);

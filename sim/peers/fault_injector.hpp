@@ -20,6 +20,7 @@ class fault_injector {
   void inject();
 
   void kill_one();
+  /// Kills a node and takes its host down too, as in a power failure.
   void lose_host();
   void kill_many();
   void ask_to_leave();

@@ -111,7 +111,7 @@ class AdminObjectTest(FacetTest):
             sessionless = self.admin.getNodeAdmin("node1").ice_connectionId("another")
             self.assertRaises(Ice.ObjectNotExistException, properties(sessionless).ice_ping)
 
-    def test_a_slow_log_follower_is_refused_further_messages_and_does_not_block_shutdown(self) -> None:
+    def test_a_replica_limits_the_messages_queued_for_a_stuck_log_follower_and_can_still_shut_down(self) -> None:
         follower = LogFollower()
         callback = self.add_callback(self.grid.session(self.slave), follower)
         follower.is_unblocked.clear()
@@ -164,7 +164,7 @@ class AdminObjectTest(FacetTest):
         server_properties = properties(busy.getServerAdmin("a"))
         pid = self.admin.getServerPid("a")
         os.kill(pid, signal.SIGSTOP)
-        wait_until(lambda: self.times_out(server_properties), "the server is stopped")
+        wait_until(lambda: self.times_out(server_properties), "SIGSTOP has suspended the server")
         calls = [server_properties.getPropertyAsync("Ice.ProgramName") for _ in range(1000)]
         self.assertRaises(Ice.UnknownException, calls[-1].result)
         properties(other.getNodeAdmin("node1")).ice_ping()

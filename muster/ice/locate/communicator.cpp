@@ -53,9 +53,9 @@ bool needs_tls(const config::registry_settings& settings) {
 }
 
 // Returns the size limit, in KB, for messages from other replicas: `general_limit`, but at least 64 MB. Replication
-// needs only 320 KB. But a slave also forwards servers' registrations, and its own size limit may be higher than this
-// replica's. The size cannot be unlimited, because Ice allocates as much memory as a message's header asks for, even if
-// the sender is unknown.
+// needs only 320 KB. But a slave also forwards servers' registrations, which can be as large as the slave's
+// `Ice.MessageSizeMax`, and that may exceed `general_limit`. The size cannot be unlimited, because Ice allocates as
+// much memory as a message's header asks for, even if the sender is unknown.
 std::string internal_message_size_max(const std::string& general_limit) {
   constexpr std::int64_t min_kb = 65536;
   const auto kb = config::parse_integer(general_limit).value_or(0);
