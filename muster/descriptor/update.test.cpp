@@ -167,8 +167,9 @@ TEST(update, of_a_variable_in_a_server_id_is_refused_unless_it_removes_the_serve
   EXPECT_EQ(apply_update(before, update).error().message, message);
   update.nodes[0].removeServers = {"old"};
   EXPECT_TRUE(updated(before, update).nodes.at("node1").servers.empty());
+  // `replay_update` applies an update that an earlier Muster version has written to the replication log.
   EXPECT_EQ(replay_update(before, update).value().nodes.at("node1").servers.size(), 1U)
-      << "a replay follows the rules of earlier versions";
+      << "earlier Muster versions expand the id with the new variables, so no server has the id 'old'";
 }
 
 TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
@@ -178,7 +179,7 @@ TEST(update, removes_a_group_by_its_written_or_its_expanded_id) {
   update.removeReplicaGroups = {"${application}-1", "app-2"};
   EXPECT_TRUE(updated(before, update).replicaGroups.empty());
   EXPECT_EQ(replay_update(before, update).value().replicaGroups.size(), 1U)
-      << "a replay follows the rules of earlier versions";
+      << "earlier Muster versions remove a group only by its expanded id";
 }
 
 TEST(update, that_instantiates_a_template_adds_a_server_and_never_replaces_one) {

@@ -53,6 +53,7 @@ std::vector<std::string> identities(const std::vector<object_entry>& entries) {
 TEST(query, by_type_gives_null_or_nothing_for_a_type_without_objects) {
   view_builder registry;
   prng random{1};
+  // Two zero bytes encode the null proxy.
   EXPECT_EQ(copy(find_object_of_type(registry, "::No", random)), (bytes{0, 0}));
   EXPECT_EQ(copy(find_object_of_type_on_least_loaded_node(registry, {"::No", {}}, random)), (bytes{0, 0}));
   EXPECT_TRUE(find_all_objects_of_type(registry, "::No").empty());
@@ -70,7 +71,7 @@ TEST(query, by_type_picks_each_object_with_the_same_probability) {
   for (const auto& [id, count] : counts) EXPECT_NEAR(count, 1000, 200) << id;
 }
 
-TEST(query, by_type_includes_the_registrys_own_listed_objects) {
+TEST(query, by_type_includes_the_registrys_own_objects) {
   view_builder registry;
   registry.builtins(master_builtins());
   prng random{1};
@@ -101,7 +102,7 @@ TEST(query, on_the_least_loaded_node_prefers_objects_that_need_no_node_while_all
 }
 
 /// Two objects of type "::T": "a" in adapter "A" on node "n", and "b" in adapter "B" on node "m". Each node has three
-/// load averages, for 1, 5 and 15 minutes.
+/// load averages, for 1, 5 and 15 minutes. Each node has reported that it can start its adapter's server.
 view_builder objects_on_two_nodes() {
   view_builder registry;
   registry.application(application("app", "", nullptr,
@@ -146,6 +147,8 @@ TEST(query, all_of_a_type_come_in_the_order_of_ice_3_7) {
        std::vector<catalog::identity_view>{{"b", ""}, {"a", "cat"}, {"a", ""}, {"B", ""}, {"aaa", ""}, {"ab", ""}}) {
     registry.object(direct(id, {1}), "::T");
   }
+  // The application's objects come first, by category and then name. The others follow by name and then category, and
+  // among them shorter names come first.
   EXPECT_EQ(identities(find_all_objects_of_type(registry, "::T")),
             (std::vector<std::string>{"long name", "zz", "cat/y", "B", "a", "cat/a", "b", "ab", "aaa"}));
 }

@@ -52,11 +52,11 @@ class network {
     // Across runs:
     incarnation last_incarnation;
     std::size_t rejoins{0};
-    std::optional<std::string> must_leave;
-    std::optional<std::string> replaced;
-    bool left{false};  ///< until the next `start`
+    std::optional<std::string> must_leave;  ///< the reason, if it has been on the losing side of a split
+    std::optional<std::string> replaced;    ///< the error text, if it has ended because another process had its name
+    bool left{false};                       ///< until the next `start`
     // With keep_majority:
-    bool serves{true};                                       ///< may do work reserved for one side of a split
+    bool serves{true};                                       ///< may do work that only the majority may do
     bool just_resumed{false};                                ///< resumed, but its participant has not been polled yet
     std::set<std::pair<std::string, incarnation>> silenced;  ///< the members that it reported as no longer serving
   };
@@ -96,7 +96,8 @@ class network {
   }
 
   /// Starts a new incarnation, after killing any process with this name. If `alias` is set, this network knows the
-  /// process by the alias, so that two processes can have the same `options::name`.
+  /// process by the alias, so that two processes can have the same `options::name`. Unless `settings` specifies the
+  /// incarnation, the new one is higher than both `above` and the process's last incarnation.
   void start(options settings, incarnation above = incarnation{0}, std::string alias = {}) {
     process& process = processes_[alias.empty() ? settings.name : alias];
     process.name = alias.empty() ? settings.name : alias;

@@ -34,7 +34,7 @@ struct late_refusal {
 
 /// One batch of changes that a directory reports to the receptionist.
 struct directory_update {
-  static constexpr bool skips_dead_letter = true;
+  static constexpr bool skips_dead_letter = true;  ///< makes no dead letter if the receptionist has stopped
   static constexpr bool may_run_inline = true;
 
   std::vector<gossip::change> changes{};

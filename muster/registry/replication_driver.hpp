@@ -27,13 +27,13 @@ class replication_driver {
     executor& strand;
     replication::store& store;
     transport& peers;
-    diverged_tail_files& tails;
+    diverged_tail_files& tails;  ///< saves the changes that this replica must drop because its master lacks them
     event_log& log;
     replica_metrics& metrics;
   };
 
-  /// `on_state` is called for a change before the proposer of that change gets its answer.
   struct hooks {
+    /// Called with each newly published state of the catalog, before the proposers of its changes get their answers.
     catalog_machine::observer on_state;
     std::function<void(std::shared_ptr<const replication::replica_set>)> on_replica_set;
     std::function<void(const replication::event&)> on_event;

@@ -118,7 +118,8 @@ void follower::apply(append received, instant now) {
     // There are no new changes, or a lost message has left a gap. The acknowledgement tells the master where to
     // continue.
     shared_.journal.advance_acknowledged(std::min(session_->acknowledged, last), now);
-    shared_.journal.advance_replicated(shared_.history().acknowledged, now);  // the master has these changes too
+    // A change counts as replicated once another replica holds it too. The master holds all acknowledged changes.
+    shared_.journal.advance_replicated(shared_.history().acknowledged, now);
     acknowledge(now);
     return;
   }

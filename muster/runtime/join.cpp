@@ -61,7 +61,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                   attachment{.over = std::move(seed_transport),
                              .codecs = std::move(codecs),
                              .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
-                             .seed = os::entropy_seed()});
+                             .seed = os::entropy_seed()});  // for random numbers; not a seed node
 }
 
 std::shared_ptr<node> join(actor_system& system, join_options settings) {

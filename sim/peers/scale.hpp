@@ -37,7 +37,7 @@ struct scale_report {
   std::size_t nodes{0};
   duration round{};           ///< the interval of the membership gossip
   std::size_t heap_bytes{0};  ///< used by all nodes together, once all have joined
-  duration quiet_after{};     ///< how long the gossip about the initial joins lasted
+  duration quiet_after{};     ///< from the start of the run until the gossip about the initial joins was over
   std::uint64_t events{0};    ///< run by the simulation's scheduler
   std::vector<scale_phase> phases;
 

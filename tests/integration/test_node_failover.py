@@ -24,7 +24,7 @@ class ReplicaFailureTest(NodeTest):
 
     def test_a_slave_activates_and_administers_servers_without_the_master(self) -> None:
         self.master.kill()
-        with self.assert_duration():
+        with self.assert_duration():  # by default, the block must take less than IMMEDIATE_S
             self.assertEqual(self.ask("demand.Hello"), "demand")
         self.admin.sendSignal("demand", "SIGHUP")
         self.wait_event("demand", "signal 1")
@@ -78,6 +78,7 @@ class ReplicaFailureTest(NodeTest):
             self.grid.open_gate(name)
         wait_until(lambda: self.node.log().count("has registered") == old_count + len(adapters), "all have registered")
         registry = self.locator(self.slave).getRegistry()
+        # The slave still refuses an adapter that no application defines.
         # The last argument stands in for the adapter's proxy; any proxy will do.
         self.assertRaises(Ice.UnknownException, registry.setAdapterDirectProxy, "undeployed", registry)
         self.master.start()
