@@ -88,7 +88,8 @@ void grid_state_builder::handle_silence(const std::string& node, bool is_silent)
   auto& entry = nodes_.at(node);
   entry.is_silent = is_silent;
   update_node(node);
-  // Update `leaving_servers`, which omits the servers of silent nodes.
+  // Update `leaving_servers`: the servers that still run on a node although they were moved or removed. It omits the
+  // servers of silent nodes.
   for (const auto& server : entry.servers) {
     remove_server(server);
     add_server(entry, server);

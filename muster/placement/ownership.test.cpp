@@ -14,7 +14,8 @@ const std::vector<actor_node> five_nodes{{"A", node_incarnation{1}},
                                          {"D", node_incarnation{4}},
                                          {"E", node_incarnation{5}}};
 
-/// The slots that belong on `five_nodes[host]`, if the hosts are that node and the first `count` of `five_nodes`.
+/// The slots (groups of entities) that `five_nodes[host]` gets when it shares them with the first `count` nodes.
+/// It may be one of those nodes itself.
 slot_set share_among(std::size_t count, std::size_t host) {
   return share_of(layout::entities, five_nodes[host], std::span{five_nodes}.first(count));
 }
@@ -86,14 +87,15 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
 }
 
 TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
+  // B has *silenced* A: it cannot reach A, and assumes that A has stopped its actors.
   set_members(b_, /*self=*/1, /*count=*/2, /*silenced=*/{five_nodes[0]});
   EXPECT_FALSE(claim_succeeds());
 }
 
-TEST_F(a_claim, under_a_new_lease_is_sent_again_to_a_member_that_did_not_have_the_singleton) {
-  a_.handle_absent(five_nodes[1]);
+TEST_F(a_claim, under_a_new_lease_needs_confirmation_even_from_a_member_that_did_not_know_the_singleton) {
+  a_.handle_absent(five_nodes[1]);  // B does not know this singleton, so A needs no confirmation from B
   ASSERT_TRUE(a_.poll_effects().local.any());
-  a_.handle_lease(/*has_new_lease=*/true);
+  a_.handle_lease(/*has_new_lease=*/true);  // A's right to run actors is replaced, so A must claim the singleton again
   a_.handle_stopped(a_.poll_effects().stopping);
   EXPECT_FALSE(a_.poll_effects().local.any());
   EXPECT_TRUE(claim_succeeds());

@@ -38,7 +38,8 @@ void journal::remember_replica(const replica_info& replica, instant now) {
 }
 
 void journal::mark_term_followed(instant now) {
-  // `previous_terms` allows undoing this master's term. A slave now depends on the term, so clear `previous_terms`.
+  // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. A slave now
+  // depends on the term, so the term must stay.
   if (!std::exchange(meta_.previous_terms, std::nullopt)) return;
   if (pending_) pending_->after.previous_terms.reset();
   mark_dirty(now);

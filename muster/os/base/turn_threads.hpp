@@ -22,6 +22,9 @@ namespace muster::os {
 /// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
 /// `runnable::run`, in which an actor handles some messages. Thread-safe.
 ///
+/// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). A long turn may *lend* its slot: a
+/// waiting turn starts on another thread, while the long turn keeps running.
+///
 /// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
 /// looks for turns that take too long, so `execute` never spends time on either.
 class turn_threads {
@@ -72,8 +75,7 @@ class turn_threads {
   [[nodiscard]] const thread_parker* on_schedule_changed();
   /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
-  /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). This function *lends* the slots
-  /// of long turns to waiting turns, while the long turns keep running. Returns whether it lent any.
+  /// Lends the slots of long turns to waiting turns. Returns whether it lent any.
   bool lend_slots(std::unique_lock<std::mutex>& lock);
 
   const void* const pool_;
@@ -89,7 +91,7 @@ class turn_threads {
   std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};
-  int quick_checks_left_{0};
+  int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
   std::uint64_t shared_turns_started_{0};
   std::uint64_t shared_turns_at_last_check_{0};
   std::size_t checks_without_new_turn_{0};
