@@ -251,9 +251,9 @@ result<void> registry_process::start_http() {
 
 os::health registry_process::health() const {
   auto out = to_health(*service_->current(), host_->is_open(), settings_.replica_name);
-  const auto certificate_lapse = certificate_.warning();
-  if (certificate_lapse && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
-  if (out.trouble.empty()) out.trouble = certificate_lapse.value_or(tls_warning_);
+  const auto certificate_warning = certificate_.warning();
+  if (certificate_warning && config::has_only_tls(properties_, settings_.endpoints.client)) out.is_serving = false;
+  if (out.trouble.empty()) out.trouble = certificate_warning.value_or(tls_warning_);
   return out;
 }
 
@@ -287,7 +287,7 @@ registry_process::~registry_process() {
   // Ice's callbacks use the service and the strands, so these must exist until the communicator is destroyed.
   if (peers_) peers_->close();
   if (background_) background_->stop();
-  inspector_.close();  // destroys the communicator
+  inspector_.close();  // also destroys the communicator, because the inspector must release Ice's logger first
   if (strand_) strand_->stop();
   service_.reset();
   host_.reset();

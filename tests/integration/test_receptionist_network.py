@@ -85,8 +85,8 @@ class PartitionTest(NetworkTest):
         self.network.cut("C")
         self.assertEqual(c.wait_end(), 1)
         left_event = c.events("left")[-1]
-        self.assertFalse(left_event["asked"])
-        self.assertIn(left_event["sentence"], c.errors())
+        self.assertFalse(left_event["asked"], "C was forced out; nobody asked it to leave")
+        self.assertIn(left_event["sentence"], c.errors(), "C also prints the reason on standard error")
         a.wait_member("C", "unreachable")
         wait_all_reachable(a, b)
 

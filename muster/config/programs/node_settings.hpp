@@ -24,7 +24,8 @@ struct node_trace_settings {
 struct node_settings {
   std::string name;
   std::string instance_name;
-  /// The node does not listen on these endpoints. If all are ssl or wss, it connects to replicas only with TLS.
+  /// IceGrid.Node.Endpoints. Muster's node does not listen, so only their protocols matter: if all are ssl or wss, the
+  /// node connects to replicas only with TLS.
   std::string endpoints;
   std::string data_directory;
   std::string output_directory;  ///< empty: servers share the node's standard output and error
@@ -32,7 +33,7 @@ struct node_settings {
   std::chrono::seconds wait_time{};  ///< default activation and deactivation timeout of servers
   /// How long a failed server stays disabled. Zero: not at all. Negative: until an administrator enables it.
   std::chrono::seconds disable_on_failure{};
-  property_map properties_override;
+  property_map properties_override;  ///< properties for all servers; they override those in the descriptors
   bool allows_endpoints_override{};  ///< an active server's adapter may register again with other endpoints
   bool allows_root{};                ///< servers may run as root
   std::int32_t processor_sockets{};  ///< 0: the node counts the machine's CPU sockets

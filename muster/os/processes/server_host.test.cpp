@@ -73,7 +73,8 @@ TEST_F(hosted_process, inherits_no_files_signal_handling_or_process_group) {
   const file_descriptor low_fd{::open("/dev/null", O_RDONLY)};
   const file_descriptor high_fd{::fcntl(low_fd.get(), F_DUPFD, 200)};
   ignore_write_signals();
-  // Without `true`, the shell might replace itself with `ls`, and `ls` would list the file descriptor that it opens.
+  // `; true` keeps the shell from replacing itself with `ls`. Otherwise `$$` would be the pid of `ls`, and the list
+  // would include the file descriptor with which `ls` reads the directory.
   EXPECT_EQ(run(shell("ls /proc/$$/fd; true")), "0\n1\n2\n");
   // A shell would clear the signal mask itself, so `cat` runs without a shell.
   EXPECT_THAT(run({.id = "s", .executable = "cat", .options = {"--", "/proc/self/status"}, .communicators = {{}}}),
@@ -101,9 +102,9 @@ TEST_F(hosted_process, switches_its_user_only_if_the_node_runs_as_root) {
   }
   const gid_t node_group = 12345;
   ASSERT_EQ(::setgroups(1, &node_group), 0);
-  const std::string append = fmt::format("echo >>{}/data/file && ", server_dir.string());
-  EXPECT_EQ(run_as("", append + "id"), run_as("", "id nobody"));
-  EXPECT_EQ(run_as("daemon", append + "id -un"), "daemon\n");
+  const std::string write_data_file = fmt::format("echo >>{}/data/file", server_dir.string());
+  EXPECT_EQ(run_as("", write_data_file + " && id"), run_as("", "id nobody"));
+  EXPECT_EQ(run_as("daemon", write_data_file + " && id -un"), "daemon\n");
   EXPECT_EQ(::prctl(PR_GET_DUMPABLE, 0, 0, 0, 0), 1);
   EXPECT_THAT(run_as("root", ""), HasSubstr("AllowRunningServersAsRoot"));
   reopen(/*allows_root=*/true);
@@ -169,8 +170,8 @@ TEST_F(hosted_process, is_found_and_watched_after_its_node_restarts) {
 }
 
 TEST_F(hosted_process, is_found_even_if_its_node_was_killed_while_starting_it) {
-  // Adopt the killed node's servers as children. If the restarted node misses a server, that server is not killed
-  // below, and the last `has_children` detects it.
+  // When the forked node below dies, its servers become children of this test process. The test then kills each server
+  // that the restarted node finds. A server that the node has missed stays alive, and the last check fails.
   ::prctl(PR_SET_CHILD_SUBREAPER, 1, 0, 0, 0);
   host.reset();
   const pid_t node = ::fork();

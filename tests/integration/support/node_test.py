@@ -87,6 +87,7 @@ class NodeTest(unittest.TestCase):
         self.assertEqual(self.ask(f"{server}.Hello", self.master), server)
 
     def wait_event(self, server: str, event: str, count: int = 1) -> None:
+        """Waits until the test server has written an event, such as "started", `count` times to its journal file."""
         wait_until(lambda: self.grid.journal(server).count(event) >= count, f"{server} records {count} × {event}")
 
     def start_failure(self, server: str) -> str:
