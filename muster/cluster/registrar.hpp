@@ -19,8 +19,9 @@ namespace muster::cluster {
 /// the node. The node's actor checks the cluster-wide limits later, in the order of the changes.
 class registrar {
  public:
-  /// The node's actor calls this for a registration that it has refused. The call may happen inside another thread's
-  /// `tell` to a receptionist, so the callback must not take a lock that the caller of `tell` may hold.
+  /// The node's actor calls this for a registration that it has refused. If a thread calls `tell` on a receptionist,
+  /// the receptionist and then the node's actor may run inside that `tell` (see `spawn_options::is_brief`). So the
+  /// callback must not take a lock that the caller of `tell` may hold.
   using refusal_handler = std::function<void(const gossip::registration& registration, const error& reason)>;
 
   explicit registrar(std::shared_ptr<node> node, refusal_handler on_refused = {})

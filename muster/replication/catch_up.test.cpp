@@ -194,7 +194,7 @@ TEST_F(catch_up, a_slave_becomes_active_under_constant_load) {
   cluster_.on_answer = {};
 }
 
-TEST_F(catch_up, a_crash_midway_leaves_the_old_copy_serving) {
+TEST_F(catch_up, a_slave_that_crashes_while_it_receives_a_snapshot_restarts_with_its_old_data) {
   start_master([](options& options) {
     options.log_entries_max = 5;
     options.message_bytes_max = 200;
@@ -244,7 +244,7 @@ TEST_F(catch_up, a_slave_that_cannot_apply_a_change_resynchronises_and_reports_i
   };
   cluster_.propose_together("M", {"a=1", "b=1"});
   cluster_.run(milliseconds{100});
-  EXPECT_TRUE(has_nothing_staged) << "the changes before it in the same message are also unstaged";
+  EXPECT_TRUE(has_nothing_staged) << "when b=1 fails, A must also discard a=1, which it staged from the same message";
   EXPECT_NE(cluster_.last_event_message("A", event_kind::apply_failed).find("resynchronises"), std::string::npos);
   ASSERT_TRUE(cluster_.run_until([&] { return snapshots_installed("A") == 2 && cluster_.is("A", phase::active); },
                                  seconds{10}));

@@ -326,8 +326,9 @@ class replica::state {
     if (leader_) leader_->advance(now);
   }
 
+  /// Lets the leader or follower react to what a replica says about itself, e.g. that it is master in a higher term.
   void observe(const self_description& other, instant now) {
-    if (other.incarnation == shared_.incarnation) return;
+    if (other.incarnation == shared_.incarnation) return;  // the message came from this process itself
     if (leader_) leader_->observe(other, now);
     if (follower_) follower_->observe(other, now);
   }

@@ -20,6 +20,7 @@ class workload {
   void reduce_registrations();
   /// Removes all registrations of machine `index`.
   void withdraw_all(node_index index);
+  /// Each machine has a few extra actors for other nodes to watch. Stops these actors on all machines.
   void stop_all_watchable();
 
  private:

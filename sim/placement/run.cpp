@@ -21,26 +21,27 @@ constexpr std::uint64_t entity_count = 8;
 class reporting_actor final : public actor<numbered_message> {
  public:
   reporting_actor(const std::string& key, checker* checks, const process* host)
-      : checker_{*checks}, number_{checks->handle_start(key, *host)} {}
-  ~reporting_actor() override { checker_.handle_end(number_); }
+      : checker_{*checks}, actor_number_{checks->handle_start(key, *host)} {}
+  ~reporting_actor() override { checker_.handle_end(actor_number_); }
 
   void on_start(context& self) override { self.every(std::chrono::milliseconds{300}, {timer_marker}); }
   void receive(context&, numbered_message received) override {
-    checker_.handle_turn(number_);
-    if (received.number != timer_marker) checker_.handle_receipt(number_, received.number);
+    checker_.handle_turn(actor_number_);
+    if (received.number != timer_marker) checker_.handle_receipt(actor_number_, received.number);
   }
-  void on_stop(context&) override { checker_.handle_turn(number_); }
+  void on_stop(context&) override { checker_.handle_turn(actor_number_); }
 
  private:
   checker& checker_;
-  const std::size_t number_;
+  const std::size_t actor_number_;
 };
 
 class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
       : run_{run}, defect_{defect}, checker_{run, /*is_exclusive=*/run.keeps_majority} {
-    // `checker_` was constructed with the original `keeps_majority`, so it still expects one actor for each key.
+    // `ignores_majority` turns off `keep_majority` on the nodes without telling `checker_`. So the checker still
+    // reports a key that has two actors during a fault.
     if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
     if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
