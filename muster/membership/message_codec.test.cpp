@@ -93,6 +93,7 @@ class generator {
         records part{.sequence = any(), .sender = introduction(), .is_last = up_to(1) == 1, .table = claims()};
         if (up_to(1) == 0) {
           part.bucket_count = static_cast<std::uint8_t>(1U << up_to(7));
+          // The two halves of a 128-bit mask, with one bit for each bucket.
           part.wanted_low = any();
           part.wanted_high = any();
         }
@@ -190,6 +191,7 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
        {"ping_request", message_of(ping_request{/*sequence=*/7, "c", incarnation{5}})},
        {"nack", message_of(nack{7, /*refused=*/true})},
        {"gossip", message_of(gossip{})},
+       // `root` is the hash of the sender's member table.
        {"hello", message_of(hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0x11})},
        {"refused", message_of(refused{7, refusal::other_cluster, introduction_of_a})},
        {"digest", message_of(digest{7, introduction_of_a, /*buckets=*/{1, 2}})},
@@ -199,17 +201,18 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
                                       .bucket_count = 2,
                                       .wanted_low = 3,
                                       .table = {left_claim}})},
+       // The sender reaches `side_size` members, and `side_lowest` is the lowest of their addresses.
        {"removed_notice",
         message_of(removed_notice{introduction_of_a, /*side_size=*/3, /*side_lowest=*/"w", /*is_answer=*/true,
                                   /*successor=*/incarnation{6}, /*successor_name=*/"a", /*successor_address=*/"v"})}},
       encode, [](const bytes& content) { return decode(content); });
 }
 
-TEST(message_bytes, the_digest_of_an_identity_is_the_same_in_every_build) {
+TEST(message_bytes, the_hash_of_a_name_and_incarnation_is_the_same_in_every_build) {
   EXPECT_EQ(identity_key("node-1", incarnation{42}), identity_key("node-1", incarnation{42}));
   EXPECT_NE(identity_key("node-1", incarnation{42}), identity_key("node-1", incarnation{43}));
   EXPECT_NE(identity_key("node-1", incarnation{42}), identity_key("node-2", incarnation{42}));
-  EXPECT_EQ(mixed(1), 0x5692161d100b05e5U);
+  EXPECT_EQ(mixed(1), 0x5692161d100b05e5U) << "`mixed` must not change, because `identity_key` is built from it";
 }
 
 // --- invalid input ---

@@ -130,7 +130,7 @@ TEST(message_content, matches_the_golden_bytes) {
   EXPECT_EQ(hex(encode_message(*decoded)), hex(golden));
 }
 
-TEST(message_content, of_a_single_value_is_not_wrapped_in_a_sized_block) {
+TEST(message_content, of_a_number_or_string_is_only_the_version_byte_and_the_value) {
   EXPECT_EQ(hex(encode_message(std::int32_t{7})), "01 07 00 00 00");
   EXPECT_EQ(hex(encode_message(true)), "01 01");
   EXPECT_EQ(hex(encode_message(std::string{"hi"})), "01 02 68 69");

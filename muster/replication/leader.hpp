@@ -42,7 +42,8 @@ class leader {
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
   /// Stops accepting changes and enters phase `next`. Uncommitted proposals get the error `uncommitted`; committed
-  /// ones that the slaves have not acknowledged get `outcome_unknown`.
+  /// ones that the slaves have not acknowledged get `outcome_unknown`. Closes each slave's session and sends the
+  /// slave `reason`.
   void stop(phase next, refusal reason, const error& uncommitted, instant now);
 
   /// Begins the next batch if `batch_due` has passed and the store is free.
