@@ -44,6 +44,8 @@ json::object file_json(const valid_file& file) {
   return {{"name", to_json_text(file.application->name)}, {"file", to_json_text(file.path)}};
 }
 
+// `stored.owned` holds the expanded entries that are in effect. It omits an entry whose name is taken, for example by
+// another application, and reports that in `problems`.
 json::object stored_json(const catalog::application& stored) {
   const IceGrid::ApplicationInfo& info = *stored.info;
   return {{"name", to_json_text(stored.id())},

@@ -35,6 +35,7 @@ namespace {
   if (auto groups_exist = check_groups_exist(current, contents, record.id()); !groups_exist) return groups_exist;
   const auto* before = current.find_application(record.id());
   if (before == nullptr) return {};
+  // `owned` is `expanded` without the entries that are not in effect, for example because their names were taken.
   return check_groups_unused(current, *before->owned, contents, record.id(), "update");
 }
 
@@ -89,8 +90,8 @@ result<void> store_application(state& current, const ref<application>& record, c
     state_editor{current}.put_application(record);
     return {};
   }
-  // Either a logged application has failed the checks, or stored applications already have name clashes. Let
-  // `put_applications` decide again who owns each name. Work on a copy, because a proposal may still be refused.
+  // Either a change from the replication log has failed the checks, or stored applications already have name clashes.
+  // Let `put_applications` decide again who owns each name. Work on a copy, because a proposal may still be refused.
   state next = current;
   state_editor editor{next};
   editor.erase_application(record->id());

@@ -41,7 +41,7 @@ TEST(failure, a_killed_process_is_unreachable_everywhere_within_tens_of_millisec
   }
 }
 
-TEST(failure, a_killed_process_that_accepts_one_more_connection_is_detected_as_fast) {
+TEST(failure, a_killed_process_is_detected_as_fast_if_its_listening_socket_stays_open_a_little_longer) {
   for (const std::size_t count : {2U, 3U, 5U, 20U}) {
     formed_cluster net{count, /*seed=*/count};
     net.crash_slowly("n01");
@@ -278,11 +278,12 @@ TEST(restart, at_another_port_with_a_clock_that_was_set_back_joins) {
   }
 }
 
-TEST(restart, with_a_clock_that_was_set_back_permanently_replaces_a_running_process_with_the_same_name) {
+TEST(restart, with_a_clock_that_was_set_back_replaces_a_running_process_with_the_same_name_and_keeps_running) {
   formed_cluster net{4};
   options settings = network::defaults("n01", {"n00", "n02"});
   settings.address = "at-another-port";
   settings.incarnation = incarnation{5};
+  // `above` is a lower bound for a generated incarnation. It has no effect here, because `settings` specifies one.
   net.start(settings, /*above=*/incarnation{0}, /*alias=*/"second n01");
   net.run(minutes{3});
   ASSERT_TRUE(net.at("n01").replaced);
@@ -316,7 +317,7 @@ TEST(restart, of_two_processes_with_one_name_at_the_same_time_leaves_exactly_one
   }
 }
 
-TEST(failure, a_dead_member_whose_address_loops_back_is_detected_in_the_usual_time) {
+TEST(failure, a_dead_member_is_detected_in_the_usual_time_even_if_messages_to_it_return_to_their_sender) {
   for (const std::size_t count : {2U, 3U, 10U}) {
     formed_cluster net{count, /*seed=*/count};
     net.crash("n01", /*quietly=*/true);

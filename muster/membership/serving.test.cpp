@@ -148,7 +148,8 @@ TEST(serving, is_taken_over_even_if_the_list_of_unreachable_members_does_not_fit
   EXPECT_TRUE(net.run_until([&] { return net.at(all_names.back()).silenced.size() == 6; }, seconds{30}));
 }
 
-TEST(serving, leaves_no_deadline_in_the_past_while_a_leave_is_unconfirmed) {
+// If `next_deadline` were not in the future, the driver would poll in a busy loop.
+TEST(serving, the_next_deadline_is_always_in_the_future_while_an_isolated_member_tries_to_leave) {
   majority_cluster net{3};
   net.isolate("n01");
   net.leave("n01");

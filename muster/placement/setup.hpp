@@ -11,16 +11,18 @@
 
 namespace muster::placement {
 
+/// A *key* identifies an actor within its region. The key of an entity is its id; a singleton has `singleton_key`.
 inline constexpr std::size_t key_bytes_max = 255;
 inline constexpr std::string_view singleton_key = "instance";
 
 /// The parts of a `region` that never change. A region manages one singleton or one kind of entities on this node.
 struct region_setup {
   std::shared_ptr<actor_kernel::kernel_state> kernel;
-  layout kind{};
+  layout kind{};  ///< singleton or entities
   std::string name;
   std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
+  /// Given a message type, returns the function that sends such a message, or null if the actors do not take that type.
   key_endpoint::acceptor_finder find_acceptor{nullptr};
 };
 

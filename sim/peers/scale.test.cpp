@@ -33,6 +33,7 @@ TEST(scale_run, of_the_same_seed_gives_the_same_figures) {
 
 TEST(scale_run, is_shown_as_a_table_and_a_picture) {
   const scale_report report = run_scale({.nodes = 20});
+  // "one registers" and "one joins" are labels of phases: one node registers a service, and one new node joins.
   EXPECT_NE(markdown_table(report).find("| one registers |"), std::string::npos);
   EXPECT_NE(plot_spread({report}).find("one joins of 20 nodes"), std::string::npos);
 }
