@@ -26,7 +26,8 @@ void write_ref(writer& into, const any_ref& ref);
 [[nodiscard]] any_ref read_any_ref(reader& from);
 template <typename M>
 [[nodiscard]] actor_ref<M> read_ref(reader& from);
-/// If a program instantiates this function, M is registered for decoding during static initialisation.
+/// Lets this process decode messages of type M from other nodes, by adding M to the table of types in inbound.hpp.
+/// That happens before `main` in every program that instantiates this function; the call itself does nothing.
 template <typename M>
 void make_decodable() noexcept;
 
@@ -259,12 +260,15 @@ void read_into_proxy(reader& from, T& value) {
   }
 }
 
-/// Reads a Slice class instance, or a Slice struct with a member that only Ice can read.
+/// Reads a Slice class instance, or a Slice struct with a member that only Ice can read. Such a value is called a
+/// *graph*, because class instances can point to each other.
 template <typename T>
 void read_into_graph(reader& from, T& value) {
   struct read_target {
     T& value;
-    const T initial;  ///< `read_graph` may read twice, and each attempt first resets `value` to `initial`
+    /// If `read_graph` meets an unknown class, it starts again and lets Ice skip that class's slices. So each attempt
+    /// first resets `value` to `initial`.
+    const T initial;
   };
   const reader::block scope{from};
   read_target target{value, value};
@@ -402,7 +406,7 @@ void read_into(reader& from, T& value) {
   } else if constexpr (value_kind == kind::strong) {
     value = T{read_value<Encoding, typename T::value_type>(from)};
   } else if constexpr (value_kind == kind::actor_ref) {
-    make_decodable<typename T::message_type>();
+    make_decodable<typename T::message_type>();  // the ref may point to an actor of this node
     value = read_ref<typename T::message_type>(from);
   } else if constexpr (value_kind == kind::any_ref) {
     value = read_any_ref(from);

@@ -11,10 +11,12 @@ namespace muster::placement {
 /// What a node tells the other nodes about one singleton or one kind of entities. A *slot* is a group of these actors
 /// that always run on the same node (slots.hpp).
 struct announcement {
-  bool is_host{false};            ///< the node is ready to run these actors
-  std::uint64_t members_hash{0};  ///< a hash of the node and of the members that must confirm its status
-  slot_set claimed{};             ///< the node runs actors for these slots, or wants to
-  slot_set open{};                ///< the node accepts messages for these slots
+  bool is_host{false};  ///< the node is ready to run these actors
+  /// A hash of the cluster's member list as this node sees it. A node becomes a host only when the others report the
+  /// same hash, because a member that it does not know yet might own a slot.
+  std::uint64_t members_hash{0};
+  slot_set claimed{};  ///< the node runs actors for these slots, or wants to
+  slot_set open{};     ///< the node accepts messages for these slots
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };

@@ -18,7 +18,7 @@ self_description a_master() {
   return out;
 }
 
-TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_higher_term) {
+TEST(history_checks, refuse_to_start_a_master_while_its_successor_runs_and_say_why) {
   self_description self = a_master();
   self_description successor = self;
   successor.phase = phase::serving;
@@ -30,7 +30,7 @@ TEST(history_checks, for_a_start_beside_a_successor_of_the_same_name_names_the_h
   EXPECT_NE(verdict.refused->find("--force"), std::string::npos) << *verdict.refused;
 }
 
-TEST(history_checks, for_a_start_beside_a_predecessor_of_the_same_name_lets_the_successor_start) {
+TEST(history_checks, let_a_master_start_while_its_predecessor_runs) {
   self_description self = a_master();
   self_description predecessor = self;
   self.history.terms.begin({2, uuid{{3}}}, /*first=*/serial{1});

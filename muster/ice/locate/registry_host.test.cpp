@@ -29,7 +29,8 @@ std::shared_ptr<IceGrid::ApplicationDescriptor> application_with_group(const std
   return application;
 }
 
-/// A running replica, and a client with a communicator of its own.
+/// A running replica, and a client with a communicator of its own. The "T" in identities such as "T/Locator" is the
+/// replica's IceGrid.InstanceName.
 class registry_host : public ::testing::Test {
  protected:
   static Ice::InitializationData with_locator(const std::string& locator) {
@@ -64,6 +65,7 @@ class registry_host : public ::testing::Test {
   void register_both_before_commit(registry::adapter_registration first, registry::adapter_registration second) {
     std::promise<void> both_queued;
     std::array<std::promise<bool>, 2> done;
+    // `describe` runs its callback on the strand, so waiting in the callback blocks the strand.
     replica_.service().describe([&](const replication::status&) { both_queued.get_future().wait(); });
     const auto report_to = [&](std::size_t index) {
       return [&done, index](const registry::registration_outcome& outcome) {
@@ -115,7 +117,7 @@ TEST_F(registry_host, keeps_an_adapter_that_is_registered_again_while_it_is_bein
   EXPECT_EQ(text(locator()->findAdapterById("A")), "dummy -t -e 1.1:tcp -h 127.0.0.1 -p 1 -t 60000");
 }
 
-TEST_F(registry_host, commits_nothing_for_an_adapter_that_is_registered_again_while_another_change_is_queued) {
+TEST_F(registry_host, commits_nothing_for_an_unchanged_registration_even_while_another_change_is_queued) {
   const auto adapter = encoded("dummy:tcp -h 127.0.0.1 -p 1");
   const auto before = replica_.propose(catalog::set_adapter{"A", "", adapter});
   register_both_before_commit({"B", "", adapter}, {"A", "", adapter});
@@ -319,7 +321,7 @@ config::property_map slave_properties() {
   return {{"IceGrid.Registry.ReplicaName", "S1"}, {"Ice.Default.Locator", "T/Locator:tcp -h 127.0.0.1 -p 1"}};
 }
 
-TEST(registry_host_of_a_slave, opens_nothing_to_clients_before_it_has_a_copy) {
+TEST(registry_host_of_a_slave, opens_no_client_endpoints_before_it_has_a_copy_of_the_masters_data) {
   running_replica slave{slave_properties()};
   ASSERT_TRUE(slave.log.wait_for("no_master"));
   EXPECT_TRUE(slave.host().endpoints().published.client.is_null());

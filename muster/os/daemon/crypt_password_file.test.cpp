@@ -51,7 +51,8 @@ TEST(crypt_password_file, denies_wrong_passwords_and_unknown_or_locked_users) {
   EXPECT_FALSE(file_of("").accepts("anna", "secret"));
 }
 
-TEST(crypt_password_file, with_locked_users_does_not_reveal_by_a_quick_denial_which_users_exist) {
+// Hashing takes time. If it were skipped for these users, the quick denial would reveal which users can log in.
+TEST(crypt_password_file, checks_unknown_and_locked_users_against_a_real_hash_and_still_denies_them) {
   const std::string hash = hash_of("secret", "$6$saltsalt$");
   const crypt_password_file file = file_of("locked *\nanna " + hash + "\nlocked2 !\n");
   for (const char* user : {"unknown", "locked", "locked2"}) {
