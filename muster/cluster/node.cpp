@@ -109,8 +109,8 @@ result<void> node::set_gossip_interval(duration interval) const {
                 "interval in only one place",
                 ms(interval), self().name, ms(configured));
   }
-  // After a member is removed, its gossip is refused for at least ten intervals. With too long an interval, that
-  // refusal would continue after the membership protocol has accepted the member again.
+  // The membership protocol refuses a removed member for `removed_horizon`, and may then accept it again. Gossip
+  // refuses it for at least ten intervals. So the interval is limited, or gossip would still refuse an accepted member.
   if (interval > state()->gossip_interval_max) {
     return fail(errc::invalid_argument,
                 "cluster.receptionist.gossip-interval is {}; it must be from 1ms to {} (a twelfth of "

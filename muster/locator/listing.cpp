@@ -60,6 +60,7 @@ template <typename Stored, typename Visit>
 void for_each_listed(const view& current, const Stored& stored, Visit&& visit) {
   for (const auto& builtin : current.builtins->objects()) {
     if (builtin.is_listed) {
+      // The proxy is known to be well formed, so `trusted_identity` can read its identity.
       visit(keyed_object{catalog::trusted_identity(builtin.proxy.content()),
                          {builtin.proxy.content(), builtin.type, {}}});
     }

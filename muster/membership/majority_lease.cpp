@@ -21,8 +21,8 @@ majority_lease::majority_lease(const options& options, instant now)
 
 bool majority_lease::started_long_before_us(const member& member) const noexcept {
   constexpr unsigned random_bits = 20;  // an incarnation is the start time in milliseconds, followed by random bits
-  const auto window_ms = std::chrono::duration_cast<std::chrono::milliseconds>(head_start_min_).count();
-  return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(window_ms) <=
+  const auto head_start_ms = std::chrono::duration_cast<std::chrono::milliseconds>(head_start_min_).count();
+  return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(head_start_ms) <=
          own_incarnation_.value() >> random_bits;
 }
 
@@ -82,7 +82,8 @@ bool majority_lease::has_majority(instant since) const {
 
 bool majority_lease::may_support(const member& asker, instant now) const {
   // To *support* a member is to vote that it may keep working (*serve*) during a split. A rejoining member takes
-  // support as proof that it has found the majority. So this participant gives support only if it reaches a majority.
+  // support as proof that it has found the majority. So this participant gives support only if a majority of the
+  // members, itself included, is reachable from here.
   const auto is_reachable = [](const voter& voter) { return !voter.unreachable_since; };
   return former_size_ == 0 && is_majority(voter_set::all, is_reachable, tie_break::lowest_address_wins) &&
          !votes_.must_withhold_support(asker, now);
@@ -103,8 +104,8 @@ void majority_lease::add(slot index, const member_ptr& member, instant now) {
   is_self_established_ = is_self_established_ && !voters_.empty();
   std::erase_if(absent_voters_, matches);  // a process has ended if a new member has taken its name or address
   votes_.add(member, now);
-  // `votes_` counts the new member's vote for us against a member Y only once Y knows the new member. Our pings tell
-  // the others about the new member, so ping them all soon.
+  // `votes_` keeps a separate count of votes between us and each other member Y. In that count, the new member can vote
+  // in our favour only once Y knows the new member. Our pings tell the others about it, so ping them all soon.
   for (auto& [other, peer] : voters_) peer.due_at = std::min(peer.due_at, now + retry_interval());
   voter& voter = voters_[index];
   voter = {};

@@ -66,7 +66,7 @@ TEST_F(questions, fail_immediately_when_the_asked_actor_stops_without_an_answer)
 
   auto late = ask(quitter);
   const auto refused = outcome_within(late, seconds{1});
-  ASSERT_TRUE(refused && !*refused) << "it had stopped before it was asked";
+  ASSERT_TRUE(refused && !*refused) << "asking an actor that has already stopped must fail, too";
   EXPECT_EQ(refused->error().code, errc::unavailable);
 }
 

@@ -17,11 +17,11 @@ namespace muster::receptionist {
 
 /// Totals since the receptionist started.
 struct counters {
-  std::uint64_t registered{0};    ///< new registrations of this node
-  std::uint64_t deregistered{0};  ///< removed registrations of this node, for any reason
-  std::uint64_t refused{0};       ///< registrations that were refused
-  std::uint64_t subscriptions_rejected{0};
-  std::uint64_t listings_told{0};  ///< listings sent, in answer to `find` or to a subscriber
+  std::uint64_t registered{0};              ///< new registrations of this node
+  std::uint64_t deregistered{0};            ///< removed registrations of this node, for any reason
+  std::uint64_t refused{0};                 ///< registrations that were refused
+  std::uint64_t subscriptions_rejected{0};  ///< `subscribe` requests that exceeded a limit on subscribers
+  std::uint64_t listings_told{0};           ///< listings sent, in answer to `find` or to a subscriber
   /// Cases in which a key was requested with one message type but registered with another. Repeats are not counted.
   std::uint64_t mismatched_types{0};
   std::uint64_t messages_without_use{0};  ///< `find` or `subscribe` requests with a null ref to answer to

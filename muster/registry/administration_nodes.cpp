@@ -31,6 +31,8 @@ tl::unexpected<admin_error> not_installed(const std::string& id, const std::stri
                                                 node, id)});
 }
 
+/// Whether the node is active, or is *awaited* (this replica expects its first report within seconds), or is named by
+/// an application. An application's `owned` holds those of its entries that are in effect.
 bool is_known_node(const published_state& state, const std::string& name) {
   if (state.nodes.nodes.find(name) != nullptr || state.nodes.is_awaited(name)) return true;
   for (const auto& application : state.view.state.applications()) {

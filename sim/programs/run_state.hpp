@@ -42,8 +42,8 @@ struct run_state {
   std::deque<process> processes{};
   /// For each fault: when it began, and when the cluster had recovered. A graceful restart is not a fault.
   std::vector<std::pair<instant, instant>> faults{};
-  std::uint64_t work_done{0};
-  std::string violation{};  ///< describes the first check that failed; empty if none has
+  std::uint64_t work_done{0};  ///< how many messages the workload's actors have handled
+  std::string violation{};     ///< describes the first check that failed; empty if none has
 
   [[nodiscard]] bool is_fault_free(instant from, instant to) const {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });

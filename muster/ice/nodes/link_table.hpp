@@ -31,6 +31,7 @@ class link_table {
 
   link_table(const std::string& instance_name, handlers callbacks);
 
+  /// The identity under which to add the result of `make_servant` to an object adapter. It is the same on both sides.
   [[nodiscard]] const Ice::Identity& identity() const noexcept { return identity_; }
   [[nodiscard]] std::shared_ptr<Ice::Object> make_servant();
 

@@ -152,7 +152,7 @@ class server_host::parts {
   }
 
   result<void> watch_or_kill(const std::string& server, const spawned_process& child) {
-    std::string hint;
+    std::string hint;  // appended to the reported cause if the process later fails
     const std::string configuration = files_.configuration_path(server);
     if (!child.can_read_configuration) {
       hint = fmt::format(" (its user cannot read '{}')", configuration);
