@@ -28,8 +28,8 @@ class inspector {
   void close();
 
   void inspect_this_process(const node_protocol::inspection& request, const node_protocol::inspection_done& done);
-  /// Inspects `job.server`, or this process if the job names no server.
-  /// `allows_root` is IceGrid.Node.AllowRunningServersAsRoot.
+  /// Inspects `job.server`, or this process if the job names no server. A server's files are read as the server's user.
+  /// `allows_root` (the property IceGrid.Node.AllowRunningServersAsRoot) says whether that user may be root.
   void perform(const grid_node::inspection_job& job, bool allows_root, const node_protocol::inspection_done& done);
 
  private:

@@ -40,7 +40,8 @@ struct output_failed {
 };
 /// The node has left the cluster, or the console has given up waiting for that.
 struct node_left {
-  bool is_for_shutdown{false};  ///< all commands are answered, so the console may end
+  /// True if the console is shutting down and must now end. False after the command `leave`: the console keeps running.
+  bool is_for_shutdown{false};
 };
 /// Reminds the console to print how many events it dropped while the output buffer was full.
 struct lost_events_timer {};
@@ -60,6 +61,8 @@ struct keys_snapshot {
   std::vector<key> keys;
 };
 
+/// With `echo_received`, `listing_received` and `rejection_received`, an echo actor reports a message that it got.
+/// `echo_answer`, `any_listing` and `any_subscribe_rejected` answer the console's own requests.
 using console_message =
     std::variant<console_line, end_console, output_failed, node_left, lost_events_timer, stats_snapshot, keys_snapshot,
                  echo_received, listing_received, rejection_received, echo_answer, any_listing, any_subscribe_rejected,

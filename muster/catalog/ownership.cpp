@@ -98,7 +98,8 @@ class id_arbiter {
     return is_new;
   }
 
-  /// Removes the objects that already have an owner, and claims the rest. The same object may be in both lists.
+  /// Removes the objects that already have an owner, and claims the rest. An object that is in both lists does not
+  /// conflict with itself, because both lists are checked before anything is claimed.
   void claim_objects(const claim_context& context, std::vector<descriptor::object_entry>& objects,
                      std::vector<descriptor::object_entry>& allocatables) {
     const auto is_lost = [&](const descriptor::object_entry& entry) {

@@ -1,5 +1,6 @@
 // Tests how gossip treats removed and restarted nodes. An *origin* is one incarnation of a node. To *forget* an origin
-// is to drop its registrations and to refuse its messages until `options::forgotten_horizon` has passed.
+// is to drop its registrations and to refuse its messages until `options::forgotten_horizon` has passed. A
+// *refusal* is the message `forgotten`, which tells a forgotten origin to take a higher incarnation.
 
 #include <gtest/gtest.h>
 
@@ -121,7 +122,8 @@ TEST_F(incarnations, being_forgotten_is_reported_once) {
   }
   EXPECT_EQ(net_.event_count("C", event_kind::forgotten_self), 1U);
   net_.inject("C", net_.at("B").id, forgotten{make_origin("C", 9)});
-  EXPECT_EQ(net_.event_count("C", event_kind::forgotten_self), 2U) << "the next incarnation must be greater still";
+  EXPECT_EQ(net_.event_count("C", event_kind::forgotten_self), 2U)
+      << "a refusal of a higher incarnation is reported again";
   EXPECT_FALSE(net_.gossip("C").reincarnate(incarnation{9}));
   EXPECT_TRUE(net_.gossip("C").reincarnate(incarnation{10}));
 }
@@ -141,11 +143,12 @@ TEST_F(incarnations, a_member_that_returns_with_a_forgotten_incarnation_is_refus
 
 TEST_F(incarnations, a_node_whose_clock_was_set_back_learns_which_incarnation_to_exceed) {
   net_.start_all(2);
+  // Incarnations come from the wall clock. B ran as incarnation 1000 before its clock was set back, and now runs as 1.
   net_.gossip("A").forget(make_origin("B", 1000), net_.now());
   net_.introduce("A", "B");
   net_.settle();
   ASSERT_TRUE(net_.at("B").forgotten_self);
-  EXPECT_EQ(net_.at("B").forgotten_self->above, incarnation{1000}) << "otherwise it would rejoin repeatedly";
+  EXPECT_EQ(net_.at("B").forgotten_self->above, incarnation{1000}) << "A refuses every incarnation up to 1000";
 }
 
 TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messages_are_lost) {
@@ -163,6 +166,7 @@ TEST_F(incarnations, two_nodes_that_forgot_each_other_both_learn_it_though_messa
   EXPECT_TRUE(net_.run_until([&] { return net_.at("A").forgotten_self && net_.at("B").forgotten_self; }, seconds{3}));
   const auto sent_before = net_.at("A").messages_sent;
   net_.run(seconds{10});
+  // A repeats its own refusal once per second, so it sends about ten messages.
   EXPECT_LE(net_.at("A").messages_sent - sent_before, 12U) << "a refusal is not answered by a refusal";
 }
 
@@ -185,7 +189,7 @@ TEST_F(incarnations, a_returning_node_accepts_the_nodes_that_it_had_forgotten) {
   EXPECT_FALSE(net_.at("B").forgotten_self || net_.at("C").forgotten_self);
 }
 
-TEST_F(incarnations, a_member_that_was_dropped_but_not_forgotten_may_return) {
+TEST_F(incarnations, drop_member_unlike_forget_lets_the_same_incarnation_return) {
   net_.start_all(2);
   net_.add("B", "of-b");
   net_.run(seconds{1});
@@ -221,7 +225,7 @@ TEST_F(incarnations, a_member_that_was_refused_is_accepted_when_the_horizon_has_
   EXPECT_TRUE(net_.run_until([&] { return net_.has_key("A", "again"); }, minutes{2}));
 }
 
-TEST_F(incarnations, after_the_horizon_a_forgotten_incarnation_may_be_a_member_again) {
+TEST_F(incarnations, a_forgotten_incarnation_that_returns_only_after_the_horizon_is_accepted) {
   net_.settings.forgotten_horizon = hours{1};
   net_.start_all(2);
   const origin_id removed = net_.at("B").id;

@@ -42,7 +42,7 @@ TEST(leader, without_slaves_marks_a_change_acknowledged_in_the_same_commit) {
 
 TEST(leader, commits_waiting_proposals_together_and_a_lone_one_immediately) {
   running_cluster grid{{}};
-  const int commits_before = grid.at("M").disk.steps;
+  const int commits_before = grid.at("M").disk.steps;  // `steps` counts the successful commits
   grid.propose("M", "lone=1");
   EXPECT_EQ(grid.at("M").disk.steps, commits_before + 1);
   std::vector<std::string> changes;
@@ -209,7 +209,7 @@ TEST(leader, drops_a_silent_slave_even_when_idle) {
   grid.pause("A");
   grid.run(seconds{4});
   EXPECT_TRUE(grid.reported("M", event_kind::slave_dropped));
-  EXPECT_EQ(grid.at("M").replicas.replicas.size(), 1U);
+  EXPECT_EQ(grid.at("M").replicas.replicas.size(), 1U) << "the master lists only itself as a serving replica";
 }
 
 TEST(leader, takes_a_dropped_slave_back_when_it_has_caught_up_from_the_log) {
@@ -260,7 +260,7 @@ TEST(leader, gives_no_serial_to_a_change_without_an_effect) {
   EXPECT_EQ(grid.answer("M", while_full[2])->error().code, errc::storage_full) << "it depends on the change before it";
 }
 
-TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
+TEST(leader, commits_one_change_alone_after_the_storage_was_full_and_then_doubles_the_batch_size) {
   running_cluster grid{{}};
   grid.propose("M", "a=1");
   grid.at("M").disk.commit_error = error{errc::storage_full, "the disk is full"};
@@ -268,7 +268,7 @@ TEST(leader, tries_changes_one_by_one_while_the_storage_is_full) {
   grid.at("M").disk.commit_error.reset();
   const int commits_before = grid.at("M").disk.steps;
   grid.propose_together("M", {"a=", "b=1", "c=1"});  // "a=" erases the key
-  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 2) << "first one alone, then two";
+  EXPECT_EQ(grid.at("M").disk.steps, commits_before + 2) << "a batch of one change, then a batch of two";
 }
 
 TEST(leader, ends_when_the_storage_fails) {
@@ -285,7 +285,8 @@ TEST(leader, ends_when_the_storage_fails) {
 TEST(leader, reports_a_refusal_only_after_the_changes_that_caused_it_are_acknowledged) {
   running_cluster grid{{"A"}};
   grid.pause("A");
-  const auto tickets = grid.propose_together("M", {"a=1", "a=", "a="});  // "a=" erases the key
+  // "a=" erases the key. The second "a=" is refused, because the first has already erased it.
+  const auto tickets = grid.propose_together("M", {"a=1", "a=", "a="});
   grid.run(milliseconds{200});
   EXPECT_FALSE(grid.is_answered(tickets[2]));
   grid.resume("A");

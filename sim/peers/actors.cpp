@@ -13,7 +13,7 @@ namespace {
 using actor_kernel::endpoint;
 using actor_kernel::endpoint_ptr;
 
-/// An endpoint without an actor system. It accepts no messages and cannot be stopped.
+/// An endpoint (what an actor ref points to) without an actor system. It accepts no messages and cannot be stopped.
 class bare_endpoint : public endpoint {
  public:
   explicit bare_endpoint(actor_address address)

@@ -101,6 +101,7 @@ TEST(strand, accepts_move_only_functions) {
   EXPECT_EQ(future.get(), 7);
 }
 
+// A *turn* is one round of the strand's loop: the due timers, then the queued functions, then the `at_turn_end` hook.
 TEST(strand, runs_all_functions_posted_during_a_turn_in_the_next_turn) {
   int turns = 0;
   std::vector<int> turn_numbers;
@@ -114,7 +115,7 @@ TEST(strand, runs_all_functions_posted_during_a_turn_in_the_next_turn) {
   wait_for_queued_functions(worker);
   ASSERT_EQ(turn_numbers.size(), 100U);
   EXPECT_EQ(turn_numbers.front(), 1);
-  EXPECT_EQ(turn_numbers.back(), 1) << "all queued functions run in one turn and share one commit";
+  EXPECT_EQ(turn_numbers.back(), 1) << "all queued functions run in one turn";
 }
 
 TEST(strand, does_not_let_a_long_queue_delay_timers) {

@@ -115,7 +115,7 @@ TEST_F(daemon_start, runs_the_daemon_in_the_root_directory_and_writes_the_pid_fi
   EXPECT_EQ(first_line_of("pid_written"), "yes");
   EXPECT_EQ(first_line_of("pid_in_file"), first_line_of("pid"));
   EXPECT_EQ(first_line_of("directory"), "/");
-  EXPECT_EQ(first_line_of("session"), "member");
+  EXPECT_EQ(first_line_of("session"), "member") << "a session leader could acquire a controlling terminal";
   EXPECT_FALSE(std::filesystem::exists(directory_ / "x.pid")) << "a daemon that has ended leaves no pid file";
 }
 
