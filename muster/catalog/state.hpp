@@ -85,7 +85,8 @@ class state {
   [[nodiscard]] const deployed_server* find_server(std::string_view id) const noexcept { return servers_.find(id); }
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
-  /// Null if no name is disputed. Disputes arise only from changes that an earlier version of Muster has accepted.
+  /// Null if no name is disputed. This version of Muster refuses a change that would cause a dispute. But an earlier
+  /// version did not check the ids in templates, so the applications that it stored may clash.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
 
   /// Compares all records and their row keys, in O(N). Replicas that applied the same changes must have equal states.

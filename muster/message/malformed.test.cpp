@@ -48,7 +48,7 @@ TEST(malformed_content, with_a_forged_count_is_rejected_before_allocating) {
   EXPECT_EQ(allocated_bytes, 0U);
 }
 
-TEST(malformed_content, with_many_empty_items_uses_memory_in_proportion_to_its_size) {
+TEST(malformed_content, with_many_empty_items_is_rejected_at_the_readers_memory_budget) {
   writer body;
   {
     const writer::block scope{body};

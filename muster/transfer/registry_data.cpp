@@ -19,6 +19,7 @@ result<void> add_applications(std::vector<IceGrid::ApplicationInfo> applications
     return true;
   });
   const auto report_if_invalid = [&](const IceGrid::ApplicationInfo& info) {
+    // `owned` holds the entries that are in effect. Its `problems` include ids that another application has taken.
     const auto& problems = out.state.find_application(info.descriptor.name)->owned->problems;
     if (problems.empty()) return false;
     out.skipped.push_back(fmt::format("application '{}': {}", info.descriptor.name, problems.front()));

@@ -1,5 +1,7 @@
 """Client sessions allocate objects and servers.
 
+`SEAT` and `DESK` are the identities of two allocatable objects. Both have the type `TYPE`.
+
 `LikeStockTest` also passes with IceGrid's own ("stock") daemons. Set MUSTER_TEST_STOCK=1 to run it against them.
 """
 
@@ -137,6 +139,7 @@ class SessionActivationTest(AllocationTest):
         self.bob.destroy()
         self.assertEqual(owner_of(last_request.result()), "bob")
         second_bob.releaseObject(SEAT)
+        # Each process of the server records its events in the same journal: one process for Ann, and two for Bob.
         self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended"] * 3)
         self.assertRaises(Ice.NoEndpointException, self.seat.ice_ping)
         self.assertIn("no session owns", self.start_failure("a"))

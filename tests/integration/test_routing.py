@@ -21,7 +21,7 @@ def start_serving(*members: Member) -> None:
 def wait_connected(members: list[Member]) -> None:
     """Waits until each member routes jobs and publishes news to all of `members`, and to no other node."""
     for member in members:
-        member.wait_value("routees", once_each(members))
+        member.wait_value("routees", once_each(members))  # one routee per member: {"A": 1, "B": 1, ...}
         member.wait_value("audience", len(members))  # the number of nodes with a subscriber
 
 
@@ -80,6 +80,8 @@ class FaultTest(MemberTest):
 
 
 class LosslessTest(MemberTest):
+    """The `PATIENT` properties set long timeouts, so that a busy machine does not make a member seem unreachable."""
+
     def assert_received(self, members: list[Member], numbers: list[int]) -> None:
         for member in members:
             member.wait_event("news", lambda event: event["value"] == numbers[-1])
@@ -137,7 +139,7 @@ class LosslessTest(MemberTest):
         first.wait_value("routees", {"B": 1})
         self.assertEqual(first.do("dead-letters"), 0)
         self.assertEqual(old_node.quit(), 0)
-        self.assertNotIn("offence", old_node.errors())
+        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
 
 
 if __name__ == "__main__":

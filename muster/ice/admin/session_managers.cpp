@@ -14,7 +14,8 @@ namespace {
 using session_reply = std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)>;
 using failure_callback = std::function<void(std::exception_ptr)>;
 
-// How often the registry checks that a router still uses an idle session. Applies if no session timeout is set.
+// After this time without a request in a session, the registry checks that the Glacier2 router still has the session.
+// Applies if the registry has no session timeout.
 constexpr duration default_check_interval = std::chrono::seconds{30};
 
 session_owner router_as_owner(const Ice::Current& current) {
