@@ -153,6 +153,8 @@ TEST(operation_log, finds_the_operations_of_one_node_among_those_of_others) {
   operation_log log{/*operations_max=*/100, /*bytes_max=*/1'000'000};
   operation_log::position last_of_a = 0;
   operation_log::position last_of_b = 0;
+  // Each operation is logged with `after`: the version, count and checksum of the node's registrations after that
+  // operation. Only the version matters here.
   for (std::uint64_t i = 1; i <= 20; ++i) {
     last_of_a = log.append({make_registration("a"), /*removes=*/i % 2 == 0}, {version{i}, 0, 0}, last_of_a);
     last_of_b = log.append({make_registration("b"), /*removes=*/false}, {version{i + 50}, 0, 0}, last_of_b);

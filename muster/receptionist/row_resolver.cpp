@@ -13,8 +13,8 @@ actor_kernel::endpoint_ptr row_resolver::find_own(const row& registration) const
 }
 
 actor_address row_resolver::address_of(const row& registration) const {
-  // For a local actor, ask the actor system for the node's identity. `registration.origin` may be stale: after the
-  // actor was registered, this node may have received its name or a new incarnation.
+  // For a local actor, ask the actor system for the node's identity, which changes when the node joins or rejoins a
+  // cluster. The `origin` of a local registration does not follow these changes: its incarnation is always 0.
   actor_node node = registration.origin->is_own
                         ? system_->node()
                         : actor_node{std::string{registration.origin->id.node.view()},
@@ -30,6 +30,7 @@ void row_resolver::note_mismatch(const gossip::shared_text& key, std::string_vie
   });
   if (!is_new) return;
   mismatches_.fetch_add(1, std::memory_order_relaxed);
+  // Listings leave out all actors with the wrong type. The event names only the first such actor.
   system_->write(event{severity::error, "service_type_differs"}
                      .with("key", key)
                      .with("asked_for", requested_type)

@@ -80,6 +80,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
     const auto& info = replica_set_->replicas[index];
     auto endpoints = decode_replica_endpoints(info.endpoints);
     if (!endpoints) {
+      // The "card" in the event's name is `info.endpoints`, the replica's encoded list of endpoints.
       log_.write(event{severity::warning, "replica_card_unreadable"}
                      .with("replica", info.name)
                      .with("message", endpoints.error().message));

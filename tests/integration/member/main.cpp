@@ -31,7 +31,7 @@ void serve(const std::vector<std::string>& arguments) {
   cluster::join_options options;
   // A leaving node keeps serving until it has seen no message for the duration `drain_quiet`. The default is too short
   // for a busy machine, where a sender may pause for longer.
-  options.more.drain_quiet = std::chrono::seconds{1};
+  options.more.drain_quiet = std::chrono::seconds{1};  // `more` holds the settings that `join_options` has no field for
   config::property_map& properties = options.properties;
   for (const std::string& argument : arguments) {
     const std::size_t equals = argument.find('=');
