@@ -20,7 +20,8 @@ enum class side : std::uint8_t { pg, muster };
 
 [[nodiscard]] std::string_view to_text(side contender) noexcept;
 
-/// In the table, `row::stock` is the column "pg", and `row::constant` is the column "limit".
+/// The column headings for the printed results: "pg" for `row::stock`, and "limit" for `row::constant`. The limit is a
+/// yardstick for Muster's figure, such as the time that the transport alone takes.
 [[nodiscard]] baseline_names names_of_sides();
 [[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
   return contender == side::pg ? line.stock : line.muster;
@@ -42,7 +43,7 @@ class pg_environment {
 
 /// The inputs and outputs of a measurement.
 struct receptionist_context {
-  int rounds = 5;  ///< how often each measurement is repeated (--pairs)
+  int rounds = 5;  ///< how often each measurement is repeated
   bool quick = false;
   std::string own_program;  ///< the path of this program, which also runs as each Muster node
   std::vector<side> sides{side::pg, side::muster};

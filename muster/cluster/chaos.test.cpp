@@ -56,8 +56,8 @@ class chaos {
     for (const auto& name : cluster_.running()) {
       EXPECT_EQ(cluster_.view_of(name).reachable_keys(), expected_keys) << name << ", seed " << seed;
     }
-    // The root hashes cover each node's version number, which may still differ where a node has no registrations.
-    // Give gossip time to repair that.
+    // Equal registrations do not imply equal root hashes: the hash covers how many changes each node has made. If A has
+    // added a key and removed it again, B may not have heard of either change yet. Give gossip time to repair that.
     cluster_.run(seconds{20});
     const auto root = cluster_.inspect("A", [](const node_core& core) { return core.registrations().root_hash(); });
     for (const auto& name : cluster_.running()) {
@@ -102,6 +102,7 @@ class chaos {
         cluster_.is_running(name) && cluster_.at(name).last_phase != phase::ended && !leaving_.contains(name);
     switch (random(12)) {
       case 0: {
+        // After a quiet kill, the node's peers do not see their connections break.
         if (cluster_.is_running(name)) cluster_.kill(name, /*quietly=*/random(2) == 0);
         return;
       }

@@ -156,7 +156,8 @@ class listing_table {
   void record_edit(const any_key& key, row value, bool is_removal);
   /// Returns the key's unpublished changes, and makes the next `poll_notices` visit the key.
   key_changes& touch(const any_key& key);
-  /// Hides an origin if the update reports it as `gone` and deletes all its rows. Returns the origins that it hid.
+  /// Hides each origin for which `update` contains both the status `gone` and the removal of all the origin's rows.
+  /// Returns these origins.
   [[nodiscard]] std::vector<gossip::origin_id> hide_removed_origins(const directory_update& update);
   void hide(const origin_ptr& origin);
   /// Called when the last row of the hidden origins has been deleted.
@@ -183,7 +184,7 @@ class listing_table {
   std::map<gossip::origin_id, known_origin> origins_;
   std::size_t origins_cleanup_threshold_{64};  ///< if `origins_` grows larger, its unused entries are dropped
 
-  unreachable_ptr unreachable_;  ///< including unpublished changes
+  unreachable_ptr unreachable_;  ///< the unreachable origins and the hidden ones, including unpublished changes
   unreachable_ptr unreachable_published_;
   bool reachability_changed_{false};
   /// The position of the scan that rebuilds snapshots with outdated reachability.

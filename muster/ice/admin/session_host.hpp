@@ -30,7 +30,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
     session::session_kind kind{};
     std::string user;
     Ice::ObjectAdapterPtr adapter;  ///< serves the session's objects
-    session_owner owner;
+    session_owner owner;            ///< the connection or Glacier2 router that may call the session's objects
     std::optional<session_router> router{};
   };
   /// `open_done` receives the session's proxy. `exception_callback` receives the exception for the remote caller.
