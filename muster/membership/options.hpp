@@ -29,15 +29,17 @@ struct options {
   std::vector<std::string> seeds;
   /// The address of the member that told this process to rejoin (`rejoin::invited_by`); may be empty. The first join
   /// attempt goes only to this address. After a partition, that member and the seeds may be on different sides that
-  /// have removed each other. A process that joined both sides at once would carry these removals across.
+  /// have removed each other. A process that joined both sides at once would spread each side's removals to the other
+  /// side, where those members are still alive.
   std::string invited_by;
   /// True if this process has never been a member. It then replaces a member with the same name, even one with a higher
   /// incarnation. (Incarnations come from the clock, which may have been set back.) Set it to false when the process
   /// rejoins (`ready::rejoin`), so that two processes with the same name do not keep replacing each other.
   bool has_just_started{true};
   /// With keep_majority: how many members the cluster had before this process got `ready::must_leave` or
-  /// `ready::rejoin`. Take it from `status::size_to_remember`. The process does not serve (see keep_majority) until a
-  /// member of the majority votes for it, or until it reaches more than former_size / 2 members, itself included.
+  /// `ready::rejoin`. Take it from `status::size_to_remember`. The process does not serve (see keep_majority) until it
+  /// has found that cluster again. It has found it when a member that can reach a majority confirms that the process
+  /// may serve, or when more than former_size / 2 members answer the process (counting the process itself).
   std::size_t former_size{0};
   /// If true, only the side of a partition that has a majority of the members keeps *serving*, that is, doing work that
   /// only one side may do. The minority stops serving (`ready::serves`) and later gets `ready::must_leave`. The

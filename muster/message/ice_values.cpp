@@ -58,7 +58,7 @@ class instance_counter final : public Ice::ValueFactoryManager {
   void count() const {
     ++count_;
     if (count_ > charged_count_) {
-      from_.keep(instance_memory_bytes);
+      from_.keep(instance_memory_bytes);  // charges the reader's memory budget
       charged_count_ = count_;
     }
     if (from_.failed() || count_ > instances_max) throw too_many_instances{};

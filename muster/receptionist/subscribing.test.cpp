@@ -234,6 +234,7 @@ TEST_F(subscribing, leaves_no_watch_when_it_ends_or_is_rejected) {
   receptionist_.tell(unsubscribe{service_key<api_message>{"other"}, other_subscribers[0]->ref()});
   receptionist_.tell(subscribe{third, other_subscribers[1]->ref()});
   receptionist_.tell(unsubscribe{third, other_subscribers[1]->ref()});
+  // Stopping an actor that the receptionist watches takes more turns, because the receptionist is told of the stop.
   const auto turns_if_unwatched = turns_to_stop(env_, unwatched.ref());
   EXPECT_EQ(turns_to_stop(env_, subscriber_.ref()), turns_if_unwatched) << "it was rejected";
   EXPECT_EQ(turns_to_stop(env_, other_subscribers[0]->ref()), turns_if_unwatched) << "it has unsubscribed";
@@ -274,7 +275,7 @@ TEST_F(subscribing, by_a_null_ref_is_a_dead_letter) {
   receptionist_.tell(find{api_key, actor_ref<listing<api_message>>{}});
   env_.run();
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unhandled), 2U);
-  EXPECT_EQ(receptionist_.counters().messages_without_use, 2U);
+  EXPECT_EQ(receptionist_.counters().messages_without_use, 2U) << "both requests have a null ref to answer to";
 }
 
 TEST_F(subscribing, replaces_a_listing_that_still_waits_in_the_mailbox) {
@@ -362,7 +363,7 @@ TEST(a_listing, that_is_found_or_looked_up_is_shared_and_never_changes) {
   EXPECT_NE(before.refs, receptionist.lookup(api_key).refs);
 }
 
-TEST(a_listing, keeps_the_order_of_the_remaining_actors) {
+TEST(a_listing, of_local_actors_is_sorted_by_path_before_and_after_a_deregistration) {
   test_system env;
   const auto receptionist = start(env.system, nullptr);
   std::vector<actor_ref<api_message>> actors;

@@ -115,7 +115,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// The connected nodes and the nodes that occur in an application, sorted.
   [[nodiscard]] std::vector<std::string> node_names() const;
-  /// If the node is connected, answers with its last report. Otherwise calls `query_node_load`.
+  /// If the node is connected, answers with its last report. Otherwise calls `query_node_load`, which waits for a node
+  /// that is expected to connect soon, and fails for any other.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
   /// Asks the node for its current load.
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;

@@ -164,6 +164,7 @@ class OperatorTest(ExampleTest):
         self.assertEqual([ref["type"] for ref in listing["refs"]], ["example.hello"])
         self.assertEqual(console.listing("hello")["refs"], listing["refs"])
         self.assertEqual(console.ask("keys", "keys")["keys"], [{"key": "hello", "registrations": 1}])
+        # `send` skips the greeter, which cannot decode the console's message type, and counts it in "left_out".
         reply = console.ask("send hello who-are-you", "sent")
         self.assertEqual((reply["count"], reply["left_out"]), (0, 1))
         self.assertEqual(console.ask("watch hello", "watching")["count"], 1)
