@@ -27,6 +27,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:
+  /// Fills `users_`, which maps the user in a server's descriptor to the operating system account that runs the server.
   [[nodiscard]] result<void> read_accounts();
   /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();

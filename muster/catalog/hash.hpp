@@ -6,9 +6,9 @@
 
 namespace muster::catalog {
 
-/// A hash function that needs one 128-bit multiplication per eight bytes. It has no random seed. So the catalog's maps
+/// A hash function that needs one 128-bit multiplication per eight bytes. It is not randomized. So the catalog's maps
 /// iterate in the same order in every process, which keeps simulations reproducible. Collisions make the maps slower,
-/// but not wrong.
+/// but not wrong. Use `seed` to hash several strings together: `hash_bytes(name, hash_bytes(category))`.
 [[nodiscard]] inline std::uint64_t hash_bytes(std::string_view text, std::uint64_t seed = 0) noexcept {
   constexpr std::uint64_t odd_a = 0x9e3779b97f4a7c15U;
   constexpr std::uint64_t odd_b = 0xd1b54a32d192ed03U;

@@ -25,10 +25,12 @@ struct origin_record {
   /// The version of this copy, with the count and checksum of the registrations that the origin had at that version.
   /// If `complete` is set, the stored registrations have this count and checksum.
   summary current;
-  std::uint64_t checksum{0};               ///< the sum of the hashes of the stored registrations
-  registration_table::chain stored;        ///< the list of the stored registrations
-  operation_log::position last_logged{0};  ///< the origin's latest logged operation; 0 if none can be sent to peers
-  registration_table::owner number{0};     ///< identifies the origin in the `registration_table`
+  std::uint64_t checksum{0};         ///< the sum of the hashes of the stored registrations
+  registration_table::chain stored;  ///< the list of the stored registrations
+  /// The origin's latest operation in the log. A peer that is behind gets the operations that it lacks from the log.
+  /// If this is 0, as after `install`, the peer needs a snapshot instead.
+  operation_log::position last_logged{0};
+  registration_table::owner number{0};  ///< identifies the origin in the `registration_table`
   /// False if registrations were left out because of a limit in `options`, or if the stored ones do not match
   /// `current`. An incomplete copy is never sent to peers.
   bool complete{true};
@@ -93,6 +95,7 @@ class origin_table {
   [[nodiscard]] const origin_record& owner_of(const registration_table::slot& slot) const noexcept {
     return *records_[slot.owner_number];
   }
+  /// The registrations that were added or removed since the last `changes().take()`.
   [[nodiscard]] change_set& changes() noexcept { return changes_; }
 
  private:
@@ -107,6 +110,7 @@ class origin_table {
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
   void remove_all(origin_record& origin);
   void set_current(origin_record& origin, const summary& new_summary);
+  /// XORs the hash of the origin's id and version into the root and bucket hashes. A second call takes it out again.
   void toggle_hash(const origin_record& origin);
 
   const options& options_;

@@ -83,7 +83,7 @@ class reader {
   std::size_t memory_left_;
   const actor_system* const system_;
   const ice_streams* const streams_;
-  std::size_t depth_{0};
+  std::size_t depth_{0};  ///< the number of nested `block`s that are being read
   bool failed_{false};
 };
 

@@ -74,7 +74,7 @@ TEST_F(leaving, loses_no_message_of_a_sender_that_still_lists_an_actor_of_the_le
   EXPECT_EQ(worker.messages().size(), 1U);
 }
 
-TEST_F(leaving, does_not_wait_for_a_peer_that_is_killed_before_it_confirms) {
+TEST_F(leaving, does_not_wait_for_a_peer_that_is_killed_before_it_confirms_the_leave) {
   start_nodes();
   nodes_.cluster.leave("C");
   nodes_.cluster.kill("A");
@@ -128,11 +128,11 @@ TEST_F(leaving, allows_joining_again) {
                                        seconds{5}));
   EXPECT_EQ(nodes_.take_listings("C").back().refs.size(), 4U) << "its subscribers are notified";
   EXPECT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(4); }, seconds{1}))
-      << "the registration without while_alive() is restored too";
+      << "C's stopped /user/host is listed too, because it was registered without while_alive()";
   EXPECT_EQ(refusal_of_registration("C"), "");
 }
 
-TEST_F(leaving, does_not_freeze_the_listings_if_the_actor_of_the_node_is_stopped) {
+TEST_F(leaving, does_not_freeze_the_listings_if_the_cluster_node_actor_is_stopped) {
   start_nodes();
   nodes_.cluster.system("C").stop(nodes_.cluster.system("C").find("/system/cluster/node"));
   ASSERT_TRUE(
@@ -148,14 +148,16 @@ TEST_F(leaving, does_not_freeze_the_listings_if_the_actor_of_the_node_is_stopped
   EXPECT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(3); }, seconds{10}));
 }
 
-TEST_F(leaving, is_not_reported_as_voluntary_if_the_actor_of_a_lone_node_is_stopped) {
+TEST_F(leaving, is_not_reported_as_voluntary_if_the_only_cluster_node_actor_is_stopped) {
   start_nodes(1);
   nodes_.cluster.system("A").stop(nodes_.cluster.system("A").find("/system/cluster/node"));
   nodes_.cluster.run(milliseconds{100});
   EXPECT_NE(nodes_.cluster.at("A").handle->members()->why_ended.find("has failed or was stopped"), std::string::npos);
 }
 
-TEST_F(leaving, does_not_withhold_its_registrations_after_joining_a_cluster_that_has_none) {
+/// A has no registrations, so B's listings do not change when B joins again. B must not wait for such a change before
+/// it sends its own registrations.
+TEST_F(leaving, and_joining_again_sends_the_registrations_even_if_no_listing_changes) {
   nodes_.start_all(2);
   nodes_.add("B", "host");
   ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(1); }, seconds{1}));

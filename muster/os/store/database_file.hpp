@@ -35,8 +35,9 @@ struct database_probe {
 /// durable, so a crash leaves either no database or a complete one.
 [[nodiscard]] result<void> create_database_if_missing(const std::filesystem::path& directory);
 
-/// Returns the current generation: the rows are in the tables `rows-<generation>-*` (see database_format.hpp). Fails
-/// with `incompatible` if this version cannot read the database, and with `corrupt` if the file is truncated.
+/// Returns the *generation*: the number in the names of the tables that hold the current rows, `rows-<generation>-*`.
+/// It changes when a snapshot replaces all rows (see database_format.hpp).
+/// Fails with `incompatible` if this version cannot read the database, and with `corrupt` if the file is truncated.
 [[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
 
 /// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
