@@ -39,6 +39,7 @@ struct send_text {
   std::string key;
   std::string text;
 };
+/// Reports when any of the actors that are now registered under `key` stops.
 struct watch_key {
   std::string key;
 };

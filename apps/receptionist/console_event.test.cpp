@@ -57,7 +57,7 @@ TEST(console_event, has_colours_only_on_request) {
             "   0.000000  \x1b[31merror       \x1b[0m sentence=\"what a pity\"");
 }
 
-TEST(console_event, shows_members_by_name_and_status_and_help_unquoted) {
+TEST(console_event, the_text_form_abbreviates_members_and_does_not_quote_help) {
   json::object member;
   member["status"] = "unreachable";
   member["node"] = "B";

@@ -199,13 +199,14 @@ TEST(node, that_leaves_is_gone_everywhere_without_a_timeout) {
   EXPECT_EQ(cluster.at("D").handle->members()->members.size(), 1U);
 }
 
-TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_a_kept_ref) {
+TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_its_actor) {
   test_cluster cluster;
   cluster.start_all(2);
   const muster::testing::probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
   cluster.add("B", "api");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.all_see_actor_count("api", 1); }, seconds{1}));
+  // A leaving node waits for a pause of `drain_quiet` in its messages. Send often enough that there is no such pause.
   const duration interval = cluster.settings.drain_quiet / 4;
   const auto keep_sending_for = [&](duration span) {
     for (duration elapsed{}; elapsed < span; elapsed += interval) {

@@ -154,14 +154,15 @@ void receptionist_actor::finish_update(context& self, const directory_update& up
                    .with("path", rejected.registration.entry.path)
                    .with("cause", rejected.reason));
   }
-  // The handler of `register_` may have called `reopen` already. A second `reopen` would call `directory::forget_own`,
-  // which would drop the removals that are not committed yet.
+  // A `register_` that arrives between the rejoin and this update calls `reopen` itself, which clears `closed_reason_`.
+  // Do not reopen twice: `directory::forget_own` would drop the removals that are not committed yet.
   if (update.reopened && !closed_reason_.empty()) reopen(self);
   if (update.closed) close(*update.closed);
 }
 
 void receptionist_actor::close(const directory_update::closing& closing) {
   closed_reason_ = closing.reason;
+  // The existing registrations become invalid only if the node was forced out of its cluster (`is_failure`).
   if (!closing.is_failure || !withheld_.empty()) return;
   withheld_ = table_.own_registrations();
   for (const gossip::registration& registration : withheld_) {
@@ -299,9 +300,10 @@ void receptionist_actor::handle(context& self, deregister& command) {
 
 void receptionist_actor::handle(context& self, find& command) {
   if (!command.reply_to) {
-    increment(shared_->counters.messages_without_use);
+    increment(shared_->counters.messages_without_use);  // counts requests that have nobody to answer to
     return self.unhandled<find>();
   }
+  // `kind` is a `listing_sender`. It builds the type of listing that the asker wants: `listing<T>` or `any_listing`.
   command.kind->tell(command.reply_to, command.key, table_.current(command.key));
   increment(shared_->counters.listings_told);
   // If the asker also subscribes to this key, replace its `listing_channel`. An earlier listing from the old channel

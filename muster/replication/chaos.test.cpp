@@ -98,7 +98,7 @@ class chaos {
     std::ranges::copy_if(names_, std::back_inserter(candidates),
                          [&](const auto& name) { return holds_all_confirmed(name); });
     if (candidates.empty()) {
-      ADD_FAILURE() << "no replica holds all acknowledged changes";
+      ADD_FAILURE() << "no replica holds all confirmed changes";
       return;
     }
     const std::string chosen = candidates[random_.below(candidates.size())];
@@ -259,7 +259,7 @@ class chaos {
   std::map<std::pair<uuid, serial>, std::string> seen_changes_;
 };
 
-TEST(chaos, keeps_acknowledged_changes_and_ends_with_all_replicas_equal) {
+TEST(chaos, keeps_confirmed_changes_and_ends_with_all_replicas_equal) {
   const char* seed_text = std::getenv("MUSTER_SEED");
   const std::uint64_t first = seed_text != nullptr ? std::stoull(seed_text) : 1;
   const char* count_text = std::getenv("MUSTER_SEEDS");

@@ -17,7 +17,7 @@ inline constexpr std::size_t includes_max = 10'000;
 /// The total size of the `targets` attributes along one chain of nested `<include>` elements. It is bounded because
 /// each `<target>` element is compared with every name in these attributes.
 inline constexpr std::size_t target_bytes_max = 2'000;
-/// The number of warnings about elements. Further ones are dropped.
+/// The number of warnings that point at an element, such as "node 'a' loses its load-factor". Further ones are dropped.
 inline constexpr std::size_t element_warnings_max = 100;
 /// The number of `<dbenv>` elements of one server or service.
 inline constexpr std::size_t databases_max = 256;
