@@ -31,8 +31,8 @@ class runnable {
 
   /// The kind of this runnable's turns.
   [[nodiscard]] turn_kind turns() const noexcept { return kind_; }
-  /// True if this runnable's turns are short and never block. The first turn that such a turn schedules may run next on
-  /// the same thread.
+  /// True if this runnable's turns are short and never block. If a brief turn A schedules other turns, the executor may
+  /// run the first of them on A's thread, right after A.
   [[nodiscard]] bool is_brief() const noexcept { return kind_ == turn_kind::system || kind_ == turn_kind::brief; }
   /// True if this runnable's turns may run on a sender's thread, inside `tell`: see `actor_executor::execute_here`.
   [[nodiscard]] bool suits_tellers() const noexcept { return kind_ == turn_kind::system; }
@@ -67,8 +67,9 @@ class actor_executor {
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
-  /// true. The first turn that `work` schedules may run inside this call too, under the same condition. A turn that
-  /// runs here must handle only a few messages, call no user code, and schedule its remaining work with `execute`.
+  /// true. The first runnable that `work` schedules may run inside this call too, if its `suits_tellers()` is true.
+  /// A turn that runs here must handle only a few messages, call no user code, and schedule its remaining work with
+  /// `execute`.
   virtual void execute_here(runnable& work) { execute(work); }
   /// True if the current turn runs on a sender's thread, inside `execute_here`.
   [[nodiscard]] virtual bool is_at_teller() const noexcept { return false; }

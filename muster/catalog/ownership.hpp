@@ -7,7 +7,8 @@
 namespace muster::catalog {
 
 struct ownership {
-  std::vector<ref<application>> applications;  ///< `application::owned` omits the entries that lost their id
+  /// If several entries claim the same id, only the winner is listed in its `application::owned`.
+  std::vector<ref<application>> applications;
   disputed_names disputed;
 };
 

@@ -30,6 +30,7 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 }
 
 void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
+  // Ignore updates about this node itself, and about origins that are not known members.
   if (!admits(from, part.origin, part.after.version)) return;
   const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
@@ -180,7 +181,7 @@ void replicator::state::relay(ready& out) {
   for (pending_relay& pending : std::exchange(to_relay_, {})) {
     std::vector<origin_id> to = members_.pick(options_.relay_fan_out, random_, pending.from, pending.part.origin);
     if (!to.empty()) {
-      // `remaining` tells the receivers to ask this node for later operations, which it may not have yet.
+      // With `remaining` above 0, the receivers would ask this node for later operations that it may not have yet.
       pending.part.remaining = 0;
       out.messages.push_back({std::move(to), update_of(std::move(pending.part), pending.hops)});
     }

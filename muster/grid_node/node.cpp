@@ -76,6 +76,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     return servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
   };
 
+  // A *dropped* server is stopped, but keeps its data. A *removed* server is stopped and also loses its data.
   auto dropped = std::exchange(found_on_disk_, {});
   dropped.insert(message.dropped.begin(), message.dropped.end());
   if (message.is_complete) {
@@ -87,7 +88,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   if (!sessions_.may_remove(link)) message.removed.clear();
   for (const auto& [id, service] : message.removed) {
     modify_server(id).remove_data(service);
-    if (!service.empty()) continue;
+    if (!service.empty()) continue;  // Only this IceBox service is removed, not the whole server.
     modify_server(id).assign(nullptr);
     dropped.erase(id);
   }

@@ -25,7 +25,8 @@ namespace muster::replication {
 /// session ends, it pauses and searches again.
 ///
 /// The master may lack this replica's newest changes, its *tail*. The follower normally saves the tail to a file and
-/// drops it. But it refuses a master that lacks an acknowledged change which another replica has also held.
+/// drops it. But if it knows that a change in the tail was confirmed to its caller and stored on at least two replicas,
+/// it refuses the master instead (see `check_follow`).
 class follower {
  public:
   explicit follower(shared_state& shared) : shared_{shared} {}
@@ -72,7 +73,7 @@ class follower {
     searching,
     opening,  ///< waits until `due_` for the answer to `open`
     saving_tail,
-    adopting,  ///< persists the master's terms before it acknowledges anything
+    adopting,  ///< stores the master's list of terms (`history::terms`) before it acknowledges anything
     following,
     receiving,  ///< receives a snapshot
   };
@@ -81,7 +82,7 @@ class follower {
   struct session {
     session_id id;
     peer_id peer;
-    std::uint8_t version{1};
+    std::uint8_t version{1};  ///< of the replication protocol
     self_description master;
     catch_up_plan plan{catch_up_plan::log};
     std::uint64_t replica_set_version{0};
@@ -141,8 +142,8 @@ class follower {
   unsigned failures_{0};
   std::string last_master_;
   discovery discovery_;
-  std::uint64_t last_attempt_{0};
-  discovery::answer upstream_;  // the replica that was last asked for a session
+  std::uint64_t last_attempt_{0};  // numbers the `open` messages, so that an answer to an older one is recognized
+  discovery::answer upstream_;     // the replica that was last asked for a session
   std::optional<session> session_;
   bool wants_snapshot_{false};
   bool is_saving_tail_{false};

@@ -42,7 +42,9 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
  private:
   struct name_state {
     seed_name name;
-    bool is_member{false};  ///< a known member has `name.address` (see `expect`), so frames need no lookup
+    /// `transport::expect` has declared that one particular node lives at `name.address`. Frames for that address then
+    /// pass through unchanged.
+    bool is_member{false};
     bool is_resolving{false};
     bool has_warned{false};
     std::vector<std::pair<channel, shared_frame>> waiting_frames{};

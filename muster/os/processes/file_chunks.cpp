@@ -29,8 +29,10 @@ bool is_unfinished_character(std::string_view text) {
 }
 
 /// Cuts the text to the whole characters that fit in `bytes_max` bytes, and replaces bytes that are not UTF-8 with '?'.
-/// A line counts as its length without the line break, plus `line_overhead_bytes`. Returns true if `bytes_max` was too
-/// small for the whole text.
+/// Returns true if `bytes_max` was too small for the whole text.
+///
+/// The administrator receives each line as an Ice string, without its line break. So `bytes_max` must cover the text of
+/// each line, plus `line_overhead_bytes` for the string's length prefix.
 bool fit_text(std::string& text, std::size_t bytes_max) {
   std::size_t used = node_protocol::line_overhead_bytes;
   std::size_t end = 0;

@@ -40,6 +40,7 @@ result<lmdb::environment> open_for_reading(const std::filesystem::path& director
   auto env = lmdb::environment::open(
       directory, {.read_only = true, .without_lock_file = !has_lock_file, .tables_max = database_format::tables_max});
   if (!env) return fail(std::move(env).error());
+  // `read_generation` checks the database's format and the file's length. The number that it returns is not needed.
   if (auto generation = read_generation(*env, directory); !generation) return fail(std::move(generation).error());
   return env;
 }
