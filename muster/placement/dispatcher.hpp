@@ -22,6 +22,9 @@ namespace muster::placement {
 /// Routing happens on the sender's thread, with no actor in between. Messages from other nodes also arrive here,
 /// because the actor system asks this `mount` to resolve paths such as `/system/entities/NAME/KEY`.
 ///
+/// A *region* manages the singleton, or the kind of entities, on this node. Its `region_actor` tells the dispatcher
+/// which slots are local and which nodes own the others.
+///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
 class dispatcher final : public actor_kernel::mount, public std::enable_shared_from_this<dispatcher> {
@@ -31,10 +34,11 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   // --- from any thread ---
 
   [[nodiscard]] const region_setup& setup() const noexcept { return setup_; }
-  /// Returns the endpoint for a key, or null if the key is invalid.
+  /// Returns a `key_endpoint`, which is what an `actor_ref` to the key's actor points to. Returns null if the key is
+  /// empty or longer than `key_bytes_max`. For a singleton, only `singleton_key` is valid.
   [[nodiscard]] actor_kernel::endpoint_ptr find(std::string_view key) override;
-  /// Routes a type-erased message. If the outcome is `accepted`, the dispatcher may have taken ownership of
-  /// `item`. With any other outcome, the caller still owns `item`.
+  /// Routes a type-erased message. If a local actor or the queue takes the message, `item` becomes null. If the message
+  /// is refused, or its bytes are sent to another node at once, the caller still owns `item`.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, erased_message_ptr& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
@@ -63,7 +67,7 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   struct waiting_message {
     boost::intrusive_ptr<key_endpoint> to;
     erased_message_ptr item;
-    bytes encoded;
+    bytes encoded;  ///< `item` as bytes, for another node; its size counts towards `waiting_bytes`
     instant deadline;
     bool was_local{false};                 ///< its slot was on this node when the message was queued
     actor_kernel::tell_outcome outcome{};  ///< set when it leaves the queue

@@ -11,6 +11,7 @@ void change_application(grid& sim) {
   sim.catalog_history.commit_change();
   const auto serial = sim.catalog_history.last_serial();
   master.catch_up(serial);
+  // Does not block: it starts a call that the master answers once the nodes have applied the change.
   master.await_applied();
   for (auto& sim_replica : sim.replicas) {
     sim.clock().after(sim.run.delay(sim.run.settings.slave_lag_max),

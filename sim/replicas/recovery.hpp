@@ -22,6 +22,8 @@ class recovery {
   void heal();
   [[nodiscard]] node_index choose_master();
   void assign_roles();
+  /// Called when a replica has refused to start. If it is the chosen master, its next start uses --force. This happens
+  /// at most three times in this phase.
   void force_refused_master(node_index index);
   /// Runs events until `condition` returns true, for at most `timeout`. Calls `condition` every 20 ms.
   template <typename Condition>

@@ -139,9 +139,9 @@ class PromotionTest(unittest.TestCase):
         def change(old):
             with administration(old) as (client, admin):
                 registry = locator_of(client).getRegistry()
-                for adapter in ("kept", "taken back", "removed"):
+                for adapter in ("kept", "unregistered", "removed"):
                     registry.setReplicatedAdapterDirectProxy(adapter, "group", client.stringToProxy("x:tcp -p 1"))
-                registry.setAdapterDirectProxy("taken back", None)
+                registry.setAdapterDirectProxy("unregistered", None)
                 admin.removeAdapter("removed")
                 admin.addObjectWithType(client.stringToProxy("added@kept"), "::Test::Object")
                 admin.updateObject(client.stringToProxy("moved@kept"))
@@ -163,7 +163,8 @@ class PromotionTest(unittest.TestCase):
                                  f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
                                 capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
-        self.assertRegex(result.stdout, r"(?m)^ +\d+  done, in place of moved .*tcp -h", "the replaced object is named")
+        self.assertRegex(result.stdout, r"(?m)^ +\d+  done, in place of moved .*tcp -h",
+                         "the output shows the proxy that the object `moved` had before its update")
         for replica in (self.new, self.old):
             self.assertEqual(content(replica), old_content)
 
@@ -246,8 +247,8 @@ class PromotionTest(unittest.TestCase):
                                 **{"Ice.Default.Locator": self.grid.locator_of(self.old)})
             self.assertEqual(object_names(foreign_slave), ["acknowledged"])
 
-    def test_sigterm_ends_a_replica_with_exit_code_0(self):
-        self.assertEqual(self.new.stop(), 0)
+    def test_sigterm_or_sigint_ends_a_replica_with_exit_code_0(self):
+        self.assertEqual(self.new.stop(), 0)  # `stop` sends SIGTERM
         self.old.signal(signal.SIGINT)
         self.assertEqual(self.old.wait_end(), 0)
 
