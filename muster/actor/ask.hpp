@@ -46,6 +46,7 @@ class pending_ask : public endpoint {
   // `reply_endpoint` and each node to which `reply_to` was sent.
   void add_holder() noexcept { holders_.fetch_add(1); }
   void release_holder();
+  /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered() final { release_holder(); }
 
  protected:

@@ -35,6 +35,7 @@ class stopped_endpoint final : public stopped_target {
  public:
   using stopped_target::stopped_target;
 
+  /// Refuses the message. `select_acceptor` requires the name `accept`.
   template <typename A>
   static tell_outcome accept(endpoint& to, A&&, on_refusal refusal_mode) {
     return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, refusal_mode);

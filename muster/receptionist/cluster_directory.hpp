@@ -21,6 +21,7 @@ class cluster_directory final : public directory {
   ~cluster_directory() override;
 
   [[nodiscard]] gossip::node_id self() const override { return self_; }
+  /// Other nodes see the registrations.
   [[nodiscard]] bool is_shared() const noexcept override { return true; }
   [[nodiscard]] bool is_same(const directory& other) const noexcept override;
 
@@ -35,7 +36,9 @@ class cluster_directory final : public directory {
     return registrar_.add(key, entry);
   }
   void remove(const gossip::shared_text& key, const gossip::entry& entry) override { registrar_.remove(key, entry); }
+  /// True if the directory accepts registrations: the node is not leaving and has not ended.
   [[nodiscard]] bool is_open() const override;
+  /// Forgets the local registrations after the cluster has dropped them, so that they can be added again.
   void forget_own() override { registrar_.reset(); }
   void commit() override { registrar_.commit(); }
 

@@ -44,8 +44,10 @@ class change_log {
     std::size_t entries_max{0};
     std::size_t bytes_max{0};
     std::size_t bytes_hard_max{0};
-    serial keep_after;         ///< changes after this one are kept unless the log exceeds `bytes_hard_max`
-    serial always_keep_after;  ///< changes after this one are always kept
+    /// Later changes are kept unless the log exceeds `bytes_hard_max`. A slave may still need them, for example.
+    serial keep_after;
+    /// The last acknowledged change (`history::acknowledged`). Later changes are kept whatever the size of the log.
+    serial always_keep_after;
     /// A commit shortens the log by at most this many changes, unless the log exceeds `bytes_hard_max`. This spreads
     /// the work of erasing a long log over several commits.
     std::size_t trim_entries_max{1000};

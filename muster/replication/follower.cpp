@@ -333,7 +333,8 @@ void follower::copy_failed(std::string text, bool is_final, instant now) {
 void follower::observe(const self_description& other, instant now) {
   if (!copy_from_.empty() || !is_serving_master(other)) return;
   if (!session_) {
-    // The master may have restarted with new endpoints. This replica may have no other chance to learn them.
+    // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
+    // multicast discovery may not find the master there.
     if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;

@@ -119,7 +119,7 @@ class admin_servers : public ::testing::Test {
   IceGrid::ApplicationDescriptor app_;
 };
 
-TEST_F(admin_servers, and_their_node_are_described_as_the_node_reported_them) {
+TEST_F(admin_servers, getters_return_what_the_node_reported_about_itself_and_its_servers) {
   EXPECT_EQ(admin_->getServerState("up"), IceGrid::ServerState::Active);
   EXPECT_EQ(admin_->getServerState("down"), IceGrid::ServerState::Inactive);
   EXPECT_EQ(admin_->getServerPid("up"), 42);
@@ -180,7 +180,7 @@ TEST_F(admin_servers, delay_the_answer_to_a_change_until_their_silent_node_disco
   EXPECT_TRUE(master_.replica.log.wait_for("change_unconfirmed", "application=app", "node=node1"));
 }
 
-TEST_F(admin_servers, that_cannot_be_installed_are_named_and_can_be_changed_again) {
+TEST_F(admin_servers, a_server_that_cannot_be_installed_causes_an_exception_and_can_still_be_removed) {
   servers().push_back(descriptor::sample::server("new"));
   const auto reason =
       reason_of<DeploymentException>([&] { confirm_on_node(admin_->syncApplicationAsync(app_), {"no space"}); });

@@ -9,7 +9,8 @@
 
 namespace muster::os {
 
-/// Describes this machine. If `processor_sockets` is 0, the function counts the machine's processor sockets.
+/// Describes this machine. `processor_sockets` is the configured number of sockets to report
+/// (`IceGrid.Node.ProcessorSocketCount`). If it is 0, the function counts the sockets itself.
 [[nodiscard]] descriptor::node_facts machine_facts(std::string node_name, const std::filesystem::path& data_directory,
                                                    std::int32_t processor_sockets);
 
