@@ -25,7 +25,7 @@ bytes encode_frame(const frame_header& header, byte_view payload) {
   writer.u8(static_cast<std::uint8_t>(header.layer));
   writer.u64(header.cluster);
   writer.string(header.name);
-  writer.size(header.incarnation);
+  writer.size(header.incarnation);  // `size` writes any number as a varint
   writer.raw(payload);
   return std::move(writer).take();
 }

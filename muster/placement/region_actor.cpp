@@ -36,6 +36,7 @@ void region_actor::receive(context& self, region_message input) {
 
 void region_actor::handle(context& self, cluster::tenant_news& update) {
   update_host_conditions(self, update);
+  // `silenced` are the unreachable members whose actors this node may take over.
   core_.handle_members(*update.members, update.silenced);
   if (update.lease != lease_) {
     lease_ = std::move(update.lease);
@@ -53,6 +54,7 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
 
 void region_actor::update_host_conditions(context& self, const cluster::tenant_news& update) {
   const std::size_t quorum = update.seed_count / 2 + 1;
+  // The option `members_min` applies only until this node is first *admitted*, that is, allowed to run the actors.
   const std::size_t needed_count =
       core_.was_admitted() ? quorum : std::max(setup_.options.members_min.value_or(1), quorum);
   const auto reachable_count = std::ranges::count_if(update.members->members, &cluster::member::is_reachable);
@@ -66,10 +68,14 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
   // (docs/protocols/placement.md). Suppose that node A is cut off, and B and C restart. A's lease still rests on the
-  // votes of the old B and C, but the new B and C do not know about A. So they run no actors until those votes have
-  // expired, which `first_host_timer_` measures. They skip this wait if they find a member that is already allowed to
-  // run actors, or if they reach as many members as there are seeds. A node that has lost its lease waits in the same
-  // way, because other nodes may have started the actors meanwhile.
+  // votes of the old B and C. The new B and C do not know about A, and form a second cluster. So they must run no
+  // actors until those votes have expired, which `first_host_timer_` measures.
+  //
+  // The wait applies only to a *first host*: a node that sees no other member that may run the actors. Until the timer
+  // fires, such a node starts the actors only if it sees as many members as there are seeds. The timer then lowers this
+  // minimum to 0.
+  //
+  // The wait begins again with each new lease, because a second cluster may have formed while this node had no lease.
   const bool keeps_lease = update.lease != nullptr && update.lease == lease_;
   if (quorum > 1 && !keeps_lease) core_.suspect_second_cluster();
   if (has_enough_members && keeps_lease && first_host_timer_) return;

@@ -15,7 +15,9 @@ class starter {
   explicit starter(shared_state& shared) noexcept : shared_{shared} {}
 
   void start(instant now);
+  /// A replica has answered the starting master's request to describe itself.
   void handle_description(peer_id from, const description& received, instant now);
+  /// Each replica that was asked has answered or is unreachable. `round` is the number that the request carried.
   void handle_discovery_complete(std::uint64_t round) noexcept;
   void handle_committed(const result<void>& outcome);
   void handle_tick(instant now);
@@ -38,7 +40,7 @@ class starter {
   stage stage_{stage::idle};
   discovery discovery_;
   durable_meta new_meta_;
-  std::string term_begun_message_;
+  std::string term_begun_message_;  // logged once the new term is stored; empty if no term begins
 };
 
 }  // namespace muster::replication

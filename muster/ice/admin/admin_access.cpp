@@ -85,6 +85,7 @@ void admin_access::close() {
   host_->router().remove_session(owner_, session_);
   const std::lock_guard lock{mutex_};
   is_closed_ = true;
+  // At the registry's shutdown, do not wait for a client that leaves callbacks unanswered: abort its connection.
   if (callback_router_ && adapter_->isDeactivated()) callback_router_->abandon();
   try {
     for (const auto& id : std::exchange(iterators_, {})) adapter_->remove(id);
