@@ -22,7 +22,7 @@ struct locate_service {
   std::vector<std::unique_ptr<process>> nodes;
   std::vector<double> processor_us;  // the process's CPU time per request, one sample for each round
   std::vector<std::shared_ptr<Ice::LocatorPrx>> proxies;
-  std::uint64_t next_number = 0;
+  std::uint64_t next_number = 0;  // of the next request; requests are numbered consecutively across all rounds
 
   [[nodiscard]] process& child() { return replica ? replica->child() : *constant_process; }
   [[nodiscard]] std::vector<double>& samples(row& line) const {
@@ -121,6 +121,9 @@ void measure_rate(context& env, located_kind kind, std::string_view label, std::
 }
 
 }  // namespace
+
+// In the targets below, `times_stock` compares Muster with IceGrid's registry, and `times_constant` compares it with
+// the constant servant.
 
 void measure_locate_object(context& env) {
   measure_rate(env, located_kind::object, "a well-known object",

@@ -25,7 +25,8 @@ class snapshot_receiver {
   struct completed_transfer {
     origin_id origin;
     gossip::summary summary;
-    std::vector<registration> content;  ///< at most registrations_per_origin_max + 1
+    /// Cut off after `registrations_per_origin_max` + 1 elements. The extra one shows that the limit is exceeded.
+    std::vector<registration> content;
     bool matches_summary{true};
   };
   /// Chunks to ask a member for.

@@ -222,7 +222,7 @@ TEST_F(refusals, split_brain_is_resolved_by_following_the_advice_in_the_message)
   ASSERT_TRUE(cluster_.run_until([&] { return cluster_.is("A", phase::serving); }, seconds{10}));
   EXPECT_EQ(cluster_.at("A").replica->history().terms.current().number, 3U);
   // M confirmed the change "from=m" to its caller while no other replica had it. The operator has chosen A as master,
-  // so M drops that change, but saves it to a file.
+  // so M drops that change, but saves it to a file. `tails` has one element for each such file.
   start_replica("M", role::slave);
   ASSERT_TRUE(becomes_active("M"));
   ASSERT_EQ(cluster_.at("M").tails.size(), 1U);

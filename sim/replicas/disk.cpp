@@ -32,6 +32,7 @@ void disk::report_violation(std::string message) {
 }
 
 void disk::check(const replication::commit& step) {
+  // A *replacement* is a snapshot that is written in steps. Its last step swaps it in for the disk's whole content.
   if (step.operation != kind::changes) {
     if (!replacement_ && !step.replacement_begins) {
       report_violation("a step continues a replacement that was never begun");

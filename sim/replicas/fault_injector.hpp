@@ -12,6 +12,7 @@ namespace muster::sim::replicas {
 /// fault, such as a partition, it also schedules the end of that fault.
 class fault_injector {
  public:
+  /// `defect` is a bug that a test plants to prove that the checker finds it. This class plants only `clones_a_master`.
   fault_injector(cluster& simulation, sabotage defect);
 
   void begin();
@@ -21,6 +22,8 @@ class fault_injector {
  private:
   void schedule_next();
   void inject();
+  /// Plays the operator after replica `index` has refused to start as master. The operator may add --force, choose
+  /// another master, or both.
   void force_refused_master(node_index index);
 
   void kill_one();
@@ -28,18 +31,22 @@ class fault_injector {
   void stop_one();
   void pause_one();
   void partition_network();
+  /// Kills the master, then promotes a slave that has every change confirmed to a caller, if there is one.
   void promote_carefully();
+  /// Turns a random slave into a master, or a random master into a slave, without looking at its data.
   void promote_recklessly();
   void fill_disk();
   void break_disk();
   void slow_disk();
+  /// Restarts a random replica so that it copies another replica's database, as with --initdb-from-replica.
   void restart_as_copy();
   void back_up_or_restore();
+  /// Overwrites another replica's disk with the master's, isolates that replica, and restarts it as a second master.
   void clone_master();
 
   [[nodiscard]] node_index random_node() { return cluster_.random().below(cluster_.size()); }
   [[nodiscard]] duration random_fault_length();
-  /// The first replica whose desired role is master, or replica 0 if there is none.
+  /// The first replica that the operator has configured as master, or replica 0 if there is none.
   [[nodiscard]] node_index desired_master();
   void log_fault(node_index index, std::string_view text);
 
