@@ -22,10 +22,13 @@ class tenant_group {
 
   /// Begins, extends or ends the lease. Call it after each input to the membership protocol.
   void renew_lease();
-  /// If the members have changed, updates the lease and notifies the tenants. Call it before the frames in `effects`
-  /// are sent, because those frames may let other nodes take over the tenants' work.
+  /// If the members have changed, updates the lease and notifies the tenants. `effects` is a result of
+  /// `node_core::poll_ready`. Call this function before the frames in `effects` are sent, because those frames may let
+  /// other nodes take over the tenants' work.
   void handle_effects(const ready& effects);
-  /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another.
+  /// Handles a message that could not be delivered to another node. Returns true if it was from one tenant to another;
+  /// the caller must then not report it as a dead letter. If the recipient does not exist, the sending tenant gets
+  /// `tenant_absent`, provided that it accepts this message type.
   [[nodiscard]] bool handle_lost(const lost_message& message) const;
 
   /// True if a node that wants to leave the cluster must first call `hand_over`.
@@ -46,9 +49,11 @@ class tenant_group {
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;
-  // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. `quorum_expiry` can drop when a
-  // member that voted for this node leaves. Keeping the highest value gives the tenants time to stop cleanly.
+  // The highest `node_core::quorum_expiry` so far; the lease ends no later than this. This node has a quorum while
+  // enough members have recently answered its pings. So `quorum_expiry` can drop when one of them leaves. Keeping the
+  // highest value gives the tenants time to stop cleanly.
   instant quorum_until_{instant::min()};
+  // Sent to the tenants during `hand_over`. When they have released all their copies, its deleter calls `on_done`.
   std::weak_ptr<void> leave_guard_;
   bool is_handing_over_{false};
   bool has_ended_{false};

@@ -45,8 +45,8 @@ class registrar {
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
 
  private:
-  /// Whether a slave may forward this registration. An adapter that is not part of an application needs
-  /// `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
+  /// Succeeds if a slave may forward this registration; otherwise returns the refusal. An adapter that is not part of
+  /// an application needs `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
   [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
   [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
   /// Returns false, and does not use `done`, if the adapter or server is not part of a deployed application.

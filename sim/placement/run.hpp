@@ -9,7 +9,13 @@
 namespace muster::sim::placement {
 
 /// Deliberate defects in the simulated programs and their environment, to prove that the checker detects them.
-enum class sabotage : std::uint8_t { none, ignores_majority, stops_clocks, sends_twice, drops_messages };
+enum class sabotage : std::uint8_t {
+  none,
+  ignores_majority,  ///< the nodes run without `keep_majority`, but the checker still expects its guarantees
+  stops_clocks,      ///< the clock of a paused node stops too, so the node does not notice that its lease has expired
+  sends_twice,
+  drops_messages
+};
 
 /// The names of the sabotages, in the order of the enumerators.
 [[nodiscard]] std::vector<std::string_view> sabotage_names();

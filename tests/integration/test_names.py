@@ -229,7 +229,7 @@ class LargeStateTest(unittest.TestCase):
             for number in (0, 1, LARGE_COUNT // 2, LARGE_COUNT - 1):
                 self.assertTrue(locator_of(client).findObjectById(Ice.Identity(name=self.object_name(number))))
 
-    def test_a_fresh_slave_and_a_copy_from_a_slave_have_all_objects(self):
+    def test_a_new_slave_gets_all_objects_from_the_master_or_from_another_slave(self):
         slave = self.add_slave("slave1")
         self.assertEqual(slave.metrics()["muster_snapshots_installed_total"], 1)
         self.add_slave("copy", "--initdb-from-replica", "slave1")

@@ -17,8 +17,8 @@ namespace muster::ice {
 [[nodiscard]] bool has_secure_endpoint(std::string_view endpoints);
 
 /// Sets `Ice.Plugin.IceSSL` so that Ice loads the TLS plug-in, if `is_needed` is true or an `IceSSL.` property is set.
-/// An existing value is kept, except "1". That value works only in Ice for scripting languages, so the function always
-/// replaces it with the plug-in's C++ entry point.
+/// An existing value is kept, except "1", which works only in Ice for scripting languages. "1" is replaced with the
+/// plug-in's C++ entry point, even if `is_needed` is false and no `IceSSL.` property is set.
 void configure_tls_plugin(config::property_map& properties, bool is_needed);
 
 /// This process's certificate, which the constructor reads from the file that IceSSL.CertFile names. Thread-safe.

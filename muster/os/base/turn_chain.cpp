@@ -15,7 +15,8 @@ struct chain_state {
 thread_local chain_state current_chain;
 
 bool needs_separate_thread(const runnable& turn) noexcept {
-  return turn.turns() == turn_kind::blocking || turn.turns() == turn_kind::own_thread;
+  const turn_kind kind = turn.turns();
+  return kind == turn_kind::blocking || kind == turn_kind::own_thread;
 }
 
 }  // namespace
@@ -29,6 +30,7 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
     next->run();
     next = current_chain.successor;
     ++length;
+    // `suits_tellers` is true only for system turns, which may run on any kind of thread.
   } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->suits_tellers()));
   current_chain = {};
   return next;
