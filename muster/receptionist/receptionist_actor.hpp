@@ -96,6 +96,8 @@ class receptionist_actor final : public actor<message> {
   /// Returns the actor's path. Recent paths are cached, so that the registrations of one actor share a string.
   [[nodiscard]] const gossip::shared_text& path_of(const any_ref& ref);
   [[nodiscard]] gossip::entry entry_of(const any_ref& ref, std::string_view type);
+  /// Warns, once per key, that other nodes cannot use the actor because its message type has no name (see
+  /// message_name.hpp).
   void warn_of_unnamed_type(context& self, const register_& command);
 
   /// Calls `function`; an exception is logged and counted.

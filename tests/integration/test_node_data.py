@@ -74,6 +74,7 @@ class DataTest(NodeTest):
         descriptor = application(node1=[icebox("box", [service("One")])], node2=[server("b")])
         with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.syncApplication(descriptor)
+        # The error says that the data of the removed servers and services stays on their nodes.
         self.assertIn("stays on their nodes", raised.exception.reason)
         self.node.wait_log("server_data_kept")
         self.sync(SERVER, BOX)
@@ -88,6 +89,7 @@ class DataTest(NodeTest):
         slave.suspend()
         with self.assertRaises(IceGrid.DeploymentException) as raised:
             self.admin.removeApplication("app")
+        # The error says that the master ("here") has stored the change, but too few slaves have it.
         self.assertIn("stored here", raised.exception.reason)
         slave.resume()
         wait_until(lambda: "slave1" in self.admin.getAllRegistryNames(), "the slave is active again")

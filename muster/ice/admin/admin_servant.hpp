@@ -146,12 +146,13 @@ class admin_servant final : public IceGrid::Admin, public std::enable_shared_fro
   /// Runs slow work on the background thread, so that other requests need not wait for it. Calls `exception`
   /// immediately if that thread refuses the work.
   void in_background(task work, const exception_callback& exception) const;
+  /// Calls `response` with `names`. If the reply is large, it may first log a warning that names `operation`.
   static void answer_names(const session_host& host, const Ice::StringSeq& names, std::string_view operation,
                            const reply<Ice::StringSeq>& response);
 
   const std::shared_ptr<session_host> host_;
   const registry::requester session_;
-  const std::shared_ptr<admin_access> access_;
+  const std::shared_ptr<admin_access> access_;  ///< makes the proxies of `Ice.Admin` objects for this session
 };
 
 }  // namespace muster::ice
