@@ -13,7 +13,7 @@ constexpr std::size_t relayed_probes_max = 1024;
 }  // namespace
 
 void participant::protocol::receive(const message& message) {
-  const header& from = message.from;
+  const header& from = message.from;      // names the sender, and also the incarnation that the message is for
   const incarnation addressee = from.to;  // 0 means any incarnation
   if (from.name == self_->name && from.incarnation == self_->incarnation) {
     // We sent this message to an address that leads back to this process. For example, a member on another host may

@@ -37,7 +37,7 @@ TEST(property_reference, has_one_row_for_each_name) {
   }
 }
 
-TEST(property_table, finds_the_suffixes_of_each_adapter_and_proxy) {
+TEST(property_table, finds_properties_that_consist_of_an_adapter_or_proxy_name_and_a_known_suffix) {
   EXPECT_NE(find_property("IceGrid.Registry.Discovery.ThreadPool.SizeMax"), nullptr);
   EXPECT_NE(find_property("IceGrid.Registry.AdminSSLPermissionsVerifier.Context.user"), nullptr);
   EXPECT_EQ(find_property("IceGrid.Registry.AdminSSLPermissionsVerifier.Context."), nullptr);

@@ -232,6 +232,7 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
         "IceGrid.Registry.{0}CryptPasswords={1} has no effect, because IceGrid.Registry.{0}PermissionsVerifier is set",
         prefix, permissions.crypt_passwords));
   };
+  // Warn of a null verifier with the wrong instance name, such as `Other/NullPermissionsVerifier` in instance `Grid`.
   for (const auto* permissions : {&settings.client_permissions, &settings.admin_permissions}) {
     for (const auto& verifier : {permissions->verifier, permissions->ssl_verifier}) {
       const auto proxy = parse_proxy(verifier);

@@ -33,6 +33,7 @@ class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  private:
   void set_adapter(const locator::request<locator::adapter_registration>& request, metrics::registration_kind kind,
                    const Ice::Current& current, response_callback response, exception_callback error);
+  /// Handles `setServerProcessProxy`. Its parameters are encoded like an adapter's registration, so
   /// `request.params.adapter_id` holds the server's id.
   void set_process(const locator::request<locator::adapter_registration>& request, response_callback response,
                    exception_callback error);

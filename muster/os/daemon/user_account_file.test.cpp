@@ -31,7 +31,8 @@ TEST(user_account_file, has_an_account_and_a_user_in_each_line) {
                                       {"dave", "new"}}));
 }
 
-TEST(user_account_file, with_millions_of_lines_and_no_comment_does_not_hang_the_start) {
+// The text has no '#', so a parser that searched all the remaining text for one at each line would take quadratic time.
+TEST(user_account_file, with_millions_of_lines_is_parsed_without_hanging) {
   const auto accounts = parse_user_accounts(std::string(user_account_file_bytes_max / 2, '\n') + "web alice", "file");
   ASSERT_TRUE(accounts);
   EXPECT_EQ(accounts->at("alice"), "web");
@@ -45,7 +46,7 @@ TEST(user_account_file, names_the_invalid_line) {
             "/etc/accounts line 3: 'jobs' has no user; expected an account, a space and a user");
 }
 
-TEST(user_account_file, is_named_when_it_is_missing) {
+TEST(user_account_file, is_named_in_the_error_if_it_is_missing) {
   const auto accounts = load_user_accounts("/nowhere/accounts");
   ASSERT_FALSE(accounts);
   EXPECT_THAT(accounts.error().message, HasSubstr("/nowhere/accounts"));

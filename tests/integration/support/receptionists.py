@@ -250,5 +250,6 @@ def wait_same_listing(key, nodes, refs, all_refs=None, timeout_s=PATIENCE_S):
         if all(ref_names(listing[field]) == sorted(expected) and listing[field] == listings[0][field]
                for listing in listings for field, expected in (("refs", refs), ("all_refs", all_refs))):
             return
-        assert time.monotonic() < deadline, f"listings of {key} are not {refs} of {all_refs}: {listings}"
+        assert time.monotonic() < deadline, (
+            f"expected equal listings of {key} with refs={refs} and all_refs={all_refs}, but got {listings}")
         time.sleep(0.02)
