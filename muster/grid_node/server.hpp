@@ -18,11 +18,13 @@ namespace muster::grid_node {
 ///
 ///     stop the process -> erase removed data -> map the user -> install -> start, or set changed properties
 ///
-/// So a server never has two processes, and no data is erased while a process uses it. server.cpp implements the steps,
-/// and server_commands.cpp handles the requests of replicas.
+/// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
+/// operating system account for the `user` in the server's descriptor. server.cpp implements the steps, and
+/// server_commands.cpp handles the requests of replicas.
 class server {
  public:
-  /// Stops the server's process if an earlier node process has left it running.
+  /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. Stops
+  /// the server's process if an earlier node process has left it running.
   server(const found_server& directory, context& shared);
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
@@ -142,7 +144,9 @@ class server {
   catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
-  instant late_registrations_until_{};              ///< until then, late registrations of an ended process may arrive
+  /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
+  /// to register an adapter that is not in `ever_registered_adapters_`.
+  instant late_registrations_until_{};
   /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
   /// deregisters its adapters. So the node ignores deregistrations until this time.
   instant rival_exit_deadline_{};

@@ -34,6 +34,8 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
                                                   .address = to ? to->address : address,
                                                   .asked_at = now_,
                                                   .was_alone = table_.size() == 1});
+  // `root` is the hash of our whole table. The receiver may not know us as a member yet, so we attach no news (recent
+  // claims about members, which other messages carry along).
   send_without_news(
       to, address, incarnation{},
       hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
@@ -244,7 +246,7 @@ void participant::protocol::handle_records(const message& message, const records
     // The received table may lack members that joined at the same moment, so compare tables soon.
     next_sync_ = std::min(next_sync_, now_ + jittered(short_sync_interval()));
   }
-  if (part.bucket_count != 0) {
+  if (part.bucket_count != 0) {  // the sender asks for some buckets of our table in return
     send_table(sender, part.sequence, part.bucket_count, part.wanted_low, part.wanted_high, /*wants_reply=*/false);
   } else if (is_join && !was_alone && part.is_last) {
     // We already knew other members, so this join merges two clusters. The other cluster needs our table too.

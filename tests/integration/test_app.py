@@ -84,6 +84,7 @@ class WithoutARegistry(AppTest):
                          ".*part.xml:2:2: .*exe.*\n.*A.xml:5:3: .*Missing")
 
     def test_show_expands_templates_and_variables(self) -> None:
+        # "debug" enables the XML inside each <target name="debug">, and "city=Graz" sets a variable.
         arguments = ("show", EVERYTHING_XML, "debug", "city=Graz", "--default-templates", DEFAULTS)
         servers = self.results(*arguments)[0]["servers"]
         self.assertEqual([servers["Desk"]["properties"][name] for name in ("City", "Debug", "Price")],
@@ -96,7 +97,7 @@ class WithoutARegistry(AppTest):
 
     def test_warnings_do_not_fail_a_file(self) -> None:
         file = self.write("A", server("a", content='<dbenv name="d"/><adapter name="H" replica-group="Elsewhere"/>'))
-        result = self.app("validate", file, "debgu", "--json")
+        result = self.app("validate", file, "debgu", "--json")  # "debgu" names a <target> that does not exist
         for cause in ("debgu", "dbenv", "Elsewhere"):
             self.assertRegex(result.stderr, f"warning: A.xml: .*{cause}")
         self.assertEqual(len(json.loads(result.stdout)["warnings"]), 3)
@@ -211,7 +212,8 @@ class WithARegistry(AppTest):
         file = self.write("A", head='<replica-group id="G"><object identity="taken"/></replica-group>')
         self.assertRegex(self.refusal("add", file), "A.xml: .*taken")
 
-    def test_patching_does_not_fail_for_a_distribution_that_no_server_gets(self) -> None:
+    def test_patching_fails_only_if_a_server_would_get_files(self) -> None:
+        # In IceGrid, patching copies the files of a <distrib> from IcePatch2 to servers. Muster does not support that.
         def add(name: str, source: str, uses_distrib: str) -> None:
             self.app("add", self.write(
                 name, f'<server id="{name}" exe="run" application-distrib="{uses_distrib}"/>',
@@ -273,6 +275,7 @@ class WithAStockRegistry(AppTest):
 
     def test_adding_a_file_stores_the_same_descriptor_as_icegridadmin(self) -> None:
         descriptors = []
+        # An argument with "=" sets a variable. Any other enables a <target>, optionally only in one node or service.
         for arguments in ([], ["debug", "verbose"], ["Library.east.debug"], ["Library.west.Box.Search.debug"],
                           ["verbose", "city=Graz", "extra=a=b"]):
             with self.subTest(arguments):
