@@ -44,6 +44,7 @@ bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::sta
 }
 
 result<void> export_data(const config::export_database& command) {
+  // Get a process id that no other reader of the database has. This may fork, so do it before any thread starts.
   if (auto ready = os::become_reader(command.database); !ready) return ready;
   database_content stored;
   if (auto loaded = os::visit_database(command.database, stored); !loaded) return loaded;
@@ -169,16 +170,17 @@ result<void> import_data(const config::import_database& command) {
                 cause.code == errc::locked ? "; an import needs a stopped master" : "");
   }
   const bool is_new = !std::filesystem::exists(directory->database_file());
-  const auto has_changed = store_import(command, *directory, *imported, holder->communicator());
+  const auto stored = store_import(command, *directory, *imported, holder->communicator());
   if (is_new) os::set_owner(owner, command.database);
   // The import may have created lock files, even in an existing database. Give them the owner of the database file.
   os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
-  if (!has_changed) return fail(has_changed.error());
+  if (!stored) return fail(stored.error());
+  const bool has_changed = *stored;
 
   for (const auto& application : imported->state.applications()) {
     for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
   }
-  fmt::print("{} {} ({})\n", *has_changed ? "imported into" : "the same data is already in", command.database,
+  fmt::print("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in", command.database,
              state_counts_text(imported->state));
   for (const auto& message : imported->skipped) fmt::print("left out: {}\n", message);
   fmt::print(

@@ -147,8 +147,9 @@ struct drain {
 struct leave {
   std::function<void()> when_left;
 };
-/// When an actor system joins again, tells the new node actor to take over the old one's subscribers, observers and
-/// tenants. They may react by calling `cluster::node`, so this is sent only once that object refers to the new actor.
+/// An actor system that joins again gets a new node actor. This message tells the new actor to take over the old one's
+/// listeners: its subscribers, observers and tenants. A listener may react by calling the program's `cluster::node`
+/// handle. So `try_join` first points that handle at the new actor, and then sends this message.
 struct adopt_listeners {
   static constexpr bool skips_dead_letter = true;
 };

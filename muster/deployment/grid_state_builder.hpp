@@ -17,7 +17,9 @@ class grid_state_builder {
  public:
   explicit grid_state_builder(shared_state& shared) : shared_{shared} {}
 
-  /// Marks a node as *awaited* until its first report arrives, but at most for `options::arrival_timeout`.
+  /// Marks a node as *awaited*: it should report its servers soon, for example because this replica has just begun to
+  /// serve. Requests that need the node wait for that report. The mark ends with the report, or after
+  /// `options::arrival_timeout`.
   void expect(const std::string& node);
   /// The node has opened a session with this replica.
   void handle_opened(const connecting_node& node);
@@ -29,6 +31,7 @@ class grid_state_builder {
   /// The node's session has ended.
   void handle_ended(const std::string& node);
   void handle_applications_changed();
+  /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
   /// For the next `options::failure_pause`, a replica group's other members are started in preference to this server.
   void handle_failed_activation(const std::string& server);

@@ -42,6 +42,7 @@ void rollouts::handle_confirmation(const std::string& node, const confirmation& 
       continue;
     }
     std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
+    // After a partial confirmation, the node has yet to get servers that still run on their former nodes.
     if (!confirmed.is_partial) change.pending_nodes.erase(node);
   }
   advance_all();

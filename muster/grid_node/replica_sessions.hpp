@@ -32,8 +32,8 @@ class replica_sessions {
   /// Returns whether the node must carry out this assignment. If so, records the assignment's log position.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
   /// Whether the replica may make the node delete the data of removed servers. Only a master may, and only if its term
-  /// is at least `latest_term_`: a later master might have deployed those servers again. A master with an earlier term
-  /// may still assign servers, because it might have been restored from a backup.
+  /// is at least `latest_term_`: a later master might have deployed those servers again. `accept` is less strict. It
+  /// also takes assignments from a master with an earlier term, such as one that was restored from a backup.
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
@@ -88,6 +88,8 @@ class replica_sessions {
   bool awaits_complete_assignment_{false};
   std::optional<node_protocol::position> applied_position_;
   std::uint64_t latest_term_{0};  ///< the highest term of any assignment accepted from the current database
+  /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may
+  /// lead to the master.
   std::optional<instant> master_wait_deadline_;
 };
 

@@ -141,8 +141,8 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
                 "it or make its activation manual",
                 adapter->id, id_);
   }
-  // Refuse a registration that may be a delayed one from the process that has just ended. If that process had already
-  // registered this adapter, the sender is taken to be a new process.
+  // Refuse a registration that may be a delayed one from the process that has just ended. If that process's
+  // registration of this adapter has already arrived, the node assumes that this second one comes from a new process.
   if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
       !ever_registered_adapters_.contains(adapter->id)) {
     return fail(errc::not_found,

@@ -10,6 +10,7 @@ namespace {
 constexpr const char* not_master_message =
     "this replica is not the master any more: create a session at the new master";
 
+/// A master that does not serve yet, or has stepped down, has the role `master` but an empty `master_name`.
 bool is_acting_master(const published_state& state) {
   return state.role == replication::role::master && !state.master_name.empty();
 }

@@ -24,6 +24,7 @@ void callback_router::ice_invokeAsync(byte_range parameters, std::function<void(
                if (!outcome) {
                  return exception(std::make_exception_ptr(Ice::ObjectNotExistException{__FILE__, __LINE__}));
                }
+               // The answer shows that the client is still alive.
                self->connections_->handle_answer(self->client_connection_);
                const auto& reply = std::get<node_protocol::facet_reply>(*outcome);
                response(reply.is_ok, to_range(reply.results));
