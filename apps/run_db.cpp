@@ -120,7 +120,7 @@ int run(const config::show_diverged_tail& command) {
   }
   fmt::print("{} of {} changes that replica '{}' dropped in favour of term {}\n", changes.size(), tail->entries.size(),
              tail->replica, tail->master_term);
-  if (!command.applies) return 0;
+  if (!command.should_apply) return 0;
 
   const auto properties = load_tool_properties("muster db diverged", command.properties);
   if (!properties) return fail_db_command("diverged", properties.error());

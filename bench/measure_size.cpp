@@ -109,7 +109,7 @@ void measure_100k_objects(context& env) {
   }
 }
 
-void measure_bytes(context& env) {
+void measure_memory_and_disk(context& env) {
   const auto count = env.settings.many_objects / 5;
   const auto make_row = [](std::string_view text) {
     return row{.measurement = "bytes", .label = std::string{text}, .unit = "bytes"};

@@ -23,7 +23,7 @@ const std::vector<measurement>& all_measurements() {
       {"register-again", "an adapter registers the proxy that it has registered before", measure_registering_again},
       {"many", "100,000 objects: memory, restart, new slave, slave that returns after missing 100 changes",
        measure_100k_objects},
-      {"bytes", "memory and disk per object and per adapter", measure_bytes},
+      {"bytes", "memory and disk per object and per adapter", measure_memory_and_disk},
       {"failover", "kill -9 of the master while a client that also knows a slave sends locate requests",
        measure_failover},
       {"stalled-slave", "delay of changes and locates after a slave is killed, or paused with SIGSTOP",

@@ -70,7 +70,7 @@ void measure_add_with_slaves(context& env);
 void measure_registering_again(context& env);
 // measure_size.cpp
 void measure_100k_objects(context& env);
-void measure_bytes(context& env);
+void measure_memory_and_disk(context& env);
 // measure_large.cpp
 void measure_million_objects(context& env);
 // measure_faults.cpp

@@ -68,10 +68,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     return 0;
   }
   check_reload_and_server_ids(master);
-  // A master of the current Muster version logs the whole resulting descriptor instead of the update. `as_sync` makes
-  // that log entry, a `sync_application`.
+  // A master of the current Muster version logs the whole resulting descriptor instead of the update.
+  // `as_sync_application` makes that log entry, a `sync_application`.
   slave = before;
-  const auto logged = catalog::as_sync(before, update, catalog::change_origin::proposal).value();
+  const auto logged = catalog::as_sync_application(before, update, catalog::change_origin::proposal).value();
   MUSTER_INVARIANT(catalog::replay(slave, logged, /*serial=*/3, rows) && slave == master,
                    "a slave reaches the master's state");
   return 0;

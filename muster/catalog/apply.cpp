@@ -104,7 +104,7 @@ class applier {
     return store(build_synced_application(current_, proposed));
   }
   [[nodiscard]] result<void> operator()(const update_application& proposed) {
-    const auto sync_change = as_sync(current_, proposed, origin_);
+    const auto sync_change = as_sync_application(current_, proposed, origin_);
     if (!sync_change) return fail(sync_change.error());
     return (*this)(*sync_change);
   }

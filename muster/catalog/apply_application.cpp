@@ -74,7 +74,8 @@ result<ref<application>> build_synced_application(const state& current, const sy
   return make_application(before->name, std::move(info), before->row_key);
 }
 
-result<sync_application> as_sync(const state& current, const update_application& proposed, change_origin origin) {
+result<sync_application> as_sync_application(const state& current, const update_application& proposed,
+                                             change_origin origin) {
   const auto* before = current.find_application(proposed.update->name);
   if (before == nullptr) return unknown_application(proposed.update->name);
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;

@@ -22,8 +22,8 @@ enum class change_origin {
 [[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);
 
 /// Merges an update into the stored descriptor, and returns a `sync_application` that carries the result.
-[[nodiscard]] result<sync_application> as_sync(const state& current, const update_application& proposed,
-                                               change_origin origin);
+[[nodiscard]] result<sync_application> as_sync_application(const state& current, const update_application& proposed,
+                                                           change_origin origin);
 
 /// Adds or replaces an application. A failure leaves the state unchanged.
 [[nodiscard]] result<void> store_application(state& current, const ref<application>& record, change_origin origin);

@@ -288,7 +288,7 @@ TEST(node, sends_a_late_observer_all_registrations_in_one_notification) {
   cluster.add("A", "one");
   cluster.add("B", "two");
   ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").rows.size() == 2; }, seconds{1}));
-  const auto observer = std::make_shared<mirror>();
+  const auto observer = std::make_shared<recording_observer>();
   cluster.at("A").handle->post([&](registrations& registrations) { registrations.observe(observer); });
   cluster.run(milliseconds{1});
   EXPECT_EQ(observer->rows, cluster.view_of("A").rows);

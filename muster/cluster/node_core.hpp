@@ -171,7 +171,7 @@ class node_core {
 
   // Output.
   /// Once all registrations are withdrawn, asks the peers to confirm the withdrawal.
-  void ask_to_confirm(instant now);
+  void ask_peers_to_confirm_withdrawals(instant now);
   void poll_membership(instant now);
   /// Returns true if this node had to rejoin.
   bool poll_gossip(instant now);

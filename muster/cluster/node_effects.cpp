@@ -12,7 +12,7 @@
 namespace muster::cluster {
 
 ready node_core::poll_ready(instant now) {
-  if (drain_) ask_to_confirm(now);
+  if (drain_) ask_peers_to_confirm_withdrawals(now);
   // Membership first, because gossip and actors send only to members.
   do {
     poll_membership(now);
@@ -29,7 +29,7 @@ ready node_core::poll_ready(instant now) {
 
 // --- output ---
 
-void node_core::ask_to_confirm(instant now) {
+void node_core::ask_peers_to_confirm_withdrawals(instant now) {
   if (drain_->has_requested_confirmations() || drain_->is_over(now) || gossip_->own_registration_count() > 0) return;
   // No registration is left. Send the peers a gossip greeting. It follows the withdrawals on the same connection, so a
   // peer's answer shows that the withdrawals have arrived.

@@ -57,7 +57,7 @@ struct test_message_codec {
 };
 
 /// Keeps a copy of the registrations that a node reports, and checks that none appears or vanishes twice.
-class mirror final : public registration_observer {
+class recording_observer final : public registration_observer {
  public:
   using row = std::tuple<std::string, actor_node, std::string, std::uint64_t>;  // key, origin, path, incarnation
 
@@ -108,7 +108,7 @@ class test_cluster {
     muster::testing::recording_log log;
     std::unique_ptr<actor_system> system;
     std::shared_ptr<node> handle;
-    std::shared_ptr<mirror> view{std::make_shared<mirror>()};
+    std::shared_ptr<recording_observer> view{std::make_shared<recording_observer>()};
     std::vector<member_event> events;
     std::map<actor_node, member_event_kind> last_event;
     phase last_phase{phase::joining};
@@ -172,7 +172,7 @@ class test_cluster {
 
   [[nodiscard]] process& at(const std::string& name) { return *nodes_.at(name); }
   [[nodiscard]] actor_system& system(const std::string& name) { return *nodes_.at(name)->system; }
-  [[nodiscard]] mirror& view_of(const std::string& name) { return *nodes_.at(name)->view; }
+  [[nodiscard]] recording_observer& view_of(const std::string& name) { return *nodes_.at(name)->view; }
   [[nodiscard]] bool is_running(const std::string& name) const { return nodes_.contains(name); }
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;

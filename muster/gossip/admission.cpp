@@ -10,7 +10,7 @@
 
 namespace muster::gossip {
 
-bool replicator::state::admits(const origin_id& from, const origin_id& origin, version peer_version) {
+bool replicator::state::check_is_known_peer(const origin_id& from, const origin_id& origin, version peer_version) {
   if (is_self(origin.node)) {
     check_own_identity(from, origin, peer_version, /*is_forgotten=*/false);
     return false;
@@ -32,12 +32,12 @@ void replicator::state::check_own_identity(const origin_id& from, const origin_i
   } else if (mentioned.incarnation == self_.incarnation && peer_version > version_of(self_)) {
     reason = forgotten_reason::impostor;
   }
-  if (!reason || mentioned.incarnation <= highest_refused_) return;
-  highest_refused_ = mentioned.incarnation;
-  forgotten_self_ = gossip::forgotten_self{*reason, from, highest_refused_};
+  if (!reason || mentioned.incarnation <= highest_refused_own_incarnation_) return;
+  highest_refused_own_incarnation_ = mentioned.incarnation;
+  forgotten_self_ = gossip::forgotten_self{*reason, from, highest_refused_own_incarnation_};
   events_.push_back({event_kind::forgotten_self, self_,
                      fmt::format("{} rejects {} (reason: {}): this node needs an incarnation above {}", from, mentioned,
-                                 to_string(*reason), highest_refused_)});
+                                 to_string(*reason), highest_refused_own_incarnation_)});
 }
 
 void replicator::state::supersede(const origin_id& older, const origin_id& newer, instant now) {
@@ -51,7 +51,7 @@ void replicator::state::supersede(const origin_id& older, const origin_id& newer
 
 // `refused_members_` holds the incarnations that this node has forgotten, but that the driver reports as up. At each
 // gossip interval, this node *reminds* them to take a new incarnation, by sending them a `forgotten` message.
-void replicator::state::stop_reminding(const origin_id& origin) {
+void replicator::state::remove_refused_member(const origin_id& origin) {
   const auto found = refused_members_.find(origin.node);
   if (found != refused_members_.end() && found->second <= origin.incarnation) refused_members_.erase(found);
 }

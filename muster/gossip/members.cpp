@@ -69,7 +69,7 @@ members::position members::remove_from_up(position index) {
   return last;
 }
 
-void members::set_up(const origin_id& origin) {
+void members::mark_up(const origin_id& origin) {
   position index = position_of(origin.node);
   if (index == none) {
     index = static_cast<position>(members_.size());
@@ -84,7 +84,7 @@ void members::set_up(const origin_id& origin) {
   }
 }
 
-void members::set_unreachable(const origin_id& origin) {
+void members::mark_unreachable(const origin_id& origin) {
   if (const position index = position_of(origin.node);
       index != none && members_[index].incarnation == origin.incarnation) {
     remove_from_up(index);

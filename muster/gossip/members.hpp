@@ -41,8 +41,8 @@ class members {
                                             const origin_id& also_excluded) const;
 
   /// Marks the member as up, adding it if necessary. Replaces any other incarnation of the node.
-  void set_up(const origin_id& origin);
-  void set_unreachable(const origin_id& origin);
+  void mark_up(const origin_id& origin);
+  void mark_unreachable(const origin_id& origin);
   void remove(const node_id& node);
 
   /// Refuses this and earlier incarnations of the node until `until`. If more than `nodes_max` nodes are refused, drops

@@ -119,7 +119,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
     if (local_copy != nullptr && local_copy->id == line.origin && line.version < local_copy->current.version) {
       offer(from, *local_copy, line.version, budget_bytes, now);
     } else if (!is_self(line.origin.node) && line.version > version_of(line.origin) &&
-               admits(from, line.origin, line.version)) {
+               check_is_known_peer(from, line.origin, line.version)) {
       request_if_newer(from, line.origin, line.version, now);
     }
   }
@@ -134,7 +134,7 @@ void replicator::state::handle(const origin_id& from, const digest& digest, inst
 
 void replicator::state::handle(const origin_id& from, const greeting& message, instant now) {
   const version local_version = version_of(from);
-  if (message.own.version > local_version && admits(from, from, message.own.version)) {
+  if (message.own.version > local_version && check_is_known_peer(from, from, message.own.version)) {
     request_operations(from, from, local_version, now);
   }
   if (message.wants_reply) {
@@ -242,15 +242,15 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
 
 void replicator::state::send_answer(const origin_id& to, origin_update part, std::size_t part_bytes) {
   // Combine small answers to one peer into one message.
-  const bool can_append = open_answer_bytes_ > 0 && !outbox_.empty() && outbox_.back().to.front() == to;
+  const bool can_append = appendable_answer_bytes_ > 0 && !outbox_.empty() && outbox_.back().to.front() == to;
   if (auto* const last = can_append ? std::get_if<update>(&outbox_.back().message) : nullptr;
-      last != nullptr && open_answer_bytes_ + part_bytes <= options_.message_bytes_max) {
+      last != nullptr && appendable_answer_bytes_ + part_bytes <= options_.message_bytes_max) {
     last->parts.push_back(std::move(part));
-    open_answer_bytes_ += part_bytes;
+    appendable_answer_bytes_ += part_bytes;
     return;
   }
   send(to, update{/*hops=*/0, {std::move(part)}});
-  open_answer_bytes_ = part_bytes;
+  appendable_answer_bytes_ = part_bytes;
 }
 
 void replicator::state::refetch_incomplete_copies(instant now) {

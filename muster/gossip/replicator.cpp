@@ -61,7 +61,7 @@ std::size_t replicator::state::remove_oldest(std::size_t count_max) {
 }
 
 result<void> replicator::state::reincarnate(incarnation next) {
-  const incarnation above = std::max(self_.incarnation, highest_refused_);
+  const incarnation above = std::max(self_.incarnation, highest_refused_own_incarnation_);
   if (next <= above) {
     return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
                 above);
@@ -115,7 +115,7 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     members_.forget(older, now, now + options_.forgotten_horizon, options_.forgotten_max);
   }
   const bool was_up = members_.is_up(origin);
-  members_.set_up(origin);
+  members_.mark_up(origin);
   if (was_up) return;
   if (members_.up_count() <= options_.push_peers_max) greet(origin);
   if (members_.up_count() == 1) compare_with(origin);
@@ -126,8 +126,8 @@ void replicator::state::greet(const origin_id& origin) {
 }
 
 void replicator::state::handle_member_unreachable(const origin_id& origin) {
-  members_.set_unreachable(origin);
-  stop_reminding(origin);
+  members_.mark_unreachable(origin);
+  remove_refused_member(origin);
   snapshot_receiver_.drop_from(origin);
 }
 
@@ -138,7 +138,7 @@ void replicator::state::forget(const origin_id& origin, instant now) {
     return;
   }
   members_.forget(origin, now, now + options_.forgotten_horizon, options_.forgotten_max);
-  stop_reminding(origin);
+  remove_refused_member(origin);
   const std::optional<incarnation> current = members_.incarnation_of(origin.node);
   if (!current || *current > origin.incarnation) return;
   const origin_record* const record = table_.find(origin.node);
@@ -152,7 +152,7 @@ void replicator::state::forget(const origin_id& origin, instant now) {
 }
 
 void replicator::state::drop_member(const origin_id& origin) {
-  stop_reminding(origin);
+  remove_refused_member(origin);
   if (members_.contains(origin)) {
     drop_origin(origin.node);
     snapshot_receiver_.drop_from(origin);
@@ -225,7 +225,7 @@ ready replicator::state::poll_ready() {
   push_own(out);
   relay(out);
   std::ranges::move(std::exchange(outbox_, {}), std::back_inserter(out.messages));
-  open_answer_bytes_ = 0;
+  appendable_answer_bytes_ = 0;
   // Pack the requests for missing operations into `want` messages. Each line of a `want` asks about one origin.
   for (auto& [to, lines] : std::exchange(wants_, {})) {
     constexpr std::size_t lines_in_a_message_max = 256;

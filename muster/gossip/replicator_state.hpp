@@ -90,7 +90,7 @@ class replicator::state {
   // admission.cpp: which updates are accepted
   //
   /// Whether `origin` is a known peer. An origin with this node's name is passed to `check_own_identity`.
-  [[nodiscard]] bool admits(const origin_id& from, const origin_id& origin, version peer_version);
+  [[nodiscard]] bool check_is_known_peer(const origin_id& from, const origin_id& origin, version peer_version);
   /// Whether `from` is a trusted source for this origin's registrations.
   [[nodiscard]] bool is_trusted_source(const origin_id& from, const origin_id& origin) const {
     return options_.taken_from == news_source::any_member || from == origin;
@@ -102,7 +102,7 @@ class replicator::state {
   /// Sends a `forgotten` message to each of `refused_members_`, or accepts the member if the refusal has expired.
   void remind_refused_members(instant now);
   /// Removes `origin` from `refused_members_`.
-  void stop_reminding(const origin_id& origin);
+  void remove_refused_member(const origin_id& origin);
   /// Drops the node's registrations, and pending transfers of them. Leaves `members_` unchanged.
   void drop_origin(const node_id& node);
   [[nodiscard]] bool is_self(const node_id& node) const noexcept { return node == self_.node; }
@@ -113,7 +113,7 @@ class replicator::state {
 
   void send(const origin_id& to, message content) {
     outbox_.push_back({{to}, std::move(content)});
-    open_answer_bytes_ = 0;
+    appendable_answer_bytes_ = 0;
   }
 
   options options_;
@@ -124,7 +124,7 @@ class replicator::state {
   snapshot_sender snapshot_sender_;
   snapshot_receiver snapshot_receiver_;
   gossip::counters counters_;
-  incarnation highest_refused_{};  ///< the highest incarnation of this node that a peer has rejected
+  incarnation highest_refused_own_incarnation_{};  ///< the highest incarnation of this node that a peer has rejected
   instant next_comparison_;
   /// Incarnations that this node has removed and still refuses, although the membership layer reports them as up. A
   /// `forgotten` message tells them to take a new incarnation. It is repeated at each gossip interval, because it may
@@ -149,7 +149,7 @@ class replicator::state {
   std::vector<pending_relay> to_relay_;
   std::map<origin_id, std::vector<want_line>> wants_;  ///< the requests of `request_operations`, by the peer to ask
   std::vector<outgoing> outbox_;
-  std::size_t open_answer_bytes_{0};  ///< size of `outbox_.back()` if `send_answer` may append to it, else 0
+  std::size_t appendable_answer_bytes_{0};  ///< size of `outbox_.back()` if `send_answer` may append to it, else 0
   std::optional<gossip::forgotten_self> forgotten_self_;  ///< set if this node needs a new incarnation
   std::vector<event> events_;
 };

@@ -192,7 +192,7 @@ TEST(members, picks_distinct_peers_and_never_the_excluded_ones) {
   members table;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
-    table.set_up(make_origin(fmt::format("n{}", i), 1));
+    table.mark_up(make_origin(fmt::format("n{}", i), 1));
   }
   const origin_id a = make_origin("n3", 1);
   const origin_id b = make_origin("n4", 1);
@@ -209,7 +209,7 @@ TEST(members, picks_every_member_in_the_long_run) {
   members table;
   prng random{5};
   for (int i = 0; i < 20; ++i) {
-    table.set_up(make_origin(fmt::format("n{}", i), 1));
+    table.mark_up(make_origin(fmt::format("n{}", i), 1));
   }
   std::map<origin_id, int> pick_counts;
   for (int i = 0; i < 4000; ++i) {
@@ -229,11 +229,11 @@ RC_GTEST_PROP(members, tracks_which_members_are_up_after_any_changes, ()) {
     const auto incarnation_number = static_cast<std::uint64_t>(*rc::gen::inRange(1, 4));
     switch (*rc::gen::inRange(0, 3)) {
       case 0:
-        table.set_up(make_origin(name, incarnation_number));
+        table.mark_up(make_origin(name, incarnation_number));
         model[name] = {incarnation_number, true};
         break;
       case 1:
-        table.set_unreachable(make_origin(name, incarnation_number));
+        table.mark_unreachable(make_origin(name, incarnation_number));
         if (model.contains(name) && model[name].first == incarnation_number) model[name].second = false;
         break;
       default: table.remove(node_id{name}); model.erase(name);

@@ -31,7 +31,7 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 
 void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
   // Ignore updates about this node itself, and about origins that are not known members.
-  if (!admits(from, part.origin, part.after.version)) return;
+  if (!check_is_known_peer(from, part.origin, part.after.version)) return;
   const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
     request_if_newer(from, part.origin, part.after.version, now);
@@ -100,7 +100,7 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
 }
 
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
-  if (!admits(from, chunk.origin, chunk.summary.version)) return;
+  if (!check_is_known_peer(from, chunk.origin, chunk.summary.version)) return;
   const origin_record* const record = table_.find(chunk.origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
   if (!is_trusted_source(from, chunk.origin)) {

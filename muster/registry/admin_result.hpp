@@ -30,7 +30,7 @@ enum class admin_failure : std::uint8_t {
   not_patched,
   replica_unknown,
   replica_unreachable,
-  not_inspected,  ///< a log file or an `Ice.Admin` facet of a process could not be read
+  inspection_failed,  ///< a log file or an `Ice.Admin` facet of a process could not be read
 };
 
 /// An error, with the name of the object, adapter, server or other item that it concerns.

@@ -14,7 +14,7 @@ admin_answer<node_protocol::inspection_result> with_type_check(admin_answer<Repl
   return [answer = std::move(answer)](const admin_result<node_protocol::inspection_result>& outcome) {
     if (!outcome) return answer(tl::unexpected{outcome.error()});
     if (const auto* reply = std::get_if<Reply>(&*outcome)) return answer(*reply);
-    answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::not_inspected));
+    answer(refuse({errc::corrupt, "the answer does not match the request"}, admin_failure::inspection_failed));
   };
 }
 
@@ -61,16 +61,16 @@ void administration::inspect(const process_name& process, node_protocol::inspect
                      answer = std::move(answer)](const result<node_protocol::inspection_result>& outcome) {
       if (outcome) return answer(*outcome);
       const bool has_answered = outcome.error().code != errc::outcome_unknown;
-      answer(refuse(outcome.error(), has_answered ? admin_failure::not_inspected : admin_failure::replica_unreachable,
-                    name));
+      answer(refuse(outcome.error(),
+                    has_answered ? admin_failure::inspection_failed : admin_failure::replica_unreachable, name));
     };
     return ports_.service.inspections().inspect(*host, std::move(request), std::move(on_reply));
   }
   auto on_reply = [name = *host, answer = std::move(answer)](const deployment::request_outcome& outcome) {
     if (outcome) return answer(*outcome);
     const bool has_answered = outcome.error().origin == deployment::failure_origin::node;
-    answer(refuse(outcome.error().cause, has_answered ? admin_failure::not_inspected : admin_failure::node_unreachable,
-                  name));
+    answer(refuse(outcome.error().cause,
+                  has_answered ? admin_failure::inspection_failed : admin_failure::node_unreachable, name));
   };
   const auto server = process.kind == process_kind::server ? process.name : std::string{};
   ports_.service.nodes().send(*host, node_protocol::inspect{server, std::move(request)}, std::move(on_reply));

@@ -108,7 +108,7 @@ result<void> catalog_machine::stage_proposal(replication::serial number, bytes& 
   if (const auto* update = std::get_if<catalog::update_application>(&*decoded)) {
     // Send slaves the whole updated descriptor instead of the update, because a slave that runs an earlier version of
     // Muster might merge the update differently.
-    auto replacement = catalog::as_sync(staged_, *update, catalog::change_origin::proposal);
+    auto replacement = catalog::as_sync_application(staged_, *update, catalog::change_origin::proposal);
     if (!replacement) return fail(replacement.error());
     *decoded = std::move(*replacement);
     change = catalog::encode(*decoded);

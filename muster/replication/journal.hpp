@@ -29,7 +29,7 @@ class journal {
   [[nodiscard]] const replication::history& history() const noexcept { return meta_.history; }
   [[nodiscard]] const change_log& log() const noexcept { return log_; }
   /// The value that `history().acknowledged` will have when the step in progress is durable.
-  [[nodiscard]] serial pending_acknowledged() const noexcept {
+  [[nodiscard]] serial acknowledged_once_durable() const noexcept {
     const serial current = meta_.history.acknowledged;
     return pending_ ? std::max(current, pending_->after.history.acknowledged) : current;
   }

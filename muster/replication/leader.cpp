@@ -158,7 +158,7 @@ void leader::advance(instant now) {
   }
   // Too few slaves are active, so no further change may be acknowledged.
   answer_callers(now);
-  proposals_.release_failed(
+  proposals_.release_with_error(
       held_by_all_slaves,
       {errc::outcome_unknown,
        fmt::format("the change is stored here, but only {} of {} required slaves are active and have it", active_slaves,

@@ -47,7 +47,7 @@ void log_shipper::handle_appended(peer_id from, const appended& received, instan
     if (slave->stage == session_stage::active) refresh_replica_set(now);
   }
   slave->known_replica_set_version = std::max(slave->known_replica_set_version, received.replica_set_version);
-  slave->heartbeat_since.reset();
+  slave->unanswered_heartbeat_at.reset();
   if (slave->sent_through && slave->matched >= *slave->sent_through) slave->sent_through.reset();
   forget_delivered_commits();
   if (slave->stage == session_stage::waiting) slave->stage = session_stage::reading;
@@ -228,7 +228,7 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
   out.session = slave.id;
   out.master_term = shared_.history().terms.current();
   out.previous = slave.matched;
-  if (entries.empty() && !slave.heartbeat_since) slave.heartbeat_since = now;
+  if (entries.empty() && !slave.unanswered_heartbeat_at) slave.unanswered_heartbeat_at = now;
   out.entries = std::move(entries);
   out.acknowledged = shared_.history().acknowledged;
   out.active = slave.stage == session_stage::active;
@@ -242,7 +242,7 @@ bool log_shipper::may_become_active(const slave_session& slave, instant now) con
   // Normally a slave needs only the changes whose callers have been answered. A slave that recently failed to keep up
   // must hold the unanswered changes too, because their callers must wait for it once it is active. Otherwise a few
   // slow slaves could be dropped and become active in turn, and those callers would wait forever.
-  const serial acknowledged = shared_.journal.pending_acknowledged();
+  const serial acknowledged = shared_.journal.acknowledged_once_durable();
   return slave.matched >= (now < slave.join_not_before ? std::max(acknowledged, shared_.history().last) : acknowledged);
 }
 

@@ -98,7 +98,7 @@ std::size_t proposals::release(serial upto) {
   return answered_count;
 }
 
-void proposals::release_failed(serial upto, const error& cause) {
+void proposals::release_with_error(serial upto, const error& cause) {
   while (!waiting_.empty() && waiting_.front().after <= upto) {
     answer& call = waiting_.front();
     finish(call, call.outcome ? result<serial>{fail(cause)} : std::move(call.outcome));

@@ -53,7 +53,7 @@ class proposals {
   /// Answers the calls that wait for change `upto` or an earlier one. Returns how many calls it has answered.
   std::size_t release(serial upto);
   /// Like `release`, but reports `cause` instead of each success.
-  void release_failed(serial upto, const error& cause);
+  void release_with_error(serial upto, const error& cause);
   /// Fails all calls: the queued ones with `uncommitted_error`, the others with `committed_error`. But if the state
   /// machine has refused a proposal and its batch is already committed, the caller gets that refusal.
   void fail_all(const error& uncommitted_error, const error& committed_error);

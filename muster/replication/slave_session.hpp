@@ -48,7 +48,7 @@ struct slave_session {
   /// When the slave was first sent the changes that it has not acknowledged yet.
   instant unacknowledged_since{};
   /// When the oldest unanswered heartbeat was sent.
-  std::optional<instant> heartbeat_since;
+  std::optional<instant> unanswered_heartbeat_at;
   instant last_sent{};
   instant active_since{};
   /// The latest version of the master's list of serving replicas (`replica_set`) that the slave has acknowledged.
@@ -84,7 +84,7 @@ struct slave_session {
   /// The send time of the oldest unanswered message plus `timeout`; `instant_never` if the slave has answered all.
   [[nodiscard]] instant answer_deadline(duration timeout) const noexcept {
     const instant since =
-        std::min(sent_through ? unacknowledged_since : instant_never, heartbeat_since.value_or(instant_never));
+        std::min(sent_through ? unacknowledged_since : instant_never, unanswered_heartbeat_at.value_or(instant_never));
     return since == instant_never ? instant_never : since + timeout;
   }
 };

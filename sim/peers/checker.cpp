@@ -95,7 +95,7 @@ bool checker::has_successor_at_address(const actor_node& node) const {
 void checker::on_terminated(node_index index, const cluster::node_core& core, watch_number number) {
   using node_state = watch_checker::node_state;
   const view& state = views_[index];
-  const actor_node& node = watches_.node_of(index, number);
+  const actor_node& node = watches_.watched_node_of(index, number);
   const auto found = state.members.find(node.name);
   const bool is_member = found != state.members.end() && found->second.incarnation == node.incarnation.value();
   const auto at_rejoin = state.members_at_rejoin.find(node.name);

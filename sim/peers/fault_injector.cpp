@@ -45,8 +45,8 @@ void fault_injector::inject() {
       {weights.reset, [](fault_injector& self) { self.reset_connection(); }},
       {weights.degrade, [](fault_injector& self) { self.degrade_network(); }},
       {weights.clock_jump, [](fault_injector& self) { self.shift_clock(); }},
-      {weights.move, [](fault_injector& self) { self.move_one(); }},
-      {weights.swap, [](fault_injector& self) { self.swap_two(); }},
+      {weights.move, [](fault_injector& self) { self.move_to_free_host(); }},
+      {weights.swap, [](fault_injector& self) { self.swap_hosts_of_two(); }},
   }};
   run_random_action(choices, weights.total(), run_.random(), *this);
 }
@@ -159,7 +159,7 @@ void fault_injector::shift_clock() {
   run_.at(index).shift_wall_clock(forward_ms);
 }
 
-void fault_injector::move_one() {
+void fault_injector::move_to_free_host() {
   const node_index index = random_node();
   std::vector<node_index> free_hosts;
   bool other_seed_stays = false;
@@ -177,7 +177,7 @@ void fault_injector::move_one() {
   run_.move(index, to);
 }
 
-void fault_injector::swap_two() {
+void fault_injector::swap_hosts_of_two() {
   const node_index first = random_node();
   const node_index second = random_node();
   if (first == second) return;

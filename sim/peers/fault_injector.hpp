@@ -30,8 +30,8 @@ class fault_injector {
   void reset_connection();
   void degrade_network();
   void shift_clock();
-  void move_one();
-  void swap_two();
+  void move_to_free_host();
+  void swap_hosts_of_two();
 
   [[nodiscard]] node_index random_node() { return run_.random().below(run_.size()); }
   [[nodiscard]] duration random_length();

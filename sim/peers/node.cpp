@@ -422,7 +422,7 @@ void node::call(std::function<void(receptionist_driver&)> callback) {
 void node::end_receptionist_turn() {
   process& proc = *process_;
   auto changes = proc.driver->end_turn();
-  for (const actor_address& address : proc.driver->take_newcomers()) {
+  for (const actor_address& address : proc.driver->take_actors_of_new_nodes()) {
     if (env_.settings.greets_newcomers) tell_listed(address);
   }
   if (changes.empty()) return;

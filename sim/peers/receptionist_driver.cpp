@@ -100,7 +100,7 @@ std::optional<actor_address> receptionist_driver::pick_reachable(const any_key& 
   return candidates[random_.below(candidates.size())];
 }
 
-std::vector<actor_address> receptionist_driver::take_newcomers() {
+std::vector<actor_address> receptionist_driver::take_actors_of_new_nodes() {
   std::vector<actor_address> out;
   for (const gossip::change& change : std::exchange(remote_additions_, {})) {
     if (known_origins_.contains(change.origin)) continue;

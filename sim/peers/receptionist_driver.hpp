@@ -49,7 +49,7 @@ class receptionist_driver {
   /// node of that name.
   [[nodiscard]] std::optional<actor_address> pick_reachable(const any_key& key, std::string_view name);
   /// Finds the nodes that have appeared in the listings since the last call, and returns one reachable actor of each.
-  [[nodiscard]] std::vector<actor_address> take_newcomers();
+  [[nodiscard]] std::vector<actor_address> take_actors_of_new_nodes();
 
   /// Call after each input. Publishes the listings, notifies the subscribers, and returns the new changes.
   [[nodiscard]] std::vector<registration_change> end_turn();
@@ -72,8 +72,8 @@ class receptionist_driver {
   std::set<std::pair<any_key, subscriber_id>> subscriptions_;
   std::vector<registration_change> changes_;
   std::uint64_t last_change_number_{0};
-  std::set<gossip::origin_id> known_origins_;     ///< nodes that `take_newcomers` has already reported
-  std::vector<gossip::change> remote_additions_;  ///< new remote registrations, for `take_newcomers`
+  std::set<gossip::origin_id> known_origins_;     ///< nodes that `take_actors_of_new_nodes` has already reported
+  std::vector<gossip::change> remote_additions_;  ///< new remote registrations, for `take_actors_of_new_nodes`
 };
 
 }  // namespace muster::sim::peers

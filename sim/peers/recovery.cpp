@@ -65,7 +65,7 @@ void recovery::end_faults() {
   }
 }
 
-void recovery::restart_ended() {
+void recovery::kill_non_members() {
   for (node_index i = 0; i < run_.size(); ++i) {
     if (run_.at(i).has_ended()) run_.at(i).kill();
   }
@@ -145,7 +145,7 @@ void recovery::run() {
   // Let pending calls and departures finish.
   static_cast<void>(wait_until([] { return false; }, departure_timeout(run_.settings())));
   const auto has_converged = [this] {
-    restart_ended();
+    kill_non_members();
     return is_one_cluster() && listings_are_correct();
   };
   const duration timeout =

@@ -24,7 +24,7 @@ class recovery {
   template <typename Condition>
   bool wait_until(Condition condition, duration timeout);
   /// Kills the processes that are no longer members, so that they restart.
-  void restart_ended();
+  void kill_non_members();
   [[nodiscard]] bool is_one_cluster();
   [[nodiscard]] bool listings_are_correct();
   /// Stops all actors that the workload uses as targets of watches. Every watcher must get `terminated`, and no watch

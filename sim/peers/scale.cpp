@@ -216,7 +216,7 @@ scale_phase measure_spread(large_cluster& simulated, std::string label, const st
 scale_phase measure_idle(large_cluster& simulated, duration length) {
   scale_phase out = measure_spread(
       simulated, "nothing", [] {}, &large_cluster::totals::up, /*expected=*/0, length);
-  out.spreads = false;
+  out.has_change = false;
   out.spread.clear();
   return out;
 }
@@ -293,10 +293,10 @@ std::string markdown_table(const scale_report& report) {
       in_seconds(report.quiet_after));
   for (const scale_phase& phase : report.phases) {
     const std::string elapsed_text =
-        phase.spreads ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.elapsed))
-                      : fmt::format("({:.0f} s)", in_seconds(phase.elapsed));
+        phase.has_change ? fmt::format("{}{:.2f} s", phase.has_converged ? "" : "not in ", in_seconds(phase.elapsed))
+                         : fmt::format("({:.0f} s)", in_seconds(phase.elapsed));
     const std::string rounds =
-        phase.spreads ? fmt::format("{:.0f}", in_seconds(phase.elapsed) / in_seconds(report.round)) : "";
+        phase.has_change ? fmt::format("{:.0f}", in_seconds(phase.elapsed) / in_seconds(report.round)) : "";
     out +=
         fmt::format("| {} | {} | {} | {:.1f} | {} | {} | {} |\n", phase.label, elapsed_text, rounds,
                     static_cast<double>(phase.frames) / nodes, byte_size_text(static_cast<double>(phase.bytes) / nodes),
@@ -309,7 +309,7 @@ std::string plot_spread(const std::vector<scale_report>& reports) {
   std::vector<plot_line> lines;
   for (const scale_report& report : reports) {
     for (const scale_phase& phase : report.phases) {
-      if (!phase.spreads) continue;
+      if (!phase.has_change) continue;
       plot_line line{fmt::format("{} of {} nodes", phase.label, report.nodes), {}};
       for (const spread_point& point : phase.spread) line.points.emplace_back(point.seconds, point.share * 100);
       lines.push_back(std::move(line));

@@ -23,7 +23,7 @@ struct spread_point {
 /// Measures an idle period, or how one change (such as a join) reaches all nodes.
 struct scale_phase {
   std::string label;
-  bool spreads{true};        ///< false for an idle period
+  bool has_change{true};     ///< false for an idle period
   bool has_converged{true};  ///< whether all nodes learned of the change within the time limit
   duration elapsed{};
   std::uint64_t frames{0};  ///< sent by all nodes during the phase

@@ -16,7 +16,7 @@ TEST(scale_run, spreads_every_change_without_false_alarms) {
     EXPECT_GT(phase.frames, 0U) << phase.label;
     EXPECT_EQ(phase.false_alarms, 0U) << phase.label;
     EXPECT_TRUE(std::ranges::is_sorted(phase.spread, {}, &spread_point::share)) << phase.label;
-    EXPECT_EQ(phase.spreads, !phase.spread.empty()) << phase.label;
+    EXPECT_EQ(phase.has_change, !phase.spread.empty()) << phase.label;
   }
 }
 

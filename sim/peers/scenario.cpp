@@ -177,9 +177,11 @@ std::string scenario::describe() const {
       "{}%; faults about every {} ms up to {} ms long: kill {} lose_host {} kill_many {} leave {} pause {} suspend {} "
       "partition {} cut_link {} reset {} degrade {} clock_jump {} move {} swap {}; restarts within {} ms; turns of {} "
       "us, hops of {} us, drift {} ppm; calls about every {} ms in bursts up to {}, {} keys, {} actors with paths of "
-      "{} B{}; watch {} unwatch {} stop_watched {}, {} watches of a node; membership: removal {} ms{}, messages {} B, "
-      "chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, push {} by {} and {}, window {}, transfers {}, "
-      "of an origin {}, of all {}, keys {}{}; subscribers {} per key, {} in all; faults for {} ms",
+      "{} B{}; watch {} unwatch {} stop_watched {}, up to {} watches per node; membership: removal {} ms{}, messages "
+      "{} B, "
+      "chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, relay above {} peers, push fan-out {}, relay "
+      "fan-out {}, window {}, transfers {}, "
+      "registrations {} per origin, {} in all, keys {}{}; subscribers {} per key, {} in all; faults for {} ms",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
       quality.duplicated_per_thousand, disconnects_reported_percent, ms(fault_interval), ms(fault_length_max),
       weights.kill, weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend,
@@ -215,7 +217,7 @@ node_index index_of_address(std::string_view address) {
   node_index out = 0;
   address.remove_prefix(address_prefix.size());
   const auto [end, parse_error] = std::from_chars(address.data(), address.data() + address.size(), out);
-  MUSTER_INVARIANT(parse_error == std::errc{}, "frames go to addresses of this site");
+  MUSTER_INVARIANT(parse_error == std::errc{}, "every address in the simulation comes from address_of");
   return out;
 }
 

@@ -53,7 +53,7 @@ void watch_checker::on_unwatch(node_index index, watch_number number) {
   processes_[index].just_cancelled.insert(number);
 }
 
-const actor_node& watch_checker::node_of(node_index index, watch_number number) const {
+const actor_node& watch_checker::watched_node_of(node_index index, watch_number number) const {
   return processes_[index].watches.at(number).target.node;
 }
 

@@ -61,7 +61,7 @@ class watch_checker {
   /// every `terminated` of the turn.
   void on_turn(node_index index, bool is_member);
 
-  [[nodiscard]] const actor_node& node_of(node_index index, watch_number number) const;
+  [[nodiscard]] const actor_node& watched_node_of(node_index index, watch_number number) const;
   /// Whether a node with the same name has had a higher incarnation than `node`.
   [[nodiscard]] bool has_later_incarnation(const actor_node& node) const;
 

@@ -87,8 +87,8 @@ void checker::on_durable(node_index index, const durable_step& step) {
   const phase phase_at_begin = step.begun_in;
   if (phase_at_begin == phase::refused || phase_at_begin == phase::start_refused ||
       phase_at_begin == phase::stepped_down) {
-    require(before.last == after.last && rows_before == node_view.rows_digest, index, "changes its copy while it is {}",
-            to_string(phase_at_begin));
+    require(before.last == after.last && rows_before == node_view.rows_digest, index,
+            "changes its database in the phase {}", to_string(phase_at_begin));
   }
 }
 
@@ -97,7 +97,7 @@ void checker::check_extension(node_index index, const history& before, const his
     require(before.database == after.database, index, "takes another database id without a replacement");
     require(fork_point(before, after) == before.last, index, "rewrites its history from {} on without a replacement",
             next(fork_point(before, after)));
-    require(before.replicated <= after.replicated, index, "forgets that changes up to {} are acknowledged",
+    require(before.replicated <= after.replicated, index, "forgets that changes up to {} have reached another replica",
             before.replicated);
   }
   std::uint64_t expected = before.last.value();
@@ -125,12 +125,12 @@ void checker::check_extension(node_index index, const history& before, const his
 
 void checker::check_replacement(node_index index, const history& before, const history& after,
                                 const durable_step& step) {
-  require(after.has_database(), index, "replaces its copy with an empty one");
+  require(after.has_database(), index, "replaces its database with one that has no id");
   std::uint64_t number = after.last.value() - step.appended.size();
   for (const auto& entry : step.appended) {
     const auto* record = ledger_.find(ledger::position_of(after, ++number));
     require(entry.number.value() == number && record != nullptr && record->change == entry.change, index,
-            "begins the log of its copy with a change {} that differs from its history", number);
+            "copies a database whose log has a change {} that differs from the one first written", number);
   }
   if (!before.has_database() || views_[index].copy_ordered) {
     views_[index].copy_ordered = false;
@@ -142,7 +142,7 @@ void checker::check_replacement(node_index index, const history& before, const h
   const std::uint64_t fork = fork_point(before, after).value();
   if (fork == before.last.value()) return;
   require(before.replicated.value() <= fork, index,
-          "drops changes from {} on, although it knows that changes up to {} are acknowledged", fork + 1,
+          "drops changes from {} on, although it knows that changes up to {} have reached another replica", fork + 1,
           before.replicated);
   check_saved_tail(index, before, fork);
 }
@@ -245,8 +245,9 @@ void checker::on_completion(node_index index, ticket id, const result<serial>& o
     return;
   }
   if (request.is_barrier || had_no_effect(index, request, *outcome)) {
-    require(outcome->value() >= request.last_serial_at_start, index, "passes a barrier at {} that had to wait for {}",
-            *outcome, request.last_serial_at_start);
+    require(outcome->value() >= request.last_serial_at_start, index,
+            "answers a barrier with serial {}, but already held change {} when the call arrived", *outcome,
+            request.last_serial_at_start);
     static_cast<void>(check_active_slaves_hold(index, nodes_[index]->replica()->history(), outcome->value()));
   } else {
     check_success(index, request, *outcome);

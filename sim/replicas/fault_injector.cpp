@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 fault_injector::fault_injector(cluster& simulation, sabotage defect)
     : cluster_{simulation}, defect_{defect}, backups_(simulation.size()) {
-  cluster_.on_refused_start([this](node_index index) { force_refused_master(index); });
+  cluster_.on_refused_start([this](node_index index) { handle_refused_start(index); });
 }
 
 void fault_injector::begin() {
@@ -158,7 +158,7 @@ void fault_injector::promote_recklessly() {
   }
 }
 
-void fault_injector::force_refused_master(node_index index) {
+void fault_injector::handle_refused_start(node_index index) {
   if (!is_active_) return;
   const bool is_careful = cluster_.settings().policy == operator_policy::careful;
   if (!is_careful && cluster_.random().chance(1, 2)) {

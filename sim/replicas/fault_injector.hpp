@@ -24,7 +24,7 @@ class fault_injector {
   void inject();
   /// Plays the operator after replica `index` has refused to start as master. The operator may add --force, choose
   /// another master, or both.
-  void force_refused_master(node_index index);
+  void handle_refused_start(node_index index);
 
   void kill_one();
   void kill_all();

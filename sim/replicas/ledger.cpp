@@ -24,7 +24,7 @@ std::string ledger::add(node_index writer, const replication::history& history, 
                         const replication::shared_bytes& change, instant now) {
   const position key = position_of(history, number);
   if (!claim_term(key.term, writer)) {
-    return fmt::format("change {} of a term that another machine serves was first written here", number);
+    return fmt::format("is the first to write change {}, but another machine is the master of that term", number);
   }
   record new_record;
   new_record.durable_at = now;

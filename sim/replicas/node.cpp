@@ -380,8 +380,9 @@ void node::begin_commit(replication::commit&& step) {
   if (has_defect(sabotage::forgets_erasures)) {
     std::erase_if(step.rows, [](const replication::row_write& row) { return !row.value; });
   }
-  world_.log.line(world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
-                  step.operation == replication::commit::kind::changes ? "" : " of a replacement");
+  world_.log.line(
+      world_.clock.now(), name_, "commits {} rows, {} changes{}", step.rows.size(), step.log_append.size(),
+      step.operation == replication::commit::kind::changes ? "" : " of a snapshot that replaces the database");
   proc.commit_outcome = disk_.commit(std::move(step));
   if (!disk_.contract_violation().empty()) {
     world_.observer.on_violation(

@@ -138,7 +138,7 @@ void recovery::follow_refusal_advice() {
                             replica->current_phase() == phase::start_refused;
     if (!is_refused || !cluster_.checks().may_be_refused(i, master_)) continue;
     cluster_.log().line(cluster_.clock().now(), cluster_.at(i).name(),
-                        "** is refused, as expected, and becomes a copy");
+                        "** is refused, as expected, and restarts with a copy of the master's database");
     cluster_.desired(i).options.copy_from = cluster_.at(master_).name();
     if (replica != nullptr) cluster_.at(i).stop();
   }

@@ -36,7 +36,8 @@ daemon_parser::daemon_parser(std::string_view program, const std::string& summar
   app_.add_flag("-h,--help", shows_help_, "Show this text.");
   app_.add_flag("-v,--version", shows_version_, "Show the version.");
   app_.add_flag("--list-properties", lists_properties_, "Show the table of all known properties.");
-  app_.add_flag("--nowarn", no_warnings_, "Do not warn about settings that allow access without authentication.");
+  app_.add_flag("--nowarn", no_security_warnings_,
+                "Do not warn about settings that allow access without authentication.");
   app_.add_flag("--readonly", line_.start.read_only,
                 "Start the master so that it refuses changes, for example to inspect the data of a promoted replica. "
                 "Slaves do not synchronize with it until it is restarted without this option.")
@@ -75,7 +76,7 @@ result<registry_command_line> daemon_parser::parse(std::span<const std::string> 
                                         : action::run;
   if (line_.requested != action::run) return line_;
   if (auto status = check_daemon_options(line_.daemon); !status) return fail(status.error());
-  line_.start.warns_of_security = !no_warnings_;
+  line_.start.warns_of_security = !no_security_warnings_;
   line_.start.changes_directory = line_.daemon.is_enabled && !line_.daemon.keeps_directory;
   line_.start.closes_file_descriptors = line_.daemon.is_enabled && !line_.daemon.keeps_file_descriptors;
   return line_;

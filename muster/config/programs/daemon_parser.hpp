@@ -29,7 +29,7 @@ class daemon_parser {
   bool shows_help_{};
   bool shows_version_{};
   bool lists_properties_{};
-  bool no_warnings_{};
+  bool no_security_warnings_{};
 };
 
 }  // namespace muster::config

@@ -22,7 +22,7 @@ COMMANDS, one on each line; put words with spaces in double quotes
   find KEY                    show the registered actors once
   subscribe KEY [NAME]        show the registered actors now and after each change; with NAME, that actor subscribes
   unsubscribe KEY [NAME]      end the subscription
-  send KEY TEXT               send TEXT to all registered and reachable actors of the built-in type
+  send KEY TEXT               send TEXT to all reachable actors under KEY that accept the message type muster.echo
   watch KEY                   report when any of the currently registered actors stops
   keys [PREFIX]               show the keys with registered actors
   members                     show the members of the cluster

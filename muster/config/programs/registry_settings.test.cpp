@@ -415,7 +415,7 @@ TEST(registry_settings, refuse_one_port_that_is_written_in_two_ways) {
 TEST(registry_settings, warn_about_a_null_permissions_verifier_with_the_wrong_instance_name) {
   EXPECT_THAT(warnings_of(master_with("IceGrid.InstanceName=H\n"
                                       "IceGrid.Registry.AdminPermissionsVerifier=Foo/NullPermissionsVerifier")),
-              Contains(HasSubstr("which has H/NullPermissionsVerifier")));
+              Contains(HasSubstr("the built-in one is H/NullPermissionsVerifier")));
 }
 
 // Security warnings.

@@ -239,10 +239,10 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
       if (!accepts_any_user(verifier) || proxy->category == settings.instance_name || !proxy->endpoints.empty()) {
         continue;
       }
-      warnings.push_back(
-          fmt::format("the permissions verifier {} is not built into this registry, which has {}/{} instead; no user "
-                      "gets a session unless a server registers the verifier",
-                      verifier, settings.instance_name, proxy->name));
+      warnings.push_back(fmt::format(
+          "the permissions verifier {} is not built into this registry (the built-in one is {}/{}); no user "
+          "gets a session unless a server registers the verifier",
+          verifier, settings.instance_name, proxy->name));
     }
   }
   warn_of_unused_passwords(settings.client_permissions, /*prefix=*/"");

@@ -205,7 +205,7 @@ EXAMPLES
 result<command> parse_stat(std::span<const std::string> arguments) {
   verb_parser parser{
       "db stat",
-      "Shows the id, term, last change and last role of a database, and the sizes of its file, map and tables. "
+      "Shows the id, term, last change and last role of a database, and the sizes of its file, memory map and tables. "
       "The replica may keep running."};
   parser.add_positional("DATABASE", parser.first_text, "Directory of the database.");
   return parser.parse(

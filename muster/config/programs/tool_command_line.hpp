@@ -69,7 +69,7 @@ struct check_database {
 /// `muster db diverged`. `file` holds the changes that a failed master had accepted but did not replicate.
 struct show_diverged_tail {
   std::string file;
-  bool applies{};                   ///< --apply: make the changes again, on the master found via `properties`
+  bool should_apply{};              ///< --apply: make the changes again, on the master found via `properties`
   std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
 };

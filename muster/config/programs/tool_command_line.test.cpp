@@ -51,9 +51,9 @@ TEST(command_line, takes_the_paths_of_each_database_verb) {
   EXPECT_EQ(parse<restore_database>({"db", "restore", "a", "b"}).database, "b");
   EXPECT_EQ(parse<show_database>({"db", "stat", "a"}).database, "a");
   EXPECT_EQ(parse<check_database>({"db", "check", "a"}).database, "a");
-  EXPECT_FALSE(parse<show_diverged_tail>({"db", "diverged", "f"}).applies);
+  EXPECT_FALSE(parse<show_diverged_tail>({"db", "diverged", "f"}).should_apply);
   const auto applied = parse<show_diverged_tail>({"db", "diverged", "--Ice.Default.Locator=x", "--apply", "f"});
-  EXPECT_TRUE(applied.applies);
+  EXPECT_TRUE(applied.should_apply);
   EXPECT_THAT(applied.only, IsEmpty());
   EXPECT_THAT(parse<show_diverged_tail>({"db", "diverged", "--only", "42,45", "f"}).only, ElementsAre(42, 45));
   EXPECT_THAT(refusal_of({"db", "diverged", "--only", "a", "f"}), HasSubstr("--only"));

@@ -32,7 +32,7 @@ std::exception_ptr to_admin_exception(const registry::admin_error& refusal) {
     case not_patched: return make_exception_ptr(IceGrid::PatchException{Ice::StringSeq{reason}});
     case replica_unknown: return make_exception_ptr(IceGrid::RegistryNotExistException{name});
     case replica_unreachable: return make_exception_ptr(IceGrid::RegistryUnreachableException{name, reason});
-    case not_inspected: return make_exception_ptr(IceGrid::FileNotAvailableException{reason});
+    case inspection_failed: return make_exception_ptr(IceGrid::FileNotAvailableException{reason});
     case refused: break;
   }
   return to_deployment_exception(refusal.cause);

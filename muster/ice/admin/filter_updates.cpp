@@ -32,7 +32,7 @@ void filter_updates::advance() {
   try {
     const auto& call = calls_.front();
     const auto set = sets_.find(call.kind);
-    if (set == sets_.end()) return fetch_set_proxy(call.kind);
+    if (set == sets_.end()) return fetch_filter_set_proxy(call.kind);
     if (!set->second) return fail_all("the router offers no filters");
     send(call, set->second->ice_locator(ports_.control->ice_getLocator())
                    ->ice_invocationTimeout(ports_.control->ice_getInvocationTimeout()));
@@ -41,7 +41,7 @@ void filter_updates::advance() {
   }
 }
 
-void filter_updates::fetch_set_proxy(session::filter_kind kind) {
+void filter_updates::fetch_filter_set_proxy(session::filter_kind kind) {
   const auto on_fetched = [self = shared_from_this(), kind](const std::shared_ptr<Ice::ObjectPrx>& set) {
     self->ports_.strand.post([self, kind, set] {
       self->sets_.emplace(kind, set);

@@ -38,7 +38,7 @@ class filter_updates : public std::enable_shared_from_this<filter_updates> {
  private:
   void begin_round();
   void advance();
-  void fetch_set_proxy(session::filter_kind kind);
+  void fetch_filter_set_proxy(session::filter_kind kind);
   void send(const session::filter_call& call, const std::shared_ptr<Ice::ObjectPrx>& set);
   [[nodiscard]] std::function<void(std::exception_ptr)> failure_handler();
   void fail_all(const std::string& cause);

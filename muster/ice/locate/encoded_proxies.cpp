@@ -13,7 +13,7 @@ catalog::encoded_proxy to_encoded(const std::shared_ptr<Ice::ObjectPrx>& proxy) 
   out.write(proxy);
   const auto content = out.finished();
   auto encoded = catalog::encoded_proxy::read(to_view(content));
-  MUSTER_INVARIANT(encoded.has_value(), "the program can read every proxy that the run time writes");
+  MUSTER_INVARIANT(encoded.has_value(), "`encoded_proxy::read` accepts every proxy that Ice writes");
   return *std::move(encoded);
 }
 

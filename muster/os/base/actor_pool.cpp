@@ -69,7 +69,7 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
 }
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)
-    : shared_threads_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
+    : thread_count_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
   parts_->monitor.start(parts_->shared, settings.name + "-time");
 }
 

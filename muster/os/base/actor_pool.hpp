@@ -58,7 +58,7 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;
 
-  [[nodiscard]] std::size_t threads() const noexcept { return shared_threads_; }
+  [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
 
  private:
   struct parts;
@@ -67,7 +67,7 @@ class actor_pool final : public actor_executor {
   /// Queues a turn for the pool's threads.
   void submit(runnable& turn);
 
-  const std::size_t shared_threads_;
+  const std::size_t thread_count_;
   const bool tellers_help_;
   const std::unique_ptr<parts> parts_;
 };
