@@ -12,6 +12,7 @@ void measure_path_router(receptionist_context& env) {
   const path_router<work> counters{group.nodes[0].system(), group.nodes[0].node(),
                                    well_known_path<work>{"/user/counter"}};
   poll_until([&] { return counters.routees().is_settled; });
+  // Times messages through the router against messages sent directly to the counter, whose ref `pick` returns.
   group.compare(
       env, {.measurement = "path-router", .label = "a message to another node through a path router", .unit = "ns"},
       counters, counters.pick({}));

@@ -31,7 +31,7 @@ class discovery {
   void handle_peer_gone(peer_id peer) noexcept;
 
   /// Ends the round at `limit` at the latest. For example, a slave that has found a master uses this to wait only
-  /// briefly for a better master.
+  /// briefly for a master with a higher term.
   void end_by(instant limit) noexcept;
 
   [[nodiscard]] bool is_running() const noexcept { return is_running_; }

@@ -28,10 +28,12 @@ result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_ch
 }
 
 result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
-  const history& position = last_chunk.history;
-  if (!position.has_database() || position.last.value() - position.acknowledged.value() != last_chunk.recent.size()) {
-    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}", position.last,
-                last_chunk.recent.size(), position.acknowledged);
+  const history& snapshot_history = last_chunk.history;
+  // A snapshot must carry the id of its database; `has_database` checks that.
+  if (!snapshot_history.has_database() ||
+      snapshot_history.last.value() - snapshot_history.acknowledged.value() != last_chunk.recent.size()) {
+    return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}",
+                snapshot_history.last, last_chunk.recent.size(), snapshot_history.acknowledged);
   }
   return sink_->finish();
 }

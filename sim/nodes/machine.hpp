@@ -26,10 +26,13 @@ class machine {
 
   struct directory {
     grid_node::shared_plan installed_plan;
-    std::uint64_t generation{0};  ///< the highest `desired_server::generation` that was installed here
+    /// The highest `desired_server::generation` that was installed here. A server gets a higher generation each time it
+    /// is removed and added again.
+    std::uint64_t generation{0};
     bool is_enabled{true};
   };
 
+  /// `number` identifies the node: the machine with number 2 is named "n2".
   machine(run_state& run, const history& catalog_history, replica_list& replicas, std::size_t number,
           std::function<void(const grid_node::process_ended&)> on_ended);
 
@@ -59,7 +62,7 @@ class machine {
   std::function<void(const grid_node::process_ended&)> on_ended_;
   std::map<std::string, process> processes_;
   std::map<std::string, directory> directories_;
-  std::int32_t last_pid_;  ///< unique across machines, because a process's pid also serves as its address
+  std::int32_t last_pid_;  ///< unique across machines, because a process's proxies use its pid as their port
 };
 
 /// The value of the property "Setting" in the server's configuration. The simulation changes this property to check
