@@ -20,8 +20,9 @@ enum class side : std::uint8_t { pg, muster };
 
 [[nodiscard]] std::string_view to_text(side contender) noexcept;
 
-/// The column headings for the printed results: "pg" for `row::stock`, and "limit" for `row::constant`. The limit is a
-/// yardstick for Muster's figure, such as the time that the transport alone takes.
+/// The headings of the two columns with which Muster's figures are compared:
+/// - "pg" for `row::stock`, the figures of the competing product.
+/// - "limit" for `row::constant`, a yardstick such as the time that the transport alone takes.
 [[nodiscard]] baseline_names names_of_sides();
 [[nodiscard]] inline std::vector<double>& column_of(row& line, side contender) {
   return contender == side::pg ? line.stock : line.muster;

@@ -35,7 +35,7 @@ inline wire::server_status inactive(const std::string& id) {
 inline wire::server_status active(const std::string& id) {
   auto status = inactive(id);
   status.state = wire::server_state::active;
-  status.adapters.push_back({id, locator::testing::dummy({1})});
+  status.adapters.push_back({id, locator::testing::dummy(/*ports=*/{1})});
   return status;
 }
 

@@ -310,6 +310,8 @@ TEST_F(removal_of_a_large_node, shows_no_removed_rows_to_a_new_subscriber) {
 }
 
 TEST_F(removal_of_a_large_node, deletes_only_the_vanished_rows_if_the_node_rejoins_in_the_same_update) {
+  // The update reports n2 as gone, but keeps its rows under k1 and adds one under k2. The added row tells the table
+  // that n2 has rejoined.
   directory_update update = removal();
   std::erase_if(update.changes, [](const gossip::change& change) { return change.key == key(1).text(); });
   update.changes.push_back({key(2).text(), gossip::make_origin("n2", 1), entry_of("/new"), /*vanished=*/false});
@@ -402,6 +404,7 @@ TEST_F(a_listing_table, forgets_nodes_without_registrations) {
     report_remote_change("api", node, "/a", /*vanished=*/true);
     (void)poll();
   }
+  // The table forgets such nodes in batches, so some of the 1000 may remain.
   EXPECT_LE(table_->origin_count(), 130U);
   EXPECT_LE(snapshots_->retired_count(), 4U) << "replaced and removed snapshots should be freed, not pile up";
 }

@@ -54,8 +54,8 @@ class receptionist_actor final : public actor<message> {
   /// An actor that has subscriptions, or registrations that end when it stops (`register_::while_alive`), or both.
   struct watched_actor {
     struct subscription {
-      const listing_sender* sender;
-      std::unique_ptr<listing_channel> channel;
+      const listing_sender* sender;              ///< opens `channel`, and a new one when it must be replaced
+      std::unique_ptr<listing_channel> channel;  ///< sends the key's listings to this actor
     };
     subscriber_id id;
     std::map<any_key, subscription> subscriptions;

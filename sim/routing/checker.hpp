@@ -22,14 +22,15 @@ struct receiver {
 };
 
 /// Checks the promises of path routers and topics:
-/// - A *job*, a message sent through a router, is handled at most once, and only on a member with the router's role.
+/// - A *job*, a message sent through a router, is handled at most once, and only on a cluster member with the role
+///   "worker". The routers are configured to require this role.
 /// - Every receiver gets the messages of one sender in order, each at most once.
 /// - Without a fault (such as a crash or a partition), a job is handled, even if its worker's node leaves gracefully.
 ///   If the program stops just the worker, the job may become a dead letter instead.
 /// - Without a fault, a publication reaches every established subscriber, and a router lists every established worker.
 ///   A receiver is *established* once it has existed long enough for the sender to have discovered it.
-/// - Once the faults are over and the cluster has settled, a router lists only the running workers on members with its
-///   role, and publications go only to nodes with subscribers.
+/// - Once the faults are over and the cluster has settled, a router lists only the running workers on members with the
+///   role "worker", and publications go only to nodes with subscribers.
 class checker {
  public:
   explicit checker(programs::run_state& run) noexcept : run_{run} {}

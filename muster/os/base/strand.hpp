@@ -96,6 +96,7 @@ class strand final : public executor {
  private:
   void run() noexcept;
   void run_due_timers(instant cutoff);
+  /// Returns whether it has queued `function`. Sets `is_full` if `is_bounded` is true and the queue has no room.
   bool push(task& function, bool is_bounded, bool& is_full);
 
   const options options_;
