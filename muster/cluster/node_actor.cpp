@@ -381,7 +381,8 @@ void node_actor::set_watched(context& self, const local_watch& request) {
 
 void node_actor::publish(context& self, ready& effects) {
   if (effects.members_changed) {
-    // If this node was forced to leave, keep the number of members. The next join needs it to recognize a majority.
+    // If this node was forced to leave, remember how many members the cluster had. With `keep_majority`, the next node
+    // of this actor system needs that number to tell whether it has found a majority of the old cluster.
     if (!members_->why_ended.empty()) state_->former_size = core_->membership_status().size_to_remember;
     state_->members.with([&](auto& snapshot) { snapshot = members_; });
   }
@@ -442,6 +443,8 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
+  // `serves` is false while a node with `keep_majority` cannot be sure of a majority. A new observer assumes true. An
+  // inherited observer may have heard false from the previous node, so it always gets the current value.
   if (is_inherited || !core_->serves()) snapshot.serves = core_->serves();
   observers_.push_back(observer);
   (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(snapshot); });

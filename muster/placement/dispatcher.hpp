@@ -48,8 +48,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
 
   /// Prepares to run actors on this node. `factory` creates them, and `region` is told when one has ended.
   void host(actor_factory factory, actor_ref<actor_ended> region);
-  /// Sets the lease (the time-limited right to run) for actors that start from now on. Also suspends local delivery
-  /// until the next `set_routes`.
+  /// Sets the lease (the time-limited right to run) for actors that start from now on. Also forgets which slots are
+  /// local, so messages for those slots wait in the queue until the next `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
   void set_routes(const slot_set& local, remote_slots remote);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.

@@ -18,8 +18,9 @@ namespace muster::replication {
 /// makes room for new ones. Chunks are kept only until they are acknowledged.
 class snapshot_sender {
  public:
-  /// `position` says which changes the snapshot contains. `recent` holds those of them that are not yet confirmed to
-  /// their callers. They are sent in the last chunk, for the receiver's log (see `snapshot_chunk::recent`).
+  /// `position` says which changes the snapshot contains. `recent` holds the log entries of the changes after
+  /// `position.acknowledged`, and is sent in the last chunk. The snapshot already includes their effects. The receiver
+  /// needs the entries too, because it must save them to a file if a later master lacks these changes.
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
                   const options& options);
 

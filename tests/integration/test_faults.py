@@ -420,7 +420,7 @@ class BackupTest(unittest.TestCase):
             slave.stop()
             master.stop()
             master.start()
-            self.assertEqual(master.health()["term"], 2, "the master took its database for a copy a second time")
+            self.assertEqual(master.health()["term"], 2, "an ordinary restart after the restore began another term")
 
     def test_a_restored_master_refuses_a_slave_that_has_changes_made_after_the_backup(self):
         with Grid() as grid:

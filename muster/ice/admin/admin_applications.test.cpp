@@ -116,7 +116,7 @@ TEST_F(admin_applications, that_are_invalid_are_refused_with_a_reason_and_change
   EXPECT_EQ(admin_->getApplicationInfo("app").revision, 1);
 }
 
-TEST_F(admin_applications, own_objects_and_adapters_that_cannot_be_changed_or_removed_directly) {
+TEST_F(admin_applications, protect_their_objects_and_adapters_from_direct_change_or_removal) {
   admin_->addApplication(app_);
   const std::string suffix =
       " object `app-single' is not allowed: the object was added with the application "
