@@ -17,8 +17,9 @@
 namespace muster::apps {
 namespace {
 
-/// If a node has not installed its servers within this time, it still tells the service manager that it is ready.
-/// Otherwise a node that cannot reach the registry would hold up the boot of its machine.
+/// A starting node gets the list of its servers from the registry, and installs them. If that takes longer than this,
+/// the node still tells the service manager that it is ready. Otherwise a node that cannot reach the registry would
+/// hold up the boot of its machine.
 constexpr std::chrono::seconds install_timeout{3};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 
@@ -44,6 +45,8 @@ result<void> node_process::open(std::function<void()> on_ready) {
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
+  // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
+  // events also appear in the facet `Logger`.
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
   if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;

@@ -54,6 +54,7 @@ bool tenant_group::update_lease() {
   // quorum: more votes than half the number of configured seed nodes. This node votes for itself; others vote by
   // answering its pings. For example, three nodes that are all seeds need two votes, so a lone node has no quorum.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.quorum_expiry());
+  // With `keep_majority`, this node *serves* (may do its work) only while a majority of the members answers it.
   const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_incarnation_ != core_.self().incarnation)) {
     std::exchange(lease_, nullptr)->set_expiry(instant::min());

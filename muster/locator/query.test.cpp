@@ -238,7 +238,7 @@ TEST(listing, of_objects_has_those_that_match_the_pattern) {
             std::vector<std::string>{"T/LocatorRegistry"});
 }
 
-TEST(listing, of_objects_matches_the_pattern_with_the_identity_as_ice_writes_it) {
+TEST(listing, of_objects_matches_the_pattern_against_the_escaped_text_of_the_identity) {
   const std::vector<catalog::identity_view> ids{{"a/b", "c"}, {"a b", "c d"},    {"\"q\"", ""}, {"it's", "x"},
                                                 {"\\", ""},   {"\xc3\xa4", "u"}, {"tab\t", ""}, {"n", "a/b"}};
   view_builder registry;

@@ -100,7 +100,9 @@ class DaemonCases:
         self.end()
         self.assertRegex(self.errors.read_text(), r"/dev/fd/\d+ line \d+: .*Ice.Override.Secure.* has no '='")
 
-    def test_a_pipe_is_read_even_if_the_name_of_an_earlier_file_begins_with_its_name(self) -> None:
+    def test_a_pipe_is_read_even_if_its_path_is_a_prefix_of_an_earlier_path_in_ice_config(self) -> None:
+        # The daemon copies a pipe's content, and replaces the pipe's path in Ice.Config with that of the copy. In
+        # "more.conf.base,more.conf" it must replace the second "more.conf", not the first.
         os.mkfifo(self.file)
         earlier = Path(self.member.write_configuration(self.member.configuration())).rename(f"{self.file}.base")
         self.enterContext(writing_to_pipe(self.file, "Ice.Override.Secure 1\n"))
@@ -208,7 +210,7 @@ class RegistryTest(DaemonCases, unittest.TestCase):
         self.assertEqual(len(texts), 4)
         self.assertIn("object45", "".join(texts))
 
-    def test_unusable_ssl_endpoints_stop_the_start_or_show_in_the_health_report(self) -> None:
+    def test_an_unusable_ssl_endpoint_is_refused_if_alone_and_reported_as_trouble_if_next_to_tcp(self) -> None:
         ssl_line = f"{self.endpoints_property}=ssl -h 127.0.0.1"
         self.assertIn("set IceSSL.CertFile", muster(*self.command(ssl_line), status=1))
         tls_lines = [f"{name}={value}"

@@ -245,6 +245,7 @@ TEST_F(admin, lists_and_shuts_down_registries) {
   EXPECT_THROW(admin_->shutdownRegistry("zz"), IceGrid::RegistryNotExistException);
   EXPECT_TRUE(admin_->getSliceChecksums().empty());
   EXPECT_NO_THROW(admin_->shutdownRegistry("Master"));
+  // Where a real replica would end its process, the test replica logs "must_end".
   EXPECT_TRUE(master_.replica.log.wait_for("must_end"));
 }
 

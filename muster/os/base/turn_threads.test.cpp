@@ -73,7 +73,7 @@ std::string state_of(pid_t thread) {
   return word;
 }
 
-TEST(turn_threads, spin_after_a_turn_and_still_run_the_next_turn_and_exit) {
+TEST(turn_threads, spin_after_a_turn_without_delaying_the_next_turn_or_the_destructor) {
   turn_threads threads{{.name = "test", .spin = std::chrono::hours{1}}, /*pool=*/nullptr, /*wake_monitor=*/[] {}};
   const pid_t thread = thread_of_a_turn(threads);
   // The thread may sleep briefly on a lock. After that it spins, so `state_of` returns "R" many times in a row.
