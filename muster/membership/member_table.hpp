@@ -103,7 +103,7 @@ class member_table {
   std::size_t size_{0};
   std::size_t unreachable_{0};
   std::size_t suspected_{0};
-  std::array<std::uint64_t, buckets_max> digest_{};
+  std::array<std::uint64_t, buckets_max> digest_{};  // for each bucket, the XOR of its members' `digest_of`
   std::vector<slot> order_;  // the probe order; a freed slot stays in it, so a reused slot may occur twice
   std::size_t order_position_{0};
 };

@@ -172,9 +172,10 @@ struct assignment {
   std::vector<removal> removed{};
 };
 
-/// Announces that an administrator is removing these servers. An assignment will then list them as `dropped`. A
-/// node normally warns that it keeps the data of a dropped server; this notice postpones that warning. If the removal
-/// succeeds, a later assignment lists the servers as `removed`. If it fails, they are listed as `dropped` again.
+/// Announces that an administrator is removing these servers. The next assignment lists them as `dropped`. A node
+/// normally warns that it keeps the data of a dropped server; this notice suppresses that warning. Usually a later
+/// assignment lists the servers as `removed`, and the node deletes their data. If the master decides that the data must
+/// stay, it lists them as `dropped` a second time, without a notice, so that the node does warn.
 struct removal_notice {
   static constexpr std::uint32_t since_version = 2;
 

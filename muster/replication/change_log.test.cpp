@@ -65,7 +65,7 @@ TEST(change_log, keeps_needed_changes_beyond_the_soft_bound_but_not_the_hard_one
   limits.bytes_hard_max = 300;
   EXPECT_EQ(log.trim_point(limits, {}), serial{71});
   limits.always_keep_after = serial{20};  // the changes after 20 are unacknowledged
-  EXPECT_EQ(log.trim_point(limits, {}), serial{21}) << "a new master may lack them; they are then saved to a file";
+  EXPECT_EQ(log.trim_point(limits, {}), serial{21}) << "unacknowledged changes are kept even beyond the hard bound";
 }
 
 TEST(change_log, erases_a_long_log_that_is_no_longer_needed_little_by_little) {

@@ -60,7 +60,7 @@ class listing_checker {
   }
   void apply_change(const any_key& key, const row_id& id, bool vanished);
   void set_reachability(const receptionist::reachability& reach);
-  /// Covers the rows and their reachability.
+  /// The checksum depends on the rows and on whether each is reachable.
   [[nodiscard]] std::uint64_t checksum_of(const receptionist::snapshot_ptr& rows);
   [[nodiscard]] std::uint64_t expected_checksum_of(const any_key& key);
 
@@ -74,6 +74,7 @@ class listing_checker {
     std::optional<std::uint64_t> sum;  ///< the checksum of the listing; computed on demand
   };
   std::map<any_key, expected_listing> listings_;
+  /// The last snapshot that `checksum_of` has hashed, and its checksum.
   receptionist::snapshot_ptr cached_rows_;
   std::uint64_t cached_sum_{0};
   std::map<gossip::origin_id, std::size_t> row_counts_;

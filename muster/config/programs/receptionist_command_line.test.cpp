@@ -55,7 +55,7 @@ TEST(receptionist_command_line, requires_a_node_name) {
             "--name (cluster.node-name) is not set; a node needs a name that no other node of its cluster has");
 }
 
-TEST(receptionist_command_line, refuses_an_unused_property) {
+TEST(receptionist_command_line, refuses_a_property_with_an_unknown_prefix) {
   const auto merged = merge_receptionist_properties({{"clustr.name", "shop"}}, parse({"--name", "A"}));
   ASSERT_FALSE(merged);
   EXPECT_EQ(merged.error().message,

@@ -24,7 +24,7 @@ class message_streams final : public message::ice_streams {
   [[nodiscard]] std::unique_ptr<Ice::InputStream> make_stream(byte_view content) const override;
 
  private:
-  class parts;
+  class parts;  // creates and owns the communicator
   const std::unique_ptr<parts> parts_;
 };
 

@@ -209,7 +209,7 @@ class NodeGrid(Grid):
         return file.read_text().splitlines() if file.exists() else []
 
     def open_gate(self, server: str) -> None:
-        """Creates the file that this test server waits for. `GATE` in descriptors.py is the path of that file."""
+        """Releases a test server that pauses during its start or stop; see `GATE` in descriptors.py."""
         (self.scratch / f"{server}.gate").touch()
 
     def close(self) -> None:
