@@ -131,13 +131,13 @@ TEST(find_adapter, leaves_out_members_that_do_not_speak_the_encoding_of_the_requ
   EXPECT_EQ(client.ports("G", encoding::v1_0), (std::vector{1, 2})) << "a 1.1 server also supports 1.0";
 }
 
-TEST(find_adapter, answers_null_for_a_dynamic_group_whose_members_have_no_endpoints_for_the_requested_encoding) {
+TEST(find_adapter, answers_unavailable_for_a_dynamic_group_without_endpoints_for_the_requested_encoding) {
   view_builder registry;
   registry.adapter("old", "G", dummy({1}, encoding::v1_0)).adapter("bare", "B", dummy({}));
   resolver_client client{registry};
   EXPECT_EQ(client.adapter("G").status, status::unavailable);
   EXPECT_EQ(client.adapter("B").status, status::unavailable);
-  EXPECT_EQ(copy(client.adapter("B").proxy), (bytes{0, 0}));
+  EXPECT_EQ(copy(client.adapter("B").proxy), (bytes{0, 0})) << "the null proxy";
 }
 
 TEST(find_adapter, forgets_a_dynamic_group_with_its_last_member) {
@@ -148,7 +148,7 @@ TEST(find_adapter, forgets_a_dynamic_group_with_its_last_member) {
   EXPECT_EQ(client.adapter("m").status, status::unknown);
 }
 
-TEST(find_adapter, answers_null_for_an_adapter_of_an_application_whose_server_does_not_run) {
+TEST(find_adapter, answers_unavailable_for_an_adapter_of_an_application_whose_server_does_not_run) {
   view_builder registry;
   registry.application(application("app", "", nullptr, {{.adapter = "A"}}));
   resolver_client client{registry};
@@ -180,7 +180,7 @@ view_builder three_members(std::shared_ptr<IceGrid::LoadBalancingPolicy> balanci
   return registry;
 }
 
-TEST(find_adapter, answers_null_for_a_deployed_group_without_active_members) {
+TEST(find_adapter, answers_unavailable_for_a_deployed_group_without_active_members) {
   view_builder empty;
   empty.application(application("app", "G", policy<IceGrid::RandomLoadBalancingPolicy>("1"), {}));
   EXPECT_EQ(resolver_client{empty}.adapter("G").status, status::unavailable);
@@ -260,6 +260,7 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   EXPECT_FALSE(client.adapter("m1").should_wait());
   registry.node("n", node_presence::awaited);  // the node is expected to connect soon
   EXPECT_TRUE(client.adapter("m1").should_wait());
+  // The node connects, and reports that the server of m1 can be started and that the server of m2 is disabled.
   registry.node("n", node_presence::responsive).reported("m1", startability::startable).disabled("m2");
   EXPECT_EQ(client.adapter("m1").to_activate.adapters, ids{"m1"});
   EXPECT_FALSE(client.adapter("m2").should_wait());
@@ -280,6 +281,7 @@ TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_
 
 TEST(find_adapter, tries_a_failing_member_last_and_not_at_all_while_another_is_active) {
   auto registry = three_members(policy<IceGrid::OrderedLoadBalancingPolicy>("1"), {});
+  // A server is a `last_resort` if, for example, it has just failed to start.
   registry.node("n", node_presence::responsive).reported("m3", startability::last_resort);
   registry.reported("m1", startability::startable).reported("m2", startability::startable);
   EXPECT_EQ(resolver_client{registry}.adapter("G").to_activate.adapters, (ids{"m2", "m1", "m3"}));

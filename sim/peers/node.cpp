@@ -330,6 +330,7 @@ void node::tamper(ready& effects) {
     std::erase_if(changes, [&](const auto&) { return env_.random.chance(1, 50); });
   }
   if (sabotaged(sabotage::skips_versions)) {
+    // Each change is one version of a node's registrations. This defect skips only deregistrations.
     std::erase_if(changes, [&](const auto& change) { return change.vanished && env_.random.chance(1, 10); });
   }
   if (sabotaged(sabotage::invents_registrations) && !changes.empty() && env_.random.chance(1, 20)) {
@@ -422,6 +423,7 @@ void node::call(std::function<void(receptionist_driver&)> callback) {
 void node::end_receptionist_turn() {
   process& proc = *process_;
   auto changes = proc.driver->end_turn();
+  // Send a message to one actor of each node that has just appeared in the listings.
   for (const actor_address& address : proc.driver->take_actors_of_new_nodes()) {
     if (env_.settings.greets_newcomers) tell_listed(address);
   }
@@ -532,6 +534,7 @@ void node::stop_watchable(std::size_t index) {
 
 void node::report_actor_end(const cluster::actor_key& key) {
   post_to_node([this, key](process& proc) {
+    // The cluster node learns of the end only if it still watches the actor.
     if (proc.local_actors.take_watch(key)) proc.core->handle_local_ended(key, local_now());
   });
 }
@@ -542,9 +545,9 @@ void node::apply_watch_effects(const ready& effects) {
     const bool has_already_stopped = proc.local_actors.set_watch(watch);
     if (has_already_stopped) report_actor_end(watch.target);
   }
-  for (const auto& watcher : effects.terminated) {
-    env_.log.line(env_.clock.now(), name_, "learns of the end of {}", watcher.target());
-    watcher.notify_terminated();
+  for (const auto& ended_watch : effects.terminated) {
+    env_.log.line(env_.clock.now(), name_, "learns of the end of {}", ended_watch.target());
+    ended_watch.notify_terminated();
   }
   for (const watch_number number : proc.local_actors.take_terminated()) {
     env_.checks.on_terminated(index_, *proc.core, number);

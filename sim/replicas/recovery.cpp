@@ -53,6 +53,7 @@ void recovery::heal() {
 }
 
 node_index recovery::choose_master() {
+  // `history.acknowledged` is the serial up to which callers may have been told that their changes succeeded.
   const auto rank = [this](node_index i) {
     const auto& history = cluster_.checks().durable_history(i);
     const bool is_serving = cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes();

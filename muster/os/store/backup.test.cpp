@@ -80,7 +80,8 @@ TEST(backup, can_be_restored_as_a_replicas_database) {
   const scratch_directory scratch;
   make_database(scratch.path() / "db", /*steps=*/30);
   ASSERT_TRUE(backup_database(scratch.path() / "db", scratch.path() / "backup"));
-  EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path() / "backup"}, {}), 1) << "only the data";
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator{scratch.path() / "backup"}, {}), 1)
+      << "a backup holds only data.mdb, and no lock files";
   const auto restored = restore_database(scratch.path() / "backup", scratch.path() / "again");
   ASSERT_TRUE(restored) << restored.error().message;
   EXPECT_TRUE(content_of(scratch.path() / "again") == content_after(30));
