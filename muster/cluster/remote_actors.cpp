@@ -200,7 +200,7 @@ void remote_actors::handle_local_ended(const actor_key& key, instant now) {
 }
 
 void remote_actors::handle_undelivered(const delivery& delivery, delivery_failure reason) {
-  --counters_.delivered;
+  --counters_.delivered;  // the message was counted when it was added to `effects::deliveries`
   ++counters_.undelivered;
   if (const auto peer = conversations_.find(delivery.from); peer != conversations_.end()) {
     send(peer, undelivered{delivery.message.to, delivery.message.name, reason});

@@ -20,9 +20,13 @@ struct reachability {
   enum class state : std::uint8_t {
     reachable,
     unreachable,  ///< listings show its actors in `all_refs`, but not in `refs`
-    gone,  ///< removed from the cluster; may rejoin. Its deleted registrations appear in `directory_update::changes`
+    /// The node has left or was removed, but may return. `directory_update::changes` reports the removal of its
+    /// registrations.
+    gone,
   };
-  gossip::origin_id origin;  ///< may be this node, which is `unreachable` while it cannot be sure of a majority
+  /// Usually another node. With the option `keep_majority`, this node also reports itself: it is `unreachable` while it
+  /// has had no recent contact with a majority of the cluster.
+  gossip::origin_id origin;
   state status{state::reachable};
 };
 
@@ -35,7 +39,7 @@ struct late_refusal {
 /// One batch of changes that a directory reports to the receptionist.
 struct directory_update {
   static constexpr bool skips_dead_letter = true;  ///< makes no dead letter if the receptionist has stopped
-  static constexpr bool may_run_inline = true;
+  static constexpr bool may_run_inline = true;     ///< the receptionist may handle it on the sender's thread
 
   std::vector<gossip::change> changes{};
   std::vector<reachability> reachability_changes{};

@@ -265,7 +265,7 @@ TEST_F(registering, logs_a_refusal_and_makes_it_a_dead_letter_if_reply_to_cannot
   EXPECT_EQ(env_.system.dead_letters().count(dead_letter_reason::unhandled), 1U);
 }
 
-TEST_F(registering, outlives_the_actor_by_default_and_messages_to_it_become_dead_letters) {
+TEST_F(registering, by_default_keeps_a_stopped_actor_listed_and_messages_to_that_actor_become_dead_letters) {
   receptionist_.tell(register_{api_key, api_.ref()});
   env_.system.stop(api_.ref());
   env_.run();
@@ -290,7 +290,7 @@ TEST_F(registering, while_alive_ends_with_the_actor) {
   EXPECT_TRUE(receptionist_.lookup(service_key<api_message>{"other"}).all_refs.empty());
 }
 
-TEST_F(registering, outlives_the_actor_if_deregister_has_ended_an_earlier_while_alive_registration) {
+TEST_F(registering, again_after_deregister_does_not_inherit_while_alive_from_the_first_registration) {
   probe<api_message> unwatched{env_.system};
   probe<api_message> deregistered_actor{env_.system};
   for (const auto& ref : {api_.ref(), deregistered_actor.ref()}) {
@@ -316,7 +316,7 @@ TEST_F(registering, again_with_while_alive_ties_the_registration_to_the_actor) {
   EXPECT_TRUE(find_paths().empty());
 }
 
-TEST_F(registering, a_respawned_actor_registers_again_under_the_same_name) {
+TEST_F(registering, works_for_a_new_actor_that_has_the_name_of_a_stopped_one) {
   receptionist_.tell(register_{api_key, api_.ref()}.while_alive());
   env_.run();
   env_.system.stop(api_.ref());

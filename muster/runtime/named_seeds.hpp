@@ -42,8 +42,8 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
  private:
   struct name_state {
     seed_name name;
-    /// `transport::expect` has declared that one particular node lives at `name.address`. Frames for that address then
-    /// pass through unchanged.
+    /// True if a member's own address is this seed's endpoint, such as "tcp -h node-a -p 4070". Frames for that address
+    /// are then meant for that one member, so they pass through unchanged. Set by `expect`.
     bool is_member{false};
     bool is_resolving{false};
     bool has_warned{false};

@@ -20,7 +20,9 @@ class fleet {
   [[nodiscard]] const std::vector<process*>& current() const noexcept { return current_; }
   [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
 
+  /// Begins an orderly shutdown of the process.
   void stop(process& target);
+  /// Simulates a crash: the process goes off the network at once.
   void kill(process& target);
   /// Restarts the processes that have ended. Makes a running process join again if it had to leave the cluster.
   void repair();

@@ -74,6 +74,8 @@ void admin_servant::instantiateServerAsync(std::string application, std::string 
                                       reply_callback(std::move(response), std::move(exception)));
 }
 
+// Muster does not distribute files (IcePatch2). The two patch operations only check that there are none to distribute,
+// so they answer at once.
 void admin_servant::patchApplicationAsync(std::string name, bool, done response, exception_callback exception,
                                           const Ice::Current&) {
   reply_callback(std::move(response), std::move(exception))(administration().patch_application(name));

@@ -73,7 +73,6 @@ result<void> sync_file(const std::filesystem::path& file) { return sync_path(fil
 result<void> save_file(const std::filesystem::path& file, byte_view content) {
   std::filesystem::path temporary = file;
   temporary += ".new";
-  // This takes a plain `error`. `storage_failure` returns a `tl::unexpected<error>`, which `.value()` unwraps.
   const auto discard_and_fail = [&temporary](error cause) {
     ::unlink(temporary.c_str());
     return fail(std::move(cause));

@@ -6,10 +6,11 @@
 
 namespace muster::os {
 
-/// Runs a chain of turns on one thread, without a lock or a queue. A *turn* is one call of `runnable::run`. When a
-/// brief turn (see `runnable::is_brief`) schedules other turns, the first of them (its *successor*) runs next on the
-/// same thread, because waking another thread takes longer than most turns. The state is thread-local; the argument
-/// `pool` only tells thread pools apart, and is never dereferenced.
+/// Runs a chain of turns on one thread, without a lock or a queue. A *turn* is one call of `runnable::run`. A turn is
+/// *brief* if its runnable declares that it is short and never blocks (`runnable::is_brief`). When a brief turn
+/// schedules other turns, the first of them (its *successor*) runs next on the same thread, because waking another
+/// thread takes longer than most turns. The state is thread-local; the argument `pool` only tells thread pools apart,
+/// and is never dereferenced.
 class turn_chain {
  public:
   /// The kind of thread on which the chain runs. It decides which turns may join the chain. A *system turn* calls no
