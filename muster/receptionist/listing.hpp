@@ -50,7 +50,7 @@ class ref_list {
   }
 
  private:
-  receptionist::snapshot_ptr rows_;
+  receptionist::snapshot_ptr rows_;  ///< one row for each registration under the key; null if there is none
   which selection_{which::all};
 };
 
@@ -70,7 +70,7 @@ struct listing {
   listing(const any_key& listed_key, const receptionist::snapshot_ptr& rows)
       : key{listed_key}, refs{rows, ref_list<T>::which::reachable}, all_refs{rows, ref_list<T>::which::all} {
     // The listing omits actors that are registered with a type other than T. Log these mismatches here, because the
-    // refs are built only if someone reads them.
+    // refs are built only if someone reads them. `is_mixed` means that the rows may differ in their types.
     if (rows && (rows->is_mixed() || rows->front().type.view() != message_name<T>)) {
       receptionist::typed_rows<T>::log_type_mismatches(*rows);
     }

@@ -42,9 +42,9 @@ enum class refusal : std::uint8_t {
 };
 [[nodiscard]] std::string_view to_string(refusal reason) noexcept;
 
-/// The registration failed. The receptionist sends this answer to the request's `reply_to`. An `ask` that does not
-/// accept this type fails with an error instead. For an actor that does not accept it, the answer becomes a dead letter
-/// and an error is logged.
+/// The registration failed. The request's `reply_to` gets this answer if its actor or `ask` accepts it, for example as
+/// `std::variant<registered, register_refused>`. An `ask<registered>` fails with an error instead. For an actor that
+/// does not accept this type, the answer becomes a dead letter and an error is logged.
 struct register_refused {
   any_key key;
   any_ref ref;

@@ -67,13 +67,15 @@ struct start_verdict {
 /// - runs under the same name, unless it is an old master that `self` has replaced;
 /// - is a master, even of another database, that `self` has not replaced;
 /// - has a higher term;
-/// - has the whole history of `self` and further changes, or has acknowledged changes that `self` lacks;
+/// - has the whole history of `self` and further changes;
+/// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);
 /// - has a database while `self` has none.
 ///
-/// --force overrides these refusals, but it overrides the first one only in a read-only start.
+/// --force overrides these refusals, but it overrides the first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
-/// takeover must also be *final*: the term of `self` must have had a change or a slave. Until then it can be undone.
+/// takeover must also be *final*: in its own term, `self` must have committed a change or been followed by a slave.
+/// Until then the takeover can be undone.
 ///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its
 /// term:

@@ -190,6 +190,7 @@ TEST(message_codec, refuses_versions_and_kinds_that_it_does_not_know) {
 
 TEST(message_codec, refuses_more_replicas_than_a_master_can_have) {
   append heartbeat;
+  // 1,001 replicas are the master and 1,000 slaves, the most that Muster.Registry.SlavesMax allows.
   heartbeat.replicas = replica_set{/*version=*/1, /*master_first=*/true, std::vector<replica_info>(1'001)};
   EXPECT_TRUE(decode(encode(heartbeat, /*session_version=*/1)));
   heartbeat.replicas->replicas.resize(100'000);

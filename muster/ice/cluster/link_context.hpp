@@ -81,7 +81,7 @@ struct link_context {
 
   event_log& log;
   const std::function<instant()> now;
-  bool is_secure{false};
+  bool is_secure{false};  ///< whether the connections use TLS
   struct listener {
     std::string host;
     int port{0};

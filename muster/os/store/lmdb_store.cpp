@@ -367,6 +367,8 @@ int lmdb_store::swap_in_replacement(const replication::commit& step) {
   if (status == 0) status = replacement_.txn.commit();
   if (status != 0) return status;
   generation_ = replacement_.generation;
+  // The transaction also counts as large if it may have dropped large tables. With pages of 4 KiB, `free_list_pages`
+  // exceeds 64 once LMDB has used 64 MiB of the file.
   const bool is_large = replacement_.bytes_in_txn >= large_transaction_bytes || free_list_pages > 64;
   replacement_ = {};
   return is_large && !reopen() ? EIO : 0;
