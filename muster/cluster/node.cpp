@@ -48,7 +48,7 @@ void node::add_tenant(actor_ref<tenant_news> tenant) const {
 }
 
 void node::leave(std::function<void()> when_left) const {
-  if (!state()->tell(node_input::leave{when_left}) && when_left) when_left();
+  state()->tell_with_callback<node_input::leave>(std::move(when_left));
 }
 
 namespace {

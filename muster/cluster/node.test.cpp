@@ -223,6 +223,26 @@ TEST(node, leaves_after_the_drain_timeout_though_a_peer_keeps_sending_to_its_act
                                 cluster.settings.membership.leave_timeout));
 }
 
+TEST(node, that_ends_with_a_leave_in_its_mailbox_does_not_lose_the_callback) {
+  test_cluster cluster;
+  cluster.start_all(2);
+  int calls = 0;
+  cluster.at("A").handle->leave([&] { ++calls; });
+  cluster.system("A").stop(cluster.system("A").find("/system/cluster/node"), stop_when::now);
+  cluster.run(seconds{5});
+  EXPECT_EQ(calls, 1);
+  EXPECT_EQ(cluster.system("A").dead_letters().count(), 0U);
+}
+
+TEST(node, that_ends_as_its_system_shuts_down_does_not_delay_the_shutdown) {
+  test_cluster cluster;
+  cluster.start_all(2);
+  const instant start = cluster.executor->now();
+  cluster.system("A").stop(cluster.system("A").find("/system/cluster/node"), stop_when::now);
+  EXPECT_TRUE(cluster.system("A").shutdown(seconds{10}));
+  EXPECT_LT(cluster.executor->now() - start, seconds{1});
+}
+
 TEST(node, announces_its_leave_when_its_system_shuts_down) {
   test_cluster cluster;
   cluster.start_all(3);

@@ -142,9 +142,11 @@ struct gossip_interval {
 /// Prepares a leave: the tenants hand over their work, and then the node waits for the last messages from its peers.
 /// After that wait, the node calls `on_done`.
 struct drain {
+  static constexpr bool skips_dead_letter = true;
   std::function<void()> on_done;
 };
 struct leave {
+  static constexpr bool skips_dead_letter = true;
   std::function<void()> when_left;
 };
 /// An actor system that joins again gets a new node actor. This message tells the new actor to take over the old one's

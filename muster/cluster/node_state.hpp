@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <unordered_map>
@@ -14,6 +15,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/node_messages.hpp"
+#include "muster/cluster/pending_callback.hpp"
 #include "muster/cluster/registrations.hpp"
 #include "muster/cluster/transport.hpp"
 #include "muster/gossip/options.hpp"
@@ -84,6 +86,14 @@ struct node_state {
     const auto to = actor.with([](const auto& ref) { return ref; });
     if (!to) return false;
     return to.try_tell(std::move(message)).has_value();
+  }
+
+  /// Sends the node's actor an `Input` that carries `callback`. The callback runs even if the actor has stopped, or
+  /// stops with the message still in its mailbox.
+  template <typename Input>
+  void tell_with_callback(std::function<void()> callback) const {
+    const auto pending = std::make_shared<pending_callback>(std::move(callback));
+    if (!tell(Input{[pending] { pending->run(); }})) pending->run();
   }
 };
 

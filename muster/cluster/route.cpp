@@ -68,7 +68,7 @@ void route::stop(const actor_address& address, stop_when when) {
 
 void route::begin_leave(std::function<void()> on_done) {
   state_->is_shutting_down = true;
-  if (!state_->tell(node_input::drain{on_done})) on_done();
+  state_->tell_with_callback<node_input::drain>(std::move(on_done));
 }
 
 // --- input ---
