@@ -71,7 +71,7 @@ struct daemon_description {
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
 };
 
-/// Runs a daemon until a signal arrives or `lifetime::end` is called, and returns the exit code. Call this function
+/// Runs a daemon until a signal or `lifetime::end` ends it, and returns the exit code. Call this function
 /// before any other thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& description);
 

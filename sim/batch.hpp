@@ -35,7 +35,7 @@ struct batch_outcome {
 };
 
 /// Runs a simulation once per seed, in `jobs` child processes. If a child crashes, the seed that it was
-/// running counts as a failure, and a new child continues with the remaining seeds.
+/// running counts as a failure, and a new child continues unless the batch has reached `failures_max`.
 [[nodiscard]] batch_outcome run_batch(const batch_options& options);
 
 }  // namespace muster::sim

@@ -477,7 +477,7 @@ void console::begin_shutdown(console_result outcome) {
   was_asked_to_leave_ = true;
   self_->after(leave_timeout, node_left{.is_for_shutdown = true});
   // Send a dummy `find` as a barrier. The receptionist answers in order, so when this answer arrives, the console has
-  // shown the answers to all earlier commands.
+  // shown the receptionist's answers to all earlier commands.
   self_->ask<any_listing>(
       options_->local_receptionist.ref(),
       [](auto reply_to) {

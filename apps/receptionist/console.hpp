@@ -173,7 +173,7 @@ class console final : public actor<console_message> {
   cluster::phase phase_{cluster::phase::joining};
   actor_node self_node_;
   bool has_member_news_{false};     ///< the first `member_news` has arrived
-  bool was_asked_to_leave_{false};  ///< the node leaves voluntarily
+  bool was_asked_to_leave_{false};  ///< `leave` was entered, or the shutdown has begun
   bool has_shown_left_{false};      ///< the `left` event was shown
   bool is_shutting_down_{false};    ///< `begin_shutdown` was called
   bool has_finished_{false};        ///< `on_end` was called

@@ -71,8 +71,8 @@ inline constexpr message_type type_of<slot_token<M>>{
 /// a new message takes its place in the queue. So at most one such message waits for a slow receiver. Use it for state
 /// updates such as the receptionist's listings, with one ref for each subscriber and service key.
 ///
-/// In two cases it replaces nothing and sends every message, like a plain `actor_ref`:
-/// - The actor is on another node.
+/// In these cases it replaces nothing and sends every message, like a plain `actor_ref`:
+/// - The actor is on another node, or the ref is to a singleton or an entity.
 /// - M is a variant and the actor takes a larger one: for example, M is `variant<A, B>` and the actor takes
 ///   `variant<A, B, C>`.
 template <typename M>

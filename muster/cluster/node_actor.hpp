@@ -40,7 +40,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
-  void on_drained(context& self) override { poll_core(self); }  // called when the mailbox is empty
+  void on_drained(context& self) override { poll_core(self); }  // normally when the mailbox is empty
   void on_stop(context& self) override;
 
  private:

@@ -135,8 +135,8 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
     return;
   }
   gossip_->handle_message(sender->origin, *decoded, now);
-  // While this node drains, it sends each peer a greeting after the withdrawals of its registrations. So the reply (a
-  // greeting without `wants_reply`) shows that the withdrawals have arrived.
+  // While this node drains, it greets its peers (`ask_peers_to_confirm_withdrawals`) after the withdrawals of its
+  // registrations. So the reply (a greeting without `wants_reply`) shows that the withdrawals have arrived.
   if (const auto* greeting = std::get_if<gossip::greeting>(&*decoded);
       drain_ && greeting != nullptr && !greeting->wants_reply) {
     drain_->handle_confirmed(sender->node, now);

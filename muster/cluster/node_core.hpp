@@ -226,7 +226,8 @@ class node_core {
   remote_actors actors_;
   peer_table peers_;
   bool serves_{true};
-  /// The unreachable members whose work may be taken over. With `keep_majority`, they have stopped serving.
+  /// The unreachable members whose work may be taken over. With `keep_majority`, those that membership reports have
+  /// stopped serving.
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
   early_frames early_frames_;  ///< frames whose sender is not a member yet

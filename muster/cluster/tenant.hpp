@@ -6,9 +6,9 @@
 #include "muster/actor/lease.hpp"
 #include "muster/cluster/members.hpp"
 
-/// A *tenant* is a system actor that runs work which only one node may run at a time, such as a singleton. Every node
-/// runs its own instance of the tenant, at the same path. This file has the messages that a node sends to its tenants
-/// after `node::add_tenant`.
+/// A *tenant* is a system actor that runs work which only one node may run at a time, such as a singleton. Each node
+/// that uses the tenant runs its own instance, at the same path. This file has the messages that a node sends to its
+/// tenants after `node::add_tenant`.
 namespace muster::cluster {
 
 /// The node's current state. It is sent when the tenant is added, and after each change.

@@ -39,8 +39,8 @@ class node_tracker final : private node_sessions::observer {
   void handle_activate(const std::string& adapter, instant now);
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
-  /// Answers in `ready::rollouts` once the nodes have carried out the change with this serial (its number in the
-  /// replication log). `handle_replica_state` must already have seen that change.
+  /// Answers in `ready::rollouts` when the rollout of the change with this serial (its number in the replication log)
+  /// has ended. `handle_replica_state` must already have seen that change.
   void handle_await_applied(ticket caller, std::uint64_t serial, instant now);
 
   /// Ends all sessions, and fails pending and later requests. `poll_ready` returns no further `grid_state`, so clients'

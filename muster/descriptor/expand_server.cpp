@@ -152,7 +152,7 @@ class server_expansion {
     const auto* body = instance.descriptor ? instance.descriptor.get() : bind_template(scope, instance);
     if (body == nullptr) return nullptr;
     auto out = std::make_shared<IceGrid::ServiceDescriptor>();
-    // Messages from `scope` begin with "instance of <template>", so a service without a template uses `scope_` here.
+    // Messages from `scope` contain "instance of <template>", so a service without a template uses `scope_` here.
     out->name = expand_directory_name(instance.descriptor ? scope_ : scope, body->name, "service name");
     scope.set_place_name("service", out->name);
     scope.visible_variables().define("service", out->name);

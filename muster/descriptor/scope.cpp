@@ -54,8 +54,8 @@ void descriptor_scope::define_variables(const IceGrid::StringStringDict& definit
     }
   }
   const auto checked = variables_.check_nesting(state_.budget);
-  // `check_nesting` also fails if it uses up the budget. `spend(0)` detects that case, reports that the application is
-  // too large, and returns false.
+  // `check_nesting` may use up the budget without failing. `spend(0)` detects that case, reports that the application
+  // is too large, and returns false.
   if (spend(0) && !checked) refuse(checked.error().message);
 }
 

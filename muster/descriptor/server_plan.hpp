@@ -49,7 +49,7 @@ struct adapter_plan {
   friend bool operator==(const adapter_plan&, const adapter_plan&) = default;
 };
 
-/// A Berkeley DB environment (`<dbenv>`). The node creates `dbs/<name>` for it in the server's directory.
+/// A Berkeley DB environment (`<dbenv>`) without a `home`. The node creates `dbs/<name>` in the server's directory.
 struct database_plan {
   std::string name{};
   std::vector<property> properties{};  ///< the content of the environment's DB_CONFIG file

@@ -16,7 +16,7 @@ namespace muster::descriptor {
 ///
 /// The result is not validated. It is a shallow copy: its `shared_ptr`s are copied from `before` and `update`.
 /// Fails with `invalid_argument` if the update removes entries from an unknown node, lists a node twice, or changes the
-/// id of a server on an updated node (through a variable, for example).
+/// id of a server that remains on an updated node (through a variable, for example).
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> apply_update(const IceGrid::ApplicationDescriptor& before,
                                                                   const IceGrid::ApplicationUpdateDescriptor& update);
 

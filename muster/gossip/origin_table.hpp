@@ -39,7 +39,8 @@ struct origin_record {
 };
 
 /// The registrations of all origins as known to this node: the state that gossip replicates. It has no notion of peers
-/// or time. Each change updates `root_hash`, so two nodes can compare their tables by comparing that one number.
+/// or time. Each change updates `root_hash`, so two nodes can compare the versions of all origins by comparing that one
+/// number.
 ///
 /// An origin's *version* counts its *operations*, each of which adds or removes one registration. An origin at version
 /// 0 is equivalent to an absent one.

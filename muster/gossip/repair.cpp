@@ -15,7 +15,7 @@ namespace muster::gossip {
 
 namespace {
 
-/// With more origins than this, a `buckets` message is smaller than a `digest` that lists all origins.
+/// With more origins than this, a differing `root` is answered with `buckets` instead of a `digest` of all origins.
 constexpr std::size_t origins_without_buckets_max = 64;
 
 /// For this long after a node is removed, digests list it as forgotten. Otherwise peers that have not learned of the

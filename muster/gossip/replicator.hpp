@@ -55,7 +55,8 @@ struct origin_status {
 /// Invariants:
 /// - an origin's version never decreases, and its visible registrations are those of that version (except any that
 ///   exceed a limit in `options`; see `origin_status::complete`);
-/// - an incarnation has no visible registrations if it is unknown, was passed to `forget`, or has a known successor;
+/// - an incarnation has no visible registrations if it is unknown, is still refused (see `forget`), or has a known
+///   successor;
 /// - a local change is visible here immediately, and is sent with the next `poll_ready`.
 class replicator {
  public:
@@ -89,8 +90,8 @@ class replicator {
   // --- members, as reported by the driver ---
 
   /// Starts sending changes to the member. A higher incarnation replaces the known one immediately, and a lower one is
-  /// ignored. An incarnation that was passed to `forget` is refused: this node sends that member a `forgotten` message,
-  /// which tells it to take a new incarnation.
+  /// ignored. While an incarnation is forgotten (see `forget`), it is refused: this node sends that member a
+  /// `forgotten` message, which tells it to take a new incarnation.
   void handle_member_up(const origin_id& origin, instant now);
   /// Sends the member a greeting, which states the version of this node's registrations. The greeting is sent after all
   /// pending local changes. The member requests the changes that it lacks, and sends a greeting back.

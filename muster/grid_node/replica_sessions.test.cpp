@@ -24,7 +24,7 @@ TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
 
 TEST(sessions, a_silent_replica_gets_a_new_link) {
   test_node node;
-  const auto first = node.connect(/*port=*/1, /*status=*/{}, /*timeout=*/30s);
+  const auto first = node.connect(/*port=*/1, /*status=*/{}, /*session_timeout=*/30s);
   node.advance_time(29s);
   node.receive(ping{});
   node.advance_time(29s);

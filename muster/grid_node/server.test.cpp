@@ -71,7 +71,7 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
   test_node node;
   node.run_server(test_plan(activation_mode::always));
   for (const duration delay : {500ms, 1000ms, 2000ms, 4000ms}) {
-    node.end_process(/*code=*/1);
+    node.end_process(/*exit_code=*/1);
     node.advance_time(delay / 2);
     EXPECT_EQ(node.take_steps(), "");
     node.advance_time(delay / 2);
@@ -82,7 +82,7 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
 TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
   test_node node{{.disable_on_failure = 30s}};
   node.run_server(test_plan());
-  node.end_process(/*code=*/3);
+  node.end_process(/*exit_code=*/3);
   node.advance_time(10s);
   EXPECT_THAT(node.outcome(node.ask(activate_adapter{"s", "a"})), HasSubstr("enabled again in 20s"));
   EXPECT_FALSE(node.reported().is_enabled);
@@ -101,7 +101,7 @@ TEST(registration, that_arrives_after_the_process_has_ended_is_refused) {
   test_node node;
   node.assign(test_plan());
   const auto start = node.ask(start_server{"s"});
-  node.end_process(/*code=*/3);
+  node.end_process(/*exit_code=*/3);
   EXPECT_THAT(node.outcome(start), HasSubstr("exit code 3"));
   node.register_server();
   EXPECT_TRUE(node.reported().adapters.empty());
@@ -291,7 +291,7 @@ TEST(data, is_reported_as_kept_only_if_the_announced_removal_is_cancelled) {
 TEST(registration, that_arrives_after_a_crash_is_dropped_when_the_disabled_server_is_enabled_again) {
   test_node node{{.disable_on_failure = 30s}};
   node.run_server(test_plan());
-  node.end_process(/*code=*/3);
+  node.end_process(/*exit_code=*/3);
   node.ask(register_adapter{"s", "a", proxy_at(101)});
   node.advance_time(30s);
   EXPECT_TRUE(node.reported().adapters.empty());

@@ -27,8 +27,8 @@ namespace muster::membership {
 ///
 /// This majority decides which side of a split continues. But two members with different member tables can each find
 /// a majority. So `vote_ledger` also keeps one count of votes against every other member: who sides with this
-/// participant, and who with that member? Of two members that cannot reach each other, at most one wins its count and
-/// may serve.
+/// participant, and who with that member? So while this participant serves and has silenced a member, that member
+/// cannot win its own count and does not serve.
 class majority_lease {
  public:
   using slot = member_table::slot;

@@ -70,7 +70,7 @@ struct ready {
   /// Unreachable members whose work may now be taken over. With keep_majority they have certainly stopped serving.
   /// Without it, each member is listed as soon as it is unreachable, although it may still serve.
   /// A member stays silenced until it is reachable again. But when `serves` changes, the driver must forget all
-  /// silenced members. Those whose work may still be taken over will be listed again.
+  /// silenced members before it reads this list. Those whose work may still be taken over will be listed again.
   std::vector<member_ptr> silenced;
   /// This process has left the cluster gracefully.
   bool left{false};

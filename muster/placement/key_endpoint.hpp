@@ -17,7 +17,7 @@ class dispatcher;
 /// endpoint stands for whichever actor currently runs for that key, on any node, so the endpoint itself never stops.
 class key_endpoint final : public actor_kernel::endpoint {
  public:
-  /// The function that `find_acceptor` delegates to. For a message type A that the actor takes, it returns a pointer to
+  /// The function that `find_acceptor` delegates to. For a message type A that the ref takes, it returns a pointer to
   /// `accept<A>` (below), which sends such a message. For any other type it returns null.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
 

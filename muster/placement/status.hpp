@@ -12,8 +12,8 @@ namespace muster::placement {
 /// that always run on the same node (slots.hpp).
 struct announcement {
   bool is_host{false};  ///< the node is ready to run these actors
-  /// A hash of the cluster's member list as this node sees it. A node becomes a host only when the others report the
-  /// same hash, because a member that it does not know yet might own a slot.
+  /// A hash of this node and of the peers that may still be serving. A node becomes a host only when the others report
+  /// the same hash, because a member that it does not know yet might own a slot.
   std::uint64_t members_hash{0};
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots

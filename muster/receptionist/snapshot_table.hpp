@@ -93,7 +93,7 @@ class snapshot_table {
 
   [[nodiscard]] static const key_snapshot* find_in(table& first_table, const any_key& key,
                                                    std::memory_order order) noexcept;
-  /// Returns the bucket that currently holds the keys with this hash, in `first_table` or in its successor.
+  /// Returns the bucket that currently holds the keys with this hash, in `first_table` or in a later table.
   [[nodiscard]] static std::atomic<node*>& bucket_for(table& first_table, std::uint64_t hash,
                                                       std::memory_order order) noexcept;
   void resize(std::size_t buckets);

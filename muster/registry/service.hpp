@@ -32,7 +32,7 @@ struct service_options {
   session::session_options sessions;
   deployment::options nodes{};             ///< `service::make` sets its `replica_name` to `replication.name`
   int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
-  std::size_t observer_queue_max{50'000};  ///< an observer with more queued changes is dropped
+  std::size_t observer_queue_max{50'000};  ///< limits each observer's queue (see `observation::feed`)
 };
 
 /// Tells the process that runs the service when to admit clients and when to exit. The functions are called on the

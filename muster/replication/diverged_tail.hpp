@@ -21,6 +21,7 @@ struct diverged_tail {
   friend bool operator==(const diverged_tail&, const diverged_tail&) = default;
 };
 
+/// Writes the line "muster diverged tail", a format byte, the members in order, and an FNV-1a-64 checksum.
 [[nodiscard]] bytes encode(const diverged_tail& tail);
 /// Fails with `corrupt` if the file is of another kind, or if the checksum at its end shows that it is damaged or
 /// incomplete. Fails with `incompatible` if it has a newer format.

@@ -65,8 +65,8 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
     if (other_term == own_term) return running_master_message(other);
   }
   const bool other_has_lower_term = other_term.number < own_term.number;
-  // If `other` has a lower term, this replica has taken over from the master of that term. The takeover becomes final
-  // when this replica commits a change or gets a slave, which clears `previous_terms`.
+  // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
+  // is final once the new term has a change or a slave. Only until then is `previous_terms` set.
   const bool is_takeover_final = other_has_lower_term && !meta.previous_terms;
   if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
   if (other_has_lower_term && meta.last_role == role::master && meta.abandoned &&

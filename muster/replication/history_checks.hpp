@@ -74,7 +74,7 @@ struct start_verdict {
 /// --force overrides these refusals, but it overrides the first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
-/// takeover must also be *final*: in its own term, `self` must have committed a change or been followed by a slave.
+/// takeover must also be *final*: the current term of `self` must have had a change or a slave.
 /// Until then the takeover can be undone.
 ///
 /// Two kinds of changes on another replica do not prevent a restart, because `self` gave them up when it began its

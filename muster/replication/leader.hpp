@@ -58,7 +58,7 @@ class leader {
   void answer_callers(instant now);
   void step_down(const self_description& other, const std::string& reason, instant now);
   void search_for_masters(instant now);
-  /// Reports that another master exists. Does nothing if the previous report was about the same master.
+  /// Reports that another master exists. Does nothing if the previous report was about a master of the same name.
   void report_other_master(const std::string& name, std::string text);
 
   shared_state& shared_;

@@ -224,8 +224,8 @@ class replica::state {
 
  private:
   /// A master that knows other replicas asks for a tick at least twice per `master_silence_timeout` (see
-  /// `next_deadline`). So if that whole timeout passes without any input, the process must have been paused. Another
-  /// master may have taken over meanwhile.
+  /// `next_deadline`). So if that whole timeout passes without any input, this thread was paused, blocked or starved.
+  /// Another master may have taken over meanwhile.
   void detect_pause(instant now) {
     const bool was_paused = now - last_input_time_ > shared_.options.master_silence_timeout;
     if (was_paused && is_replaceable_master()) leader_->verify_still_master(now);

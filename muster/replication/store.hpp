@@ -67,7 +67,7 @@ class load_visitor {
 };
 
 /// The interface to the durable storage of a replica. Implemented by `os::lmdb_store`, the simulated disk and the
-/// tests. Called only on the thread that runs the replica.
+/// tests. After `load`, called only on the thread that runs the replica.
 class store {
  public:
   virtual ~store() = default;

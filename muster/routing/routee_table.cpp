@@ -48,7 +48,7 @@ void routee_table::handle_answer(const actor_address& answer) {
   const auto found = candidates_.find(answer.node);
   if (found == candidates_.end()) return;
   // `unsupported` means that the member ended the watch on its node actor, as an old build does. But an old build
-  // never answers. So this member must have refused that watch because it had reached its limit on watches.
+  // never answers. So this node or the member refused that watch at its limit on watches.
   if (found->second.stage == query_stage::unsupported) found->second.stage = query_stage::asked;
   if (!is_awaited(answer.node, found->second)) return;
   // The answer says which actor, if any, the member has at `path_`. The table then watches `answer_watch_target`, and

@@ -330,7 +330,7 @@ void node::tamper(ready& effects) {
     std::erase_if(changes, [&](const auto&) { return env_.random.chance(1, 50); });
   }
   if (sabotaged(sabotage::skips_versions)) {
-    // Each change is one version of a node's registrations. This defect skips only deregistrations.
+    // Unlike `loses_changes`, this defect drops only the changes in which a registration vanishes.
     std::erase_if(changes, [&](const auto& change) { return change.vanished && env_.random.chance(1, 10); });
   }
   if (sabotaged(sabotage::invents_registrations) && !changes.empty() && env_.random.chance(1, 20)) {

@@ -32,8 +32,8 @@ struct environment {
 };
 
 /// One simulated machine and its process. The process contains a cluster node and a receptionist, which exchange
-/// messages with a small delay. Each of the two works in *turns*: it handles a batch of inputs, then emits the effects.
-/// The process's steady clock starts at a random time and drifts; the machine's wall clock can be set.
+/// messages with a small delay. Each of the two works in *turns*: it handles one or more inputs, then emits the
+/// effects. The process's steady clock starts at a random time and drifts; the machine's wall clock can be set.
 class node {
  public:
   node(node_index index, environment& env);

@@ -21,7 +21,7 @@ enum class sabotage : std::uint8_t {
   raises_the_dead,         ///< a registration of a removed member is listed again
   invents_registrations,   ///< a registration that nobody made is listed
   forgets_withdrawals,     ///< now and then a deregistration never reaches the cluster
-  skips_versions,          ///< like `loses_changes` (each change is a version), but only for deregistrations
+  skips_versions,          ///< like `loses_changes`, but only for registrations that vanish
   repeats_listings,        ///< a subscriber gets the same listing twice
   withholds_listings,      ///< a subscriber is not notified of a change
   reverses_news,           ///< the receptionist gets two updates in the wrong order

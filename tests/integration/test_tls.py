@@ -79,7 +79,7 @@ class TlsTest(unittest.TestCase):
 
     def test_a_slave_with_tls_follows_a_master_without_tls_only_if_its_default_locator_lists_that_master(self):
         # The master's client endpoint uses TLS, but its internal endpoint is plain tcp. A slave with TLS follows such a
-        # master only if the slave's `Ice.Default.Locator` lists the master. That holds for slave1, but not for slave2.
+        # master only if its configured or discovered locator lists the master. That holds for slave1, but not slave2.
         plain_endpoint = f"tcp -h 127.0.0.1 -p {self.master.internal_port}"
         no_name_check = {"IceGrid.Registry.RequireReplicaCertCN": "0"}
         self.master.start(**self.authority.issue("Master"), **no_name_check,

@@ -17,8 +17,8 @@ enum class daemon_kind { registry, node };
 
 [[nodiscard]] bool is_node_property(std::string_view name);
 
-/// Refuses unknown `IceGrid.*` and `Muster.*` names, and invalid values of known properties, even unused ones. Adds a
-/// warning for each property that has no effect, such as a node property that is given to a registry.
+/// Refuses unknown `IceGrid.*` and `Muster.*` names, and invalid values of known properties, even unused ones. Only
+/// warns of obsolete properties, and of another program's, such as a node property that is given to a registry.
 [[nodiscard]] result<void> check_properties(const property_map& properties, daemon_kind program,
                                             std::vector<std::string>& warnings);
 
@@ -49,7 +49,7 @@ enum class daemon_kind { registry, node };
 /// gives no endpoints.
 [[nodiscard]] std::vector<endpoint_text> resolved_endpoints(const property_map& properties, std::string_view text);
 
-/// Adds a warning if the log goes to standard error and the program will close it (`--daemon` without `--noclose`).
+/// Warns if the log goes to standard error and `--daemon` will close it (no `--noclose`, no Ice.StdErr).
 void warn_if_log_is_lost(const start_options& start, const log_settings& log, std::vector<std::string>& warnings);
 
 }  // namespace muster::config

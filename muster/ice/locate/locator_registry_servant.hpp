@@ -14,8 +14,8 @@ namespace muster::ice {
 
 /// Serves `<instance>/LocatorRegistry` (`Ice::LocatorRegistry`), where servers register their adapters. The registry's
 /// strand (the thread that owns its state) handles the registrations one at a time. If a deployed application describes
-/// the adapter, the registration goes to the node that runs the server. Any other registration is answered once it is
-/// on disk and every caught-up replica has it. If a registration is refused, the answer gives the reason.
+/// the adapter, the registration goes to the node that runs the server. Any other adapter's registration is answered
+/// once it is on disk and every caught-up replica has it. If a registration is refused, the answer gives the reason.
 class locator_registry_servant final : public Ice::BlobjectArrayAsync {
  public:
   /// `logs_registrations`: whether to log successful registrations of adapters. `service` always logs refused ones.

@@ -92,7 +92,8 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
                                                                const replication::self_description& sender) const;
-  /// Logs that the peer has refused to answer this replica's `describe` message. Ignores any other refusal.
+  /// Logs that the peer has refused to answer this replica's `describe` message. Does nothing if no `describe` is
+  /// pending on `link`.
   void log_refused_question(const replica_link& link, const replication::refused& refusal);
 
   const Ice::CommunicatorPtr communicator_;

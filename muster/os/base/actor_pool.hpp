@@ -13,7 +13,7 @@
 namespace muster::os {
 
 /// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
-/// messages. *System actors* come from `actor_system::spawn_system`; all others are *user actors*.
+/// messages. *System actors* are those directly under /system; all others are *user actors*.
 ///
 /// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
@@ -27,7 +27,7 @@ namespace muster::os {
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// How many user actors can run in parallel, not counting blocked ones. 0 means one per processor.
+    /// How many ordinary turns run in parallel, not counting blocked ones. 0 means one per processor.
     std::size_t threads{0};
     std::string name{"actors"};  ///< the prefix of the threads' names
     /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the

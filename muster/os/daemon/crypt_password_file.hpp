@@ -28,7 +28,7 @@ class crypt_password_file {
   [[nodiscard]] bool accepts(std::string_view user, std::string_view password) const;
 
   /// The hash against which `accepts` checks a password. An unknown or locked user gets a decoy: the file's first hash.
-  /// A denial thus takes as long for an unknown user as for the file's first user, and does not reveal who exists.
+  /// A denial thus takes as long for an unknown user as for the file's first user.
   /// As in /etc/shadow, a user is *locked*, and cannot log in, if the hash in the user's line starts with `*` or `!`.
   [[nodiscard]] const std::string& hash_to_compare(std::string_view user) const;
 

@@ -49,7 +49,7 @@ constexpr std::uint64_t replacement_transaction_bytes = 192 * mebibyte;
 /// allocated for the transaction's pages.
 constexpr std::uint64_t large_transaction_bytes = 16 * mebibyte;
 constexpr std::chrono::seconds measurement_interval{1};
-/// However fast the map fills up, its usage is measured about this many times on the way from empty to full.
+/// However fast the map fills up, its usage is measured at least this many times on the way from empty to full.
 constexpr std::uint64_t measurements_per_map_fill = 32;
 
 /// Returns 0 or an errno value.

@@ -42,7 +42,7 @@ class lmdb_store final : public replication::store {
     std::uint64_t map_limit_bytes = std::uint64_t{16} << 30U;
     /// 0 means 1/16 of `map_limit_bytes`, clamped to between 1 and 64 MiB, but at most half of `map_limit_bytes`.
     std::uint64_t reserve_bytes = 0;
-    unsigned warn_percent = 80;  ///< the store warns when the map or the disk is this full
+    unsigned warn_percent = 80;  ///< the first warning threshold; see `storage_watch`
     /// Receives warnings. Called on the thread that commits.
     std::function<void(const event&)> report{};
     /// The IceGrid instance name to record in the database. An empty name is not recorded.
