@@ -299,8 +299,8 @@ void server::handle(const action_done& done) {
   }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished_step == step::spawning) return finish_spawn(done);
-  // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` only after the erasure.
-  // Otherwise a `store_enabled` action that was queued before the erasure could set the flag again.
+  // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` now, not when the erasure
+  // is queued: an earlier command to disable the server may finish in between.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);

@@ -19,7 +19,7 @@ namespace muster::os {
 /// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
 /// thread for them. An actor can therefore block until another actor answers. The limit is 256 extra threads.
 ///
-/// A separate thread, the monitor, detects blocked threads and starts new ones. It also queues each turn that was
+/// A separate thread, the monitor, detects blocked threads and starts new ones. It also queues each `runnable` that was
 /// passed to `wake_at`, once its deadline arrives.
 ///
 /// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
@@ -27,7 +27,7 @@ namespace muster::os {
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// How many ordinary turns run in parallel, not counting blocked ones. 0 means one per processor.
+    /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: one per processor.
     std::size_t threads{0};
     std::string name{"actors"};  ///< the prefix of the threads' names
     /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the
