@@ -274,7 +274,7 @@ registry_process::~registry_process() {
   http_.reset();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.
-  if (service_ && has_started_) service_->allocation_manager().stop();
+  if (service_ && has_started_) service_->allocation_service().stop();
   if (host_) host_->close();
   if (service_ && has_started_) {
     auto promise = std::make_shared<std::promise<void>>();

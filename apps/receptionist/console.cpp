@@ -270,7 +270,7 @@ void console::handle(const cluster::member_news& news) {
   }
   if (snapshot.phase == cluster::phase::ended) {
     show_left(snapshot.why_ended);
-    // If the node was forced out of its cluster, exit with a failure, so that whoever started the process notices.
+    // If the node was forced out of its cluster, exit with a failure, so that the parent process notices.
     if (!was_asked_to_leave_) {
       begin_shutdown({/*is_failure=*/true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
     }

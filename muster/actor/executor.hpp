@@ -83,7 +83,7 @@ class actor_executor {
   /// `instant_never` cancels it.
   virtual void wake_at(instant wake_time, std::shared_ptr<runnable> work) = 0;
 
-  /// Blocks until `flag` is set or `deadline` passes, and returns true if the flag is set. Whoever sets the flag must
+  /// Blocks until `flag` is set or `deadline` passes, and returns true if the flag is set. The flag's writer must
   /// then call `notify`. Must not be called during a turn.
   [[nodiscard]] virtual bool wait(const std::atomic<bool>& flag, instant deadline) = 0;
   virtual void notify() = 0;

@@ -15,7 +15,7 @@
 namespace muster {
 
 /// An immutable list of actor refs, ordered by node and then path, so the order is the same on all nodes. Copies share
-/// their data. The refs are built on first access, so a list that nobody reads costs almost nothing.
+/// their data. The refs are built on first access, so a list that is never read costs almost nothing.
 template <typename T>
 class ref_list {
  public:

@@ -43,7 +43,7 @@ class listing_table {
     std::size_t subscribers_total_max{10'000};
   };
 
-  /// `own_name` is this node's name. `resolver` may be null if nobody builds an `actor_ref` from a row.
+  /// `own_name` is this node's name. `resolver` may be null if no `actor_ref` is built from a row.
   listing_table(const bounds& settings, std::shared_ptr<snapshot_table> snapshots, gossip::node_id own_name,
                 std::shared_ptr<row_resolver> resolver);
   listing_table(const listing_table&) = delete;

@@ -300,7 +300,7 @@ void receptionist_actor::handle(context& self, deregister& command) {
 
 void receptionist_actor::handle(context& self, find& command) {
   if (!command.reply_to) {
-    increment(shared_->counters.messages_without_use);  // counts requests that have nobody to answer to
+    increment(shared_->counters.messages_without_use);  // counts requests with a null ref for the answer
     return self.unhandled<find>();
   }
   // `kind` is a `listing_sender`. It builds the type of listing that the asker wants: `listing<T>` or `any_listing`.

@@ -100,7 +100,7 @@ class service {
   void register_process(process_registration registration, registration_done done);
 
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
-  [[nodiscard]] allocations& allocation_manager() noexcept { return *allocations_; }
+  [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   /// Routes administrators' requests to call a replica's admin facet or to read one of its files.
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }

@@ -19,7 +19,7 @@ enum class sabotage : std::uint8_t {
   none,
   loses_changes,           ///< now and then a registration or deregistration never reaches the receptionist
   raises_the_dead,         ///< a registration of a removed member is listed again
-  invents_registrations,   ///< a registration that nobody made is listed
+  invents_registrations,   ///< a registration that no node made is listed
   forgets_withdrawals,     ///< now and then a deregistration never reaches the cluster
   skips_versions,          ///< like `loses_changes`, but only for registrations that vanish
   repeats_listings,        ///< a subscriber gets the same listing twice

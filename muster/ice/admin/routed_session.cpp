@@ -136,7 +136,7 @@ void routed_session::enable_filters(session::filter_entries permanent_entries) {
       .strand = strand(),
       .control = control_,
       .allocated_entries = [&service = ports_.service,
-                            id = id_] { return service.allocation_manager().allowed_entries_of(id); },
+                            id = id_] { return service.allocation_service().allowed_entries_of(id); },
       .on_failed =
           [weak = weak_from_this()](const error& cause) {
             if (const auto self = weak.lock()) {

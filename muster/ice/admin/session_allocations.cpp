@@ -20,20 +20,20 @@ std::exception_ptr to_allocation_exception(const error& cause, const Ice::Identi
 
 void client_session_servant::allocateObjectByIdAsync(Ice::Identity id, object_reply response,
                                                      exception_callback exception, const Ice::Current&) {
-  host_->service().allocation_manager().allocate(session_.id, id, allocation_timeout_,
+  host_->service().allocation_service().allocate(session_.id, id, allocation_timeout_,
                                                  allocation_callback(id, std::move(response), std::move(exception)));
 }
 
 void client_session_servant::allocateObjectByTypeAsync(std::string type, object_reply response,
                                                        exception_callback exception, const Ice::Current&) {
-  host_->service().allocation_manager().allocate(
+  host_->service().allocation_service().allocate(
       session_.id, std::move(type), allocation_timeout_,
       allocation_callback(/*id=*/{}, std::move(response), std::move(exception)));
 }
 
 void client_session_servant::releaseObjectAsync(Ice::Identity id, done response, exception_callback exception,
                                                 const Ice::Current&) {
-  host_->service().allocation_manager().release(
+  host_->service().allocation_service().release(
       session_.id, id,
       [self = shared_from_this(), id, response = std::move(response),
        exception = std::move(exception)](const result<void>& outcome) {

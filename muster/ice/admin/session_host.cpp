@@ -156,7 +156,7 @@ void session_host::begin(session_state& state, const open_done& on_opened, const
     on_allocations_changed = [routed] { routed->update_filters(/*done=*/{}); };
   }
   if (is_client) {
-    service_.allocation_manager().handle_created(state.id, request.user, std::move(on_allocations_changed));
+    service_.allocation_service().handle_created(state.id, request.user, std::move(on_allocations_changed));
   }
   const auto proxy = add_objects({state.id, request.user, request.owner.address()}, request, state.objects);
   if (request.owner.connection) watch_->add_client(request.owner.connection, state.id);
@@ -174,7 +174,7 @@ void session_host::end(session_state& state) {
   if (request.owner.connection) watch_->remove(request.owner.connection, state.id);
   state.objects.remove_all();
   service_.observers().remove(state.id);
-  service_.allocation_manager().handle_ended(state.id);
+  service_.allocation_service().handle_ended(state.id);
   if (state.objects.routed) state.objects.routed->handle_ended();
   trace("session_ended", request.kind, request.user);
 }
