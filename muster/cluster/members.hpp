@@ -56,7 +56,8 @@ struct member_event {
 /// Another message follows each change.
 struct member_news {
   static constexpr std::string_view message_name = "muster.cluster.member_news";
-  static constexpr bool skips_dead_letter = true;  ///< no dead letter if the subscriber has just stopped
+  static constexpr bool skips_dead_letter = true;             ///< no dead letter if the subscriber has just stopped
+  static constexpr bool dies_with_actor = skips_dead_letter;  ///< alias
 
   std::shared_ptr<const member_snapshot> now;  ///< the snapshot after `events`
   std::vector<member_event> events;  ///< since the previous message; empty if only `phase`, `self` or `serves` changed

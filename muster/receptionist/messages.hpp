@@ -86,6 +86,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
  public:
   /// The receptionist may handle this request on the sender's thread, inside `tell`.
   static constexpr bool may_run_inline = true;
+  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
 
   template <typename T>
   register_(const service_key<T>& requested_key, std::type_identity_t<actor_ref<T>> service,
@@ -109,6 +110,7 @@ class register_ {  // NOLINT(readability-identifier-naming): `register` is a key
 class deregister {
  public:
   static constexpr bool may_run_inline = true;
+  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
 
   deregister(const any_key& requested_key, any_ref service, actor_ref<deregistered> answer_to = {})
       : key{requested_key}, ref{std::move(service)}, reply_to{std::move(answer_to)} {}
@@ -123,6 +125,7 @@ class deregister {
 class find {
  public:
   static constexpr bool may_run_inline = true;
+  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
 
   template <typename T>
   find(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> answer_to)
@@ -145,6 +148,7 @@ class find {
 class subscribe {
  public:
   static constexpr bool may_run_inline = true;
+  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
 
   template <typename T>
   subscribe(const service_key<T>& requested_key, std::type_identity_t<actor_ref<listing<T>>> listener)
@@ -161,6 +165,7 @@ class subscribe {
 class unsubscribe {
  public:
   static constexpr bool may_run_inline = true;
+  static constexpr bool teller_may_handle = may_run_inline;  ///< alias
 
   unsubscribe(const any_key& requested_key, any_ref listener) : key{requested_key}, subscriber{std::move(listener)} {}
 
