@@ -140,6 +140,7 @@ FNR == 1 {
 exemption != "" && exemption_line < FNR - 1 { exemption = "" }
 
 /(^|[^A-Za-z0-9_])(TODO|FIXME|XXX)([^A-Za-z0-9_]|$)/ { report(FNR, "do not mark unfinished work in the code: finish it, or file an issue.") }
+/\/\/(.* )?([Ww]hoever|[Ss]omebody|[Nn]obody)([ .,;:]|$)/ { report(FNR, "name the subject, such as the caller or the slave, instead of whoever, somebody or nobody.") }
 /GTEST_SKIP|DISABLED_/ { report(FNR, "do not skip or disable a test.") }
 
 {
