@@ -10,7 +10,7 @@ namespace {
 
 /// The table of node A, in a cluster with one other member, B. The table has just asked B for the actor.
 ///
-/// The table also watches `node_actor`, which runs on every member. B ends this watch at once in two cases:
+/// The table also watches `node_actor_`, which runs on every member. B ends this watch at once in two cases:
 /// - B is an older build without path routers. Then it never answers the question.
 /// - B refuses the watch because it has reached its limit on watches. Then it still answers.
 class routees_of_one_peer : public ::testing::Test {
@@ -23,30 +23,30 @@ class routees_of_one_peer : public ::testing::Test {
     return snapshot;
   }
 
-  const actor_node peer{"B", node_incarnation{2}};
-  const actor_address worker{peer, "/user/worker", actor_incarnation{7}};
-  routee_table table{worker.path, /*role=*/"", members_of({"A", node_incarnation{1}}, peer)};
-  const actor_address node_actor{table.poll_effects().watches.at(0).target};
+  const actor_node peer_{"B", node_incarnation{2}};
+  const actor_address worker_{peer_, "/user/worker", actor_incarnation{7}};
+  routee_table table_{worker_.path, /*role=*/"", members_of({"A", node_incarnation{1}}, peer_)};
+  const actor_address node_actor_{table_.poll_effects().watches.at(0).target};
 };
 
 TEST_F(routees_of_one_peer, omit_an_older_build_which_ends_the_watch_and_never_answers) {
-  table.handle_watch_ended(node_actor);
-  table.handle_retry();
-  EXPECT_TRUE(table.routees().empty());
-  EXPECT_TRUE(table.is_settled());
-  EXPECT_TRUE(table.poll_effects().questions.empty());
+  table_.handle_watch_ended(node_actor_);
+  table_.handle_retry();
+  EXPECT_TRUE(table_.routees().empty());
+  EXPECT_TRUE(table_.is_settled());
+  EXPECT_TRUE(table_.poll_effects().questions.empty());
 }
 
 TEST_F(routees_of_one_peer, include_a_peer_that_refuses_the_watch_and_then_answers) {
-  table.handle_watch_ended(node_actor);
-  table.handle_answer(worker);
-  EXPECT_EQ(table.routees(), std::vector{worker});
+  table_.handle_watch_ended(node_actor_);
+  table_.handle_answer(worker_);
+  EXPECT_EQ(table_.routees(), std::vector{worker_});
 }
 
 TEST_F(routees_of_one_peer, include_a_peer_that_answers_and_then_refuses_the_watch) {
-  table.handle_answer(worker);
-  table.handle_watch_ended(node_actor);
-  EXPECT_EQ(table.routees(), std::vector{worker});
+  table_.handle_answer(worker_);
+  table_.handle_watch_ended(node_actor_);
+  EXPECT_EQ(table_.routees(), std::vector{worker_});
 }
 
 }  // namespace
