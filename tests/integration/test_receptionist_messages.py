@@ -6,6 +6,7 @@ import signal
 import unittest
 
 from support.conversations import KEY, Sender, wait_all_arrived
+from support.grid import wait_until
 from support.receptionists import QUICK, Cluster, wait_same_listing, wait_all_reachable
 
 # A message arrives within milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
@@ -60,6 +61,7 @@ class TenNodesTest(unittest.TestCase):
         for sender in (first, second):
             sender.stop()
         wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
+        wait_until(lambda: not first.unanswered and not second.unanswered, "all answers have arrived", ARRIVES_WITHIN_S)
         for sender in self.senders:
             self.assertEqual(sender.node.events("dead_letter"), [])
 

@@ -6,6 +6,9 @@ import threading
 from support.grid import wait_until
 
 KEY = "work"
+# A busy sender pauses while this many of its `send` commands lack answers. At a fixed rate, a slow machine would build
+# up a backlog that outlasts `cluster.drain-timeout`, and then a leaving node is allowed to miss messages.
+UNANSWERED_SENDS_MAX = 4
 
 
 class Sender:
@@ -21,6 +24,7 @@ class Sender:
         self.is_busy = threading.Event()
         self.is_stopped = threading.Event()
         self.texts = {}  # the text of each `send` command, by its line number in the node's standard input
+        self.unanswered = {}  # the number of missing answers for each text; None until the node has run the command
         node.on_event = self._on_event
         node.tell(f"register {KEY} of-{node.name}", f"subscribe {KEY}")
         self.thread = threading.Thread(target=self._keep_sending, daemon=True)
@@ -30,6 +34,16 @@ class Sender:
         # The field "answers" names the command to which the event replies.
         if event["event"] == "listing" and event["answers"] == "subscribe" and event["refs"]:
             self.send_to_all()
+        elif event["event"] == "sent":
+            self._set_unanswered(self.texts[event["line"]], event["count"])
+        elif event["event"] == "echoed":
+            self._set_unanswered(event["text"], self.unanswered[event["text"]] - 1)
+
+    def _set_unanswered(self, text, count):
+        if count:
+            self.unanswered[text] = count
+        else:
+            del self.unanswered[text]
 
     def send_to_all(self):
         with self.lock:
@@ -37,12 +51,14 @@ class Sender:
                 return
             line = self.node.lines_sent + 1
             self.texts[line] = f"{self.node.name}-{id(self)}-{line}"
+            self.unanswered[self.texts[line]] = None
             self.node.tell(f"send {KEY} {self.texts[line]}")
 
     def _keep_sending(self):
         while not self.is_stopped.is_set():
             if self.is_busy.wait(0.1):
-                self.send_to_all()
+                if len(self.unanswered) < UNANSWERED_SENDS_MAX:
+                    self.send_to_all()
                 self.is_stopped.wait(0.005)  # limits the message rate
 
     def stop(self):
