@@ -311,8 +311,8 @@ void node_core::add_if_member(std::string_view name, instant now) {
   handle_member_up(member, now);
   if (participant_->state_of(name, member->incarnation) == membership::member_state::unreachable) {
     set_reachable(*peers_.find(name), /*is_reachable=*/false, now);
-    mark_silenced(peers_.find(name)->node);
   }
+  if (participant_->is_silenced(name, member->incarnation)) mark_silenced(peers_.find(name)->node);
 }
 
 // --- rejoining and ending ---
@@ -343,11 +343,13 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   out_.news.new_identity = self_;
   actors_.handle_new_incarnation(self_);
   // The peers are probably still members. Keep them for a while, so that the restarted membership protocol can find
-  // them again.
+  // them again. A peer that it does not find is silenced without votes. With `keep_majority` that must wait until the
+  // votes of this node's old incarnation have expired, because the peer may still serve on them.
+  const duration reunion_timeout = std::max(
+      options_.reunion_timeout, options_.membership.keep_majority ? options_.membership.majority_delay : duration{});
   peers_.for_each([&](const known_node& peer) {
     const bool is_reachable = peers_.is_reachable(peer.node.name);
-    peers_.set_stale(peer.node.name,
-                     now + (is_reachable ? options_.reunion_timeout : options_.membership.removal_timeout));
+    peers_.set_stale(peer.node.name, now + (is_reachable ? reunion_timeout : options_.membership.removal_timeout));
   });
   set_phase(drain_ ? phase::leaving : phase::joining);
   out_.log.push_back(event{severity::warning, "came_back_as_new_member"}

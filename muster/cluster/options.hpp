@@ -58,7 +58,8 @@ struct options {
   duration drain_quiet{std::chrono::milliseconds{200}};
   duration drain_timeout{std::chrono::seconds{2}};
   /// After this node rejoins with a new incarnation, it keeps the members that it knew. Each of them becomes
-  /// unreachable unless the restarted membership protocol reports it as up within this time.
+  /// unreachable unless the restarted membership protocol reports it as up within this time. With
+  /// `membership.keep_majority`, the time is at least `membership.majority_delay`.
   duration reunion_timeout{std::chrono::seconds{3}};
 
   /// Saves memory in a simulation: its nodes share their records of peers through this pool. If null, every node

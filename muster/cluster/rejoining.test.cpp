@@ -215,6 +215,85 @@ TEST(node, that_rejoined_accepts_a_lower_incarnation_of_a_peer_even_while_it_is_
       minutes{1}));
 }
 
+/// A node that is cut off then serves for 15 s, which is much longer than `reunion_timeout`.
+void keep_majority_with_long_lease(test_cluster& cluster) {
+  cluster.settings.membership.keep_majority = true;
+  cluster.settings.membership.majority_delay = seconds{30};
+  cluster.settings.membership.removal_timeout = seconds{60};
+}
+
+/// Whether node `name` lets its actors take over the work of node `other`, although that node still serves.
+bool takes_over_too_early(test_cluster& cluster, const std::string& name, const std::string& other) {
+  const auto other_members = cluster.at(other).handle->members();
+  return cluster.at(name).handle->members()->serves && other_members->serves && other_members->phase != phase::ended &&
+         cluster.view_of(name).unreachable.contains(other_members->self);
+}
+
+/// Cuts off the live incarnation of C about `time` before A accepts it, and runs until A has done so. Returns that
+/// incarnation.
+actor_node cut_off_lower_incarnation(test_cluster& cluster, duration time) {
+  keep_majority_with_long_lease(cluster);
+  actor_node alive = rejoin_knowing_a_dead_later_incarnation(cluster).first;
+  cluster.network.heal_all();
+  cluster.run(cluster.settings.membership.majority_delay + cluster.settings.membership.removal_timeout - time);
+  cluster.split({"C"});
+  const auto& last_event = cluster.at("A").last_event;
+  EXPECT_TRUE(cluster.run_until([&] { return last_event.contains(alive); }, time + seconds{1}));
+  cluster.run(milliseconds{10});
+  EXPECT_EQ(last_event.at(alive), member_event_kind::unreachable);
+  return alive;
+}
+
+TEST(node, that_rejoined_does_not_take_over_from_a_lower_incarnation_that_still_serves) {
+  test_cluster cluster;
+  const actor_node alive = cut_off_lower_incarnation(cluster, seconds{8});
+  ASSERT_TRUE(cluster.at("C").handle->members()->serves);
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.view_of("A").unreachable.contains(alive); }, minutes{1}));
+  EXPECT_FALSE(takes_over_too_early(cluster, "A", "C"));
+}
+
+TEST(node, that_rejoined_takes_over_at_once_from_a_lower_incarnation_that_has_stopped_serving) {
+  test_cluster cluster;
+  const actor_node alive = cut_off_lower_incarnation(cluster, seconds{50});
+  EXPECT_TRUE(cluster.at("A").handle->members()->serves);
+  EXPECT_TRUE(cluster.view_of("A").unreachable.contains(alive));
+}
+
+TEST(node, that_rejoined_does_not_take_over_from_a_peer_that_serves_on_its_earlier_vote) {
+  test_cluster cluster;
+  keep_majority_with_long_lease(cluster);
+  cluster.start_all(2);
+  cluster.run(seconds{40});
+  // Only A learns of C, and votes for it. Then A loses C and rejoins through B.
+  cluster.network.cut("at-A", "at-B");
+  cluster.network.cut("at-B", "at-C");
+  const actor_node peer = cluster.start("C", {"A"}).handle->self();
+  cluster.run(seconds{1});
+  ASSERT_TRUE(cluster.at("C").handle->members()->serves);
+  cluster.network.cut("at-A", "at-C");
+  cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
+  ASSERT_TRUE(cluster.run_until([&] { return cluster.at("A").last_phase == phase::joining; }, seconds{1}));
+  cluster.network.heal("at-A", "at-B");
+  EXPECT_FALSE(cluster.run_until([&] { return takes_over_too_early(cluster, "A", "C"); }, seconds{40}));
+  EXPECT_TRUE(cluster.at("A").handle->members()->serves);
+  EXPECT_TRUE(cluster.view_of("A").unreachable.contains(peer)) << "A takes over in the end";
+}
+
+TEST(node, that_rejoins_during_a_partition_does_not_take_over_from_a_peer_that_still_serves) {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    test_cluster cluster{seed};
+    keep_majority_with_long_lease(cluster);
+    cluster.start_all(5);
+    cluster.run(seconds{40});
+    cluster.split({"E"});
+    cluster.network.link_faults.lost_percent = 30;
+    cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
+    EXPECT_FALSE(cluster.run_until([&] { return takes_over_too_early(cluster, "A", "E"); }, seconds{30}))
+        << "seed " << seed;
+    EXPECT_GE(cluster.inspect("A", [](const node_core& core) { return core.counters().rejoins; }), 1U);
+  }
+}
+
 // Sequence numbers start again with a node's new incarnation. If a message went out under the new incarnation with an
 // old sequence number, a later message with that number would be dropped as a duplicate.
 TEST(node, that_sends_while_rejoining_loses_no_later_message) {

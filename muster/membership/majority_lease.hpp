@@ -46,6 +46,8 @@ class majority_lease {
   /// member has really stopped, a later probe is refused too.
   void set_stopped(slot index, instant now);
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
+  /// Whether `update` has reported this member as silenced, and that still holds.
+  [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
   /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.

@@ -60,6 +60,11 @@ std::optional<member_state> participant::state_of(std::string_view name, incarna
   return protocol_->table().at(index).state == claim_state::unreachable ? member_state::unreachable : member_state::up;
 }
 
+bool participant::is_silenced(std::string_view name, incarnation number) const {
+  const auto index = protocol_->table().find(name, number);
+  return index != member_table::none && protocol_->is_silenced(index);
+}
+
 bool participant::is_removed(std::string_view name, incarnation number) const {
   return protocol_->departed_members().find(name, number) != nullptr;
 }

@@ -77,6 +77,8 @@ class participant {
   [[nodiscard]] member_ptr find_at(std::string_view address) const;
   /// The state of exactly this incarnation. Empty if it is not a member.
   [[nodiscard]] std::optional<member_state> state_of(std::string_view name, incarnation number) const;
+  /// Whether this incarnation is a member whose work may be taken over; see `ready::silenced`.
+  [[nodiscard]] bool is_silenced(std::string_view name, incarnation number) const;
   /// Whether this incarnation has left or was removed within `options::removed_horizon`.
   [[nodiscard]] bool is_removed(std::string_view name, incarnation number) const;
   [[nodiscard]] membership::status status() const;

@@ -50,6 +50,10 @@ class participant::protocol {
   [[nodiscard]] instant supported_until(std::size_t count) const {
     return majority_lease_ && count != 0 ? majority_lease_->supported_until(count) : instant_never;
   }
+  [[nodiscard]] bool is_silenced(member_table::slot index) const {
+    return table_.at(index).state == claim_state::unreachable &&
+           (!majority_lease_ || majority_lease_->is_silenced(index));
+  }
 
   [[nodiscard]] const member_ptr& self() const noexcept { return self_; }
   [[nodiscard]] const member_table& table() const noexcept { return table_; }
