@@ -3,7 +3,9 @@
 #include <algorithm>
 #include <optional>
 #include <set>
+#include <string>
 #include <utility>
+#include <vector>
 
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/instant.hpp"
@@ -25,21 +27,36 @@ class drain_period {
   [[nodiscard]] bool has_requested_confirmations() const noexcept { return unconfirmed_.has_value(); }
   void await_confirmations(std::set<actor_node> peers) { unconfirmed_ = std::move(peers); }
   void handle_confirmed(const actor_node& peer, instant now) {
-    if (stop_waiting_for(peer)) handle_message(now);
+    if (stop_waiting_for(peer)) restart_silence(now);
   }
   /// Returns whether the peer's confirmation was outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
-  void handle_message(instant now) { quiet_at_ = std::min(timeout_at_, now + quiet_); }
+  void handle_sent(instant now) { restart_silence(now); }
+  void handle_received(instant now) {
+    restart_silence(now);
+    has_late_message_ = now + quiet_ > timeout_at_;
+  }
 
   [[nodiscard]] bool is_over(instant now) const noexcept { return now >= deadline(); }
-  [[nodiscard]] instant deadline() const noexcept {
-    return unconfirmed_ && !unconfirmed_->empty() ? timeout_at_ : quiet_at_;
+  [[nodiscard]] instant deadline() const noexcept { return awaits_confirmation() ? timeout_at_ : quiet_at_; }
+  /// Whether the timeout ends the period while peers may still send messages.
+  [[nodiscard]] bool is_cut_short() const noexcept { return awaits_confirmation() || has_late_message_; }
+  /// The names of the peers whose confirmation is missing.
+  [[nodiscard]] std::vector<std::string> awaited_names() const {
+    std::vector<std::string> names;
+    if (!unconfirmed_) return names;
+    for (const actor_node& peer : *unconfirmed_) names.push_back(peer.name);
+    return names;
   }
 
  private:
+  [[nodiscard]] bool awaits_confirmation() const noexcept { return unconfirmed_ && !unconfirmed_->empty(); }
+  void restart_silence(instant now) { quiet_at_ = std::min(timeout_at_, now + quiet_); }
+
   duration quiet_;
   instant timeout_at_;
   instant quiet_at_;
+  bool has_late_message_{false};  // a message has arrived within `quiet_` of the timeout
   std::optional<std::set<actor_node>> unconfirmed_;
 };
 

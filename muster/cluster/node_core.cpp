@@ -146,7 +146,7 @@ void node_core::handle_gossip(const frame_view& frame, instant now) {
 void node_core::handle_actors(const frame_view& frame, instant now) {
   const known_node* const sender = sender_of(frame, now);
   if (sender == nullptr) return;
-  if (drain_) drain_->handle_message(now);
+  if (drain_) drain_->handle_received(now);
   if (const auto handled = actors_.handle_payload(sender->node, frame.payload, now); !handled) {
     ++counters_.malformed;
     log_offence("malformed_actor_message", sender->node.name, handled.error().message);

@@ -172,6 +172,7 @@ class node_core {
   // Output.
   /// Once all registrations are withdrawn, asks the peers to confirm the withdrawal.
   void ask_peers_to_confirm_withdrawals(instant now);
+  void report_drain_over();
   void poll_membership(instant now);
   /// Returns true if this node had to rejoin.
   bool poll_gossip(instant now);

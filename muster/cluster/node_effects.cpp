@@ -19,10 +19,7 @@ ready node_core::poll_ready(instant now) {
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
   introduced_.clear();
-  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now)) {
-    is_drain_over_reported_ = true;
-    out_.is_drain_over = true;
-  }
+  if (drain_ && !is_drain_over_reported_ && drain_->is_over(now)) report_drain_over();
   out_.members_changed = std::exchange(members_changed_, false);
   return std::exchange(out_, {});
 }
@@ -41,6 +38,17 @@ void node_core::ask_peers_to_confirm_withdrawals(instant now) {
     asked_peers.insert(peer.node);
   });
   drain_->await_confirmations(std::move(asked_peers));
+}
+
+void node_core::report_drain_over() {
+  is_drain_over_reported_ = true;
+  out_.is_drain_over = true;
+  if (!drain_->is_cut_short()) return;
+  out_.log.push_back(
+      event{severity::warning, "drain_timed_out"}
+          .with("node", self_.name)
+          .with("awaited", fmt::to_string(fmt::join(drain_->awaited_names(), ", ")))
+          .with("what", "messages for this node may be lost; to wait longer, raise cluster.drain-timeout"));
 }
 
 shared_frame node_core::make_frame(channel layer, byte_view payload) const {
@@ -149,7 +157,7 @@ void node_core::poll_actors(instant now) {
     if (const known_node* const to = peers_.find(payload.to)) {
       if (payload.recipient) {
         last_sent_ = now;
-        if (drain_) drain_->handle_message(now);
+        if (drain_) drain_->handle_sent(now);
       }
       send_to_member(*to, channel::actors, make_frame(channel::actors, payload.payload), std::move(payload.recipient));
     }

@@ -1,4 +1,5 @@
 #include <string>
+#include <vector>
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/receptionist/test_receptionists.hpp"
@@ -14,6 +15,11 @@ class leaving : public ::testing::Test {
     nodes_.start_all(count);
     for (std::size_t i = 0; i < count; ++i) nodes_.add(test_cluster::name_of(i), "host");
     ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(count); }, seconds{1}));
+  }
+  void leave_and_wait(const std::string& node) {
+    nodes_.cluster.leave(node);
+    ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.cluster.at(node).last_phase == cluster::phase::ended; },
+                                         seconds{5}));
   }
   /// Registers a new actor under `texts_key`. Returns the reason for the refusal, or an empty string on success.
   std::string refusal_of_registration(const std::string& node) {
@@ -74,6 +80,51 @@ TEST_F(leaving, loses_no_message_of_a_sender_that_still_lists_an_actor_of_the_le
   EXPECT_EQ(worker.messages().size(), 1U);
 }
 
+TEST_F(leaving, warns_that_messages_may_be_lost_if_a_peer_does_not_confirm_in_time) {
+  start_nodes();
+  nodes_.cluster.network.stall(test_cluster::address_of("A"), milliseconds{2100});
+  leave_and_wait("C");
+  EXPECT_EQ(nodes_.cluster.at("C").log.values("drain_timed_out", "awaited"), std::vector<std::string>{"A"});
+}
+
+TEST_F(leaving, warns_that_messages_may_be_lost_if_they_keep_arriving) {
+  nodes_.start_all(3);
+  nodes_.add("C", "worker");
+  ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(1); }, seconds{1}));
+  const auto worker = nodes_.at("A").lookup(texts_key).refs[0];
+  nodes_.cluster.leave("C");
+  for (int i = 0; i < 30; ++i) {
+    worker.tell({"more"});
+    nodes_.cluster.run(milliseconds{100});
+  }
+  EXPECT_EQ(nodes_.cluster.at("C").log.values("drain_timed_out", "awaited"), std::vector<std::string>{""});
+}
+
+TEST_F(leaving, does_not_warn_if_only_the_leaving_node_keeps_sending) {
+  start_nodes();
+  const auto peer = nodes_.at("C").lookup(texts_key).refs[0];
+  ASSERT_EQ(peer.address().node.name, "A");
+  nodes_.cluster.leave("C");
+  for (int i = 0; i < 30; ++i) {
+    peer.tell({"more"});
+    nodes_.cluster.run(milliseconds{100});
+  }
+  EXPECT_EQ(nodes_.cluster.at("C").last_phase, cluster::phase::ended);
+  EXPECT_TRUE(nodes_.cluster.at("C").log.values("drain_timed_out", "awaited").empty());
+}
+
+TEST_F(leaving, does_not_warn_if_the_drain_ends_in_time_or_is_switched_off) {
+  start_nodes();
+  nodes_.cluster.settings.drain_timeout = {};
+  nodes_.start("D", {"A"});
+  nodes_.add("D", "host");
+  ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(4); }, seconds{5}));
+  for (const std::string name : {"C", "D"}) {
+    leave_and_wait(name);
+    EXPECT_TRUE(nodes_.cluster.at(name).log.values("drain_timed_out", "awaited").empty()) << name;
+  }
+}
+
 TEST_F(leaving, does_not_wait_for_a_peer_that_is_killed_before_it_confirms_the_leave) {
   start_nodes();
   nodes_.cluster.leave("C");
@@ -100,9 +151,7 @@ TEST_F(leaving, delivers_the_last_message_of_a_node_without_registrations) {
 TEST_F(leaving, keeps_local_actors_listed_and_refuses_new_registrations_with_a_reason) {
   start_nodes();
   (void)nodes_.take_listings("C");
-  nodes_.cluster.leave("C");
-  ASSERT_TRUE(
-      nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
+  leave_and_wait("C");
   nodes_.cluster.run(milliseconds{10});
   EXPECT_EQ(nodes_.refs("C"), paths{"/user/host"});
   const auto listings = nodes_.take_listings("C");
@@ -114,9 +163,7 @@ TEST_F(leaving, keeps_local_actors_listed_and_refuses_new_registrations_with_a_r
 
 TEST_F(leaving, allows_joining_again) {
   start_nodes();
-  nodes_.cluster.leave("C");
-  ASSERT_TRUE(
-      nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
+  leave_and_wait("C");
   nodes_.cluster.system("C").stop(nodes_.cluster.system("C").find("/user/host"));
   const auto& later = nodes_.actor("C", "later");
   nodes_.cluster.run(milliseconds{10});
@@ -161,9 +208,7 @@ TEST_F(leaving, and_joining_again_sends_the_registrations_even_if_no_listing_cha
   nodes_.start_all(2);
   nodes_.add("B", "host");
   ASSERT_TRUE(nodes_.cluster.run_until([&] { return nodes_.all_nodes_list(1); }, seconds{1}));
-  nodes_.cluster.leave("B");
-  ASSERT_TRUE(
-      nodes_.cluster.run_until([&] { return nodes_.cluster.at("B").last_phase == cluster::phase::ended; }, seconds{5}));
+  leave_and_wait("B");
   nodes_.cluster.run(seconds{1});
   ASSERT_EQ(nodes_.refs("A"), paths{});
   nodes_.cluster.join_again("B", {"A"});
@@ -172,9 +217,7 @@ TEST_F(leaving, and_joining_again_sends_the_registrations_even_if_no_listing_cha
 
 TEST_F(leaving, does_not_lose_registrations_if_the_new_node_runs_before_join_returns) {
   start_nodes();
-  nodes_.cluster.leave("C");
-  ASSERT_TRUE(
-      nodes_.cluster.run_until([&] { return nodes_.cluster.at("C").last_phase == cluster::phase::ended; }, seconds{5}));
+  leave_and_wait("C");
   nodes_.cluster.run(milliseconds{100});
   // `join` spawns the new node actor, replaces the actor system's `remote_route`, and then updates the node's handle.
   // The test gives the old route a deleter that runs the actors. So they run before the handle is updated.

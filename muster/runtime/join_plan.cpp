@@ -93,6 +93,7 @@ void read_settings(property_reader& reader, options& node, ice::cluster_transpor
   reader.time("join-retry-min", membership.join_retry_min);
   reader.time("join-retry-max", membership.join_retry_max);
   reader.time("leave-timeout", membership.leave_timeout);
+  reader.time("drain-quiet", node.drain_quiet, /*minimum=*/duration{0});
   reader.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
   reader.flag("keep-majority", membership.keep_majority);
   reader.time("majority-delay", membership.majority_delay);

@@ -9,10 +9,17 @@ from support.conversations import KEY, Sender, wait_all_arrived
 from support.grid import wait_until
 from support.receptionists import QUICK, Cluster, wait_same_listing, wait_all_reachable
 
+IS_SANITIZED = bool(os.environ.get("MUSTER_SANITIZED"))
 # A message arrives within milliseconds on an idle machine. Sanitizers and a busy machine slow everything down.
-ARRIVES_WITHIN_S = 60 if os.environ.get("MUSTER_SANITIZED") else 10
+ARRIVES_WITHIN_S = 60 if IS_SANITIZED else 10
+# Under load, a sanitizer build may need longer than the default `drain-quiet` between finding an actor and using it.
+DRAIN_UNDER_LOAD = {"cluster.drain-quiet": "1s", "cluster.drain-timeout": "8s"} if IS_SANITIZED else {}
 NEWCOMER_COUNT = 5
 VISITOR_COUNT = 10
+
+
+def wait_received(receiver, sender):
+    receiver.wait_event("received", lambda event: event["from"] == sender.name, timeout_s=ARRIVES_WITHIN_S)
 
 
 class TenNodesTest(unittest.TestCase):
@@ -39,15 +46,15 @@ class TenNodesTest(unittest.TestCase):
         for join in range(NEWCOMER_COUNT):
             newcomer = self.start(f"newcomer-{join}")
             self.wait_all_listed(*nodes, newcomer.node)
+            for node in [*nodes, newcomer.node]:
+                wait_received(newcomer.node, node)
+                wait_received(node, newcomer.node)
             wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
-            sources = {event["from"] for event in newcomer.node.events("received")}
-            self.assertEqual(sources, {node.name for node in [*nodes, newcomer.node]})
-            for node in nodes:
-                self.assertIn(newcomer.node.name, {event["from"] for event in node.events("received")})
             newcomer.stop()
             self.assertEqual(newcomer.node.quit(), 0)
 
     def test_no_message_is_lost_when_nodes_leave_one_after_another_under_load(self):
+        self.cluster.properties.update(DRAIN_UNDER_LOAD)
         first, second, *others = [self.start(name) for name in "ABCDEFGHIJ"]
         self.wait_all_listed(*(sender.node for sender in self.senders))
         for sender in (first, second):
