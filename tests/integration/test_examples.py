@@ -8,7 +8,7 @@ import unittest
 
 from support.grid import wait_until
 from support.program import Program
-from support.receptionists import Cluster
+from support.receptionists import QUICK, Cluster
 
 PROGRAMS = os.environ["MUSTER_CLIENTS"]
 
@@ -157,7 +157,7 @@ class OperatorTest(ExampleTest):
 
     def test_a_console_shows_the_services_of_programs_and_when_they_end(self):
         anna = self.start("hello", "offer", name="anna")
-        cluster = self.enterContext(Cluster(properties={"cluster.name": "examples"}))
+        cluster = self.enterContext(Cluster(properties={**dict.fromkeys(QUICK), "cluster.name": "examples"}))
         console = cluster.add("console").start(seeds=[anna.address])
         console.subscribe("hello")
         listing = console.wait_listing("hello", ["anna/user/greeter"])

@@ -89,6 +89,7 @@ class SessionTest(NodeTest):
         self.start_grid(has_slave=True)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
+        self.wait_registered("a")
         self.node.suspend()
         with self.assert_duration(at_least_s=1):
             wait_until(lambda: self.locator(self.master).findAdapterById("a.Hello") is None, "the session has ended")

@@ -79,7 +79,8 @@ class KillTest(unittest.TestCase):
 
 class ThreeNodesTest(unittest.TestCase):
     def setUp(self):
-        self.cluster = self.enterContext(Cluster())
+        # No node fails in these tests. With the short timings of `QUICK`, a busy node could seem unreachable.
+        self.cluster = self.enterContext(Cluster(properties=dict.fromkeys(QUICK)))
         self.a, self.b, self.c = self.nodes = self.cluster.start("A", "B", "C")
 
     def test_all_nodes_see_a_registration_and_a_deregistration(self):

@@ -81,7 +81,7 @@ class PartitionTest(NetworkTest):
         wait_same_listing("work", (a, b, c), ["A/user/of-A", "C/user/meanwhile", "C/user/of-C"])
 
     def test_with_keep_majority_the_minority_exits_and_says_why(self):
-        a, b, c = self.start_three(keep_majority="true", majority_delay="300ms")
+        a, b, c = self.start_three(keep_majority="true", majority_delay="3s")
         self.network.cut("C")
         self.assertEqual(c.wait_end(), 1)
         left_event = c.events("left")[-1]

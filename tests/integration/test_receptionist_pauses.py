@@ -64,6 +64,7 @@ class PausesTest(unittest.TestCase):
         self.short_paused.register("work", "afterwards")
         wait_same_listing("work", self.nodes, [*self.actors, "Short/user/afterwards"])
         for node in self.nodes:
+            node.wait_listing("work", [*self.actors, "Short/user/afterwards"])
             listings = [ref_names(event["refs"]) for event in node.events()[event_counts[node.name]:]
                         if event["event"] == "listing" and event["answers"] == "subscribe"]
             self.assertEqual(listings, [sorted([*self.actors, "Short/user/afterwards"])], node.name)
