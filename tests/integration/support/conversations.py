@@ -20,7 +20,6 @@ class Sender:
 
     def __init__(self, node):
         self.node = node
-        self.lock = threading.Lock()
         self.is_busy = threading.Event()
         self.is_stopped = threading.Event()
         self.texts = {}  # the text of each `send` command, by its line number in the node's standard input
@@ -46,7 +45,7 @@ class Sender:
             del self.unanswered[text]
 
     def send_to_all(self):
-        with self.lock:
+        with self.node.input_lock:
             if self.is_stopped.is_set():
                 return
             line = self.node.lines_sent + 1
@@ -65,7 +64,7 @@ class Sender:
         """Stops sending. Afterwards the test may end the node."""
         self.is_stopped.set()
         self.thread.join()
-        with self.lock:  # waits until `_on_event` has finished a send that is in progress
+        with self.node.input_lock:  # waits until `_on_event` has finished a send that is in progress
             pass
 
     def sent_counts(self):

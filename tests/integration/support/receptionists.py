@@ -43,6 +43,7 @@ class Node:
         self.errors_file = os.path.join(cluster.directory, f"{name}-{self.port}.err")
         self.process = None
         self.lines_sent = 0
+        self.input_lock = threading.RLock()  # while a thread holds it, no other thread changes `lines_sent`
         self.on_event = None  # an optional callback for each new event
         self._events = []
         self._changed = threading.Condition()
@@ -94,9 +95,10 @@ class Node:
             return file.read()
 
     def tell(self, *lines):
-        self.lines_sent += len(lines)
-        self.process.stdin.write("".join(line + "\n" for line in lines).encode())
-        self.process.stdin.flush()
+        with self.input_lock:
+            self.lines_sent += len(lines)
+            self.process.stdin.write("".join(line + "\n" for line in lines).encode())
+            self.process.stdin.flush()
 
     def events(self, kind=None):
         with self._changed:
