@@ -286,11 +286,14 @@ TEST(node, that_rejoins_during_a_partition_does_not_take_over_from_a_peer_that_s
     cluster.start_all(5);
     cluster.run(seconds{40});
     cluster.split({"E"});
-    cluster.network.link_faults.lost_percent = 30;
     cluster.refuse_incarnation(/*target=*/"A", /*sender=*/"B");
-    EXPECT_FALSE(cluster.run_until([&] { return takes_over_too_early(cluster, "A", "E"); }, seconds{30}))
-        << "seed " << seed;
+    for (const unsigned lost_percent : {30U, 0U, 0U}) {
+      cluster.network.link_faults.lost_percent = lost_percent;
+      EXPECT_FALSE(cluster.run_until([&] { return takes_over_too_early(cluster, "A", "E"); }, seconds{30}))
+          << "seed " << seed;
+    }
     EXPECT_GE(cluster.inspect("A", [](const node_core& core) { return core.counters().rejoins; }), 1U);
+    EXPECT_TRUE(cluster.at("A").handle->members()->serves) << "A serves in the end, seed " << seed;
   }
 }
 

@@ -75,7 +75,7 @@ std::string settings_of(const config::property_map& properties) {
   const auto& node = plan->node;
   const auto& timing = node.membership;
   return fmt::format(
-      "{} {} {} | {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {}", plan->transport_options.listen,
+      "{} {} {} | {} {} {} {} {} {} {} {} {} {} {} | {} {} | {} {} | {} {} {} | {}", plan->transport_options.listen,
       node.cluster, node.seeds.size(), timing.probe_interval, timing.probe_timeout, timing.suspicion_time,
       timing.removal_timeout, timing.removed_horizon, timing.heal_interval, timing.join_retry_min,
       timing.join_retry_max, timing.leave_timeout, node.drain_quiet, node.drain_timeout, timing.keep_majority,

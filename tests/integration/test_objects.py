@@ -8,7 +8,7 @@ from support.ice_client import IceGrid, communicator
 from support.objects import TYPE, add, administration, dummy_proxy, duration_s, locate, wait_active_slaves
 from test_locate import Hello
 
-PROBE_TIMEOUT_MS = 4000  # how long `addObject` waits for the new object to report its type
+PROBE_TIMEOUT_MS = 1500  # how long `addObject` waits for the new object to report its type
 
 
 class ObjectsTest(unittest.TestCase):
@@ -38,9 +38,9 @@ class ObjectsTest(unittest.TestCase):
         silent_proxy = self.serve_object(is_active=False)
         pending_calls = [self.admin.addObjectAsync(silent_proxy.ice_identity(Ice.Identity(name=f"silent{number}")))
                          for number in range(50)]
-        add(self.master, "undisturbed")
-        locate(self.master, "undisturbed")
-        self.assertFalse(any(call.done() for call in pending_calls), "the other calls have waited for a timeout")
+        self.assertLess(duration_s(lambda: add(self.master, "undisturbed")), 1)
+        self.assertLess(duration_s(lambda: locate(self.master, "undisturbed")), 1)
+        self.assertFalse(any(call.done() for call in pending_calls))
 
         def wait_all_refused():
             for call in pending_calls:

@@ -50,6 +50,8 @@ class TenNodesTest(unittest.TestCase):
                 wait_received(newcomer.node, node)
                 wait_received(node, newcomer.node)
             wait_all_arrived(self.senders, ARRIVES_WITHIN_S)
+            sources = {event["from"] for event in newcomer.node.events("received")}
+            self.assertEqual(sources, {node.name for node in [*nodes, newcomer.node]})
             newcomer.stop()
             self.assertEqual(newcomer.node.quit(), 0)
 

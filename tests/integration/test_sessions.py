@@ -7,7 +7,7 @@ import unittest
 import Ice
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid, communicator
-from support.objects import TYPE, dummy_proxy, wait_active_slaves
+from support.objects import TYPE, dummy_proxy, duration_s, wait_active_slaves
 
 SESSION_COUNT = 100000
 BATCH_SIZE = 64
@@ -226,12 +226,12 @@ class PasswordTest(unittest.TestCase):
             self.master.start(**{
                 "IceGrid.Registry.AdminPermissionsVerifier": host.proxyToString(verifier),
                 "IceGrid.Registry.PermissionsVerifier": f"{INSTANCE}/NullPermissionsVerifier",
-                "Muster.Registry.VerifierTimeout": "4000",
+                "Muster.Registry.VerifierTimeout": "1500",
             })
             with communicator(self.grid.locator) as client:
                 pending_call = registry_of(client, self.master).createAdminSessionAsync("alice", "any")
-                self.create_session("createSession", "bob", "any")
-                self.assertFalse(pending_call.done(), "the other login has waited for the timeout")
+                self.assertLess(duration_s(lambda: self.create_session("createSession", "bob", "any")), 1)
+                self.assertFalse(pending_call.done())
                 with self.assertRaises(IceGrid.PermissionDeniedException):
                     pending_call.result(10)
 
