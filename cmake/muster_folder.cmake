@@ -31,12 +31,25 @@ function(muster_precompile target)
   endif()
 endfunction()
 
+# muster_link_folders(<target> DEPENDS folder...): links the libraries of these folders, named by their paths below
+# muster/. These lists are the arrows of the design: tools/tidy checks all includes and docs/architecture.md against them.
+function(muster_link_folders target)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" DEPENDS)
+  foreach(folder IN LISTS arg_DEPENDS)
+    get_property(library GLOBAL PROPERTY MUSTER_LIBRARY_OF_${folder})
+    if(NOT library)
+      message(FATAL_ERROR "${target} depends on muster/${folder}, which CMakeLists.txt has not added before it")
+    endif()
+    target_link_libraries(${target} PUBLIC ${library})
+  endforeach()
+endfunction()
+
 # muster_folder(<name> [DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
 #               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [SEQUENTIAL])
 #
 # Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
-# <name>_test from its *.test.cpp. A folder without sources becomes an interface library.
-# - DEPENDS: the folders that this one may include, as in docs/architecture.md. tools/tidy checks the includes.
+# <name>_test from its *.test.cpp.
+# - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
 # - SEQUENTIAL: the code uses no threads, so its tests are not built for ThreadSanitizer.
@@ -52,32 +65,25 @@ function(muster_folder name)
     list(REMOVE_ITEM sources ${tests})
   endif()
 
-  if(sources)
-    set(scope PUBLIC)
-    add_library(${target} STATIC ${sources})
-    target_link_libraries(${target} PRIVATE $<BUILD_INTERFACE:muster_warnings>)
-    if(arg_BUSY)
-      muster_busy(${target})
-    endif()
-    if(arg_PCH)
-      muster_precompile(${target} ${arg_PCH})
-    endif()
-    if(arg_TOGETHER)
-      muster_compile_together(${target} ${arg_ALONE})
-    endif()
-  else()
-    set(scope INTERFACE)
-    add_library(${target} INTERFACE)
-  endif()
+  add_library(${target} STATIC ${sources})
   add_library(muster::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
-  target_include_directories(${target} ${scope}
+  target_include_directories(${target} PUBLIC
       $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
-  target_compile_features(${target} ${scope} cxx_std_20)
-  foreach(folder IN LISTS arg_DEPENDS)
-    target_link_libraries(${target} ${scope} muster_${folder})
-  endforeach()
-  target_link_libraries(${target} ${scope} ${arg_LIBRARIES})
+  target_compile_features(${target} PUBLIC cxx_std_20)
+  muster_link_folders(${target} DEPENDS ${arg_DEPENDS})
+  target_link_libraries(${target} PUBLIC ${arg_LIBRARIES} PRIVATE $<BUILD_INTERFACE:muster_warnings>)
+  if(arg_BUSY)
+    muster_busy(${target})
+  endif()
+  if(arg_PCH)
+    muster_precompile(${target} ${arg_PCH})
+  endif()
+  if(arg_TOGETHER)
+    muster_compile_together(${target} ${arg_ALONE})
+  endif()
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/muster ${CMAKE_CURRENT_SOURCE_DIR})
+  set_property(GLOBAL PROPERTY MUSTER_LIBRARY_OF_${folder} ${target})
   set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES ${target})
 
   if(tests AND MUSTER_TESTS AND NOT (arg_SEQUENTIAL AND MUSTER_SANITIZE MATCHES "thread"))

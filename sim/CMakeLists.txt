@@ -10,8 +10,7 @@ target_link_libraries(muster_sim PRIVATE muster_warnings)
 muster_compile_together(muster_sim replicas/brief.cpp peers/brief.cpp)
 muster_busy(muster_sim)
 target_include_directories(muster_sim PUBLIC ${PROJECT_SOURCE_DIR})
-target_link_libraries(muster_sim PUBLIC muster_catalog muster_replication muster_registry
-    muster_grid_node muster_cluster muster_receptionist muster_placement muster_routing)
+muster_link_folders(muster_sim DEPENDS registry grid_node placement routing)
 
 add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)

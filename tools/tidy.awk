@@ -6,18 +6,6 @@ function add_words(list, set, i, n, part) {
     for (i = 1; i <= n; ++i) set[part[i]] = 1
 }
 
-# Records which folders a folder may include (the arrows of docs/architecture.md). Arrows are transitive: a folder may
-# also include its targets' targets.
-function arrow(folder, targets, i, n, part, target) {
-    arrows[folder, folder] = 1
-    n = split(targets, part, " ")
-    for (i = 1; i <= n; ++i) {
-        arrows[folder, part[i]] = 1
-        for (target in declared_folders) if ((part[i], target) in arrows) arrows[folder, target] = 1
-    }
-    declared_folders[folder] = 1
-}
-
 # The folder of muster/ that contains a path, with its subfolder if any: "ice/base" for muster/ice/base/a.hpp.
 function library_of(path, part, n) {
     n = split(path, part, "/")
@@ -25,47 +13,13 @@ function library_of(path, part, n) {
 }
 
 BEGIN {
-    arrow("base", "")
-    arrow("config", "base")
-    arrow("config/programs", "config")
-    arrow("metrics", "base")
-    arrow("actor", "base")
-    arrow("membership", "base")
-    arrow("gossip", "base")
-    arrow("cluster", "actor membership gossip")
-    arrow("message", "actor cluster")
-    arrow("receptionist", "actor cluster message gossip")
-    arrow("placement", "receptionist")
-    arrow("routing", "receptionist")
-    arrow("descriptor", "base")
-    arrow("descriptor/xml", "descriptor")
-    arrow("catalog", "descriptor")
-    arrow("transfer", "catalog")
-    arrow("replication", "base")
-    arrow("locator", "catalog")
-    arrow("session", "catalog")
-    arrow("node_protocol", "catalog")
-    arrow("deployment", "node_protocol locator")
-    arrow("observation", "deployment")
-    arrow("grid_node", "node_protocol")
-    arrow("registry", "config/programs catalog replication locator session deployment observation metrics")
-    arrow("os/base", "base config actor")
-    arrow("os/store", "os/base replication")
-    arrow("os/http", "os/base")
-    arrow("os/processes", "os/base grid_node")
-    arrow("os/daemon", "os/base config/programs")
-    arrow("os", "os/base") # the public headers in muster/os/ forward to os/base, see docs/reference.md
-    arrow("ice/base", "base config")
-    arrow("ice/cluster", "ice/base cluster message")
-    arrow("ice/locate", "ice/base registry")
-    arrow("ice/admin", "transfer ice/locate")
-    arrow("ice/replicas", "ice/base registry")
-    arrow("ice/nodes", "ice/locate grid_node")
-    # The entry point of the actor library, through which a program joins a cluster.
-    arrow("runtime", "config actor membership gossip cluster message receptionist placement routing ice/cluster os/base")
-    # Folders outside muster/. The simulator may include only code without threads, clocks or I/O. Programs and tests
-    # may include everything.
-    arrow("sim", "registry grid_node cluster receptionist placement routing")
+    # TIDY_ARROWS holds the output of tools/arrows.
+    n = split(ENVIRON["TIDY_ARROWS"], row, "\n")
+    for (i = 1; i <= n; ++i) {
+        for (j = split(row[i], part, " "); j > 1; --j) arrows[part[1], part[j]] = 1
+    }
+    arrows["os", "os/base"] = 1 # the public headers in muster/os/ forward to os/base, see docs/reference.md
+    # Programs and tests may include everything.
     add_words("apps bench fuzz tests examples", program_folders)
 
     # Folders that may use the operating system or Ice's run time.
@@ -78,15 +32,6 @@ BEGIN {
     add_words("os ice apps bench fuzz tests", crypto_folders)
 
     length_max = 600
-    ratchet = ENVIRON["TIDY_RATCHET"]
-    if (ratchet != "") {
-        while ((getline line < ratchet) > 0) {
-            if (line ~ /^[ \t]*(#|$)/) continue
-            split(line, part, " ")
-            allowed_length[part[2]] = part[1] + 0
-        }
-        close(ratchet)
-    }
 }
 
 function report(line, message) {
@@ -98,12 +43,7 @@ function report(line, message) {
 function end_of_file() {
     if (file == "") return
     exemption = ""
-    if (file in allowed_length) {
-        if (line_count > allowed_length[file])
-            report(line_count, "the file has grown beyond the " allowed_length[file] " lines that tools/tidy.ratchet grants it; split it.")
-        else if (line_count < allowed_length[file])
-            report(line_count, "the file has shrunk: lower its number in tools/tidy.ratchet to " line_count (line_count <= length_max ? ", or better remove its entry." : "."))
-    } else if (line_count > length_max) {
+    if (line_count > length_max) {
         report(line_count, "the file has " line_count " lines, but at most " length_max " are allowed; split it by subject.")
     }
     if (is_header && !has_pragma) report(1, "a header must begin with #pragma once.")
@@ -173,7 +113,7 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
     } else if (part[1] == "muster" && n >= 3) {
         target_library = library_of(target)
         if (!(folder in program_folders) && !((library, target_library) in arrows))
-            report(FNR, "the folder " library " may not include muster/" target_library ": docs/architecture.md does not allow this dependency.")
+            report(FNR, "the folder " library " may not include muster/" target_library ": its CMakeLists.txt has no such dependency.")
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
         if (part[1] != folder && !(folder in program_folders) && !(is_test && part[1] == "tests"))
             report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")
@@ -289,9 +229,5 @@ function check_assertion(i, depth, character, pair, text) {
 
 END {
     end_of_file()
-    for (path in allowed_length) if ((getline line < path) < 0) {
-        printf "tools/tidy.ratchet:1: %s is listed and does not exist.\n", path
-        failed = 1
-    }
     exit failed
 }

@@ -1,2 +1,2 @@
-muster_folder(placement TOGETHER BUSY DEPENDS receptionist actor cluster message gossip base)
+muster_folder(placement TOGETHER BUSY DEPENDS receptionist)
 muster_golden(placement_test)

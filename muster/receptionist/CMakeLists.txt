@@ -1,1 +1,1 @@
-muster_folder(receptionist TOGETHER BUSY DEPENDS actor cluster message gossip base)
+muster_folder(receptionist TOGETHER BUSY DEPENDS message)

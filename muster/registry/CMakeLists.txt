@@ -1,1 +1,1 @@
-muster_folder(registry TOGETHER DEPENDS config_programs catalog replication locator session deployment observation metrics PCH <Ice/Ice.h>)
+muster_folder(registry TOGETHER DEPENDS config/programs replication session observation metrics PCH <Ice/Ice.h>)

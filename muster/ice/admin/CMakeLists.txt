@@ -1,4 +1,4 @@
 muster_folder(ice_admin TOGETHER
-    DEPENDS ice_locate transfer
+    DEPENDS ice/locate transfer
     TEST_LIBRARIES muster_os_base
     PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

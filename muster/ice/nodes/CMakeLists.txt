@@ -1,1 +1,1 @@
-muster_folder(ice_nodes TOGETHER DEPENDS ice_locate grid_node PCH <Ice/Ice.h>)
+muster_folder(ice_nodes TOGETHER DEPENDS ice/locate grid_node PCH <Ice/Ice.h>)

@@ -1,3 +1,3 @@
 muster_folder(ice_replicas TOGETHER
-    DEPENDS ice_base registry
+    DEPENDS ice/base registry
     PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

@@ -1,4 +1,4 @@
 muster_folder(os_base TOGETHER
     ALONE strand.test.cpp
-    DEPENDS base config actor
+    DEPENDS config actor
     LIBRARIES Boost::headers Threads::Threads)

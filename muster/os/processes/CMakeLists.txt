@@ -1,1 +1,1 @@
-muster_folder(os_processes TOGETHER DEPENDS os_base grid_node)
+muster_folder(os_processes TOGETHER DEPENDS os/base grid_node)

@@ -1,6 +1,6 @@
 muster_folder(os_store TOGETHER
     ALONE durability.test.cpp lmdb_store.test.cpp
-    DEPENDS os_base replication
+    DEPENDS os/base replication
     LIBRARIES PkgConfig::LMDB
     TEST_LIBRARIES muster_test_support)
 
