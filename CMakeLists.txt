@@ -63,18 +63,21 @@ endif()
 set(folders
     slice muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
-    muster/placement muster/routing muster/os/base)
+    muster/placement muster/routing muster/os)
 if(NOT MUSTER_CORES_ONLY)
   list(APPEND folders muster/ice/base muster/ice/cluster muster/runtime)
 endif()
 if(MUSTER_REGISTRY)
-  list(APPEND folders
-      muster/config/programs muster/metrics
-      muster/descriptor muster/descriptor/xml muster/catalog muster/replication muster/locator muster/session
-      muster/node_protocol muster/deployment muster/observation muster/grid_node muster/registry
-      muster/transfer muster/os/store muster/os/http muster/os/daemon muster/os/processes muster/os)
+  set(grid
+      settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
+      observation node registry transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND folders muster/ice/locate muster/ice/admin muster/ice/replicas muster/ice/nodes muster/ice apps)
+    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes)
+  endif()
+  list(TRANSFORM grid PREPEND muster/grid/)
+  list(APPEND folders ${grid})
+  if(NOT MUSTER_CORES_ONLY)
+    list(APPEND folders apps)
   endif()
 endif()
 if(MUSTER_TESTS)
@@ -90,6 +93,7 @@ endif()
 foreach(folder IN LISTS folders)
   add_subdirectory(${folder})
 endforeach()
+include(released_names)
 
 if(PROJECT_IS_TOP_LEVEL AND MUSTER_REGISTRY AND NOT MUSTER_CORES_ONLY)
   include(installing)

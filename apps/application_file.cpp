@@ -3,9 +3,9 @@
 #include <filesystem>
 #include <system_error>
 
-#include "muster/descriptor/marshal.hpp"
-#include "muster/ice/admin/admin_client.hpp"
-#include "muster/os/base/file.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/os/file.hpp"
 
 namespace muster::apps {
 namespace {

@@ -6,7 +6,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "apps/json_text.hpp"
-#include "muster/os/base/clock.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {

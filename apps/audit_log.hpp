@@ -6,9 +6,9 @@
 #include <utility>
 
 #include "muster/base/event.hpp"
-#include "muster/metrics/registry_metrics.hpp"
-#include "muster/os/store/event_files.hpp"
-#include "muster/registry/audit_trail.hpp"
+#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/store/event_files.hpp"
 
 namespace muster::apps {
 

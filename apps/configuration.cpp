@@ -4,12 +4,12 @@
 #include <map>
 
 #include "apps/subcommands.hpp"
-#include "muster/config/programs/process_properties.hpp"
-#include "muster/config/programs/stock_properties.hpp"
-#include "muster/config/programs/value_reader.hpp"
+#include "muster/grid/daemon/text_file.hpp"
+#include "muster/grid/settings/process_properties.hpp"
+#include "muster/grid/settings/stock_properties.hpp"
+#include "muster/grid/settings/value_reader.hpp"
+#include "muster/grid/store/database_tools.hpp"
 #include "muster/ice/base/properties.hpp"
-#include "muster/os/daemon/text_file.hpp"
-#include "muster/os/store/database_tools.hpp"
 
 namespace muster::apps {
 namespace {

@@ -6,8 +6,8 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/config/programs/common_settings.hpp"
-#include "muster/config/programs/property_sources.hpp"
+#include "muster/grid/settings/common_settings.hpp"
+#include "muster/grid/settings/property_sources.hpp"
 
 namespace muster::apps {
 

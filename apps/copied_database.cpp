@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "muster/replication/durable_meta.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
 
 namespace muster::apps {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "muster/base/result.hpp"
-#include "muster/os/store/lmdb_store.hpp"
+#include "muster/grid/store/lmdb_store.hpp"
 
 namespace muster::apps {
 

@@ -4,11 +4,11 @@
 #include <utility>
 
 #include "apps/subcommands.hpp"
-#include "muster/config/programs/value_reader.hpp"
-#include "muster/os/base/signals.hpp"
-#include "muster/os/daemon/daemon.hpp"
-#include "muster/os/daemon/log.hpp"
-#include "muster/os/daemon/service_notify.hpp"
+#include "muster/grid/daemon/daemon.hpp"
+#include "muster/grid/daemon/log.hpp"
+#include "muster/grid/daemon/service_notify.hpp"
+#include "muster/grid/settings/value_reader.hpp"
+#include "muster/os/signals.hpp"
 
 namespace muster::apps {
 namespace {

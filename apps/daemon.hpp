@@ -13,7 +13,7 @@
 #include "apps/configuration.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
-#include "muster/config/programs/registry_command_line.hpp"
+#include "muster/grid/settings/registry_command_line.hpp"
 
 namespace muster::apps {
 

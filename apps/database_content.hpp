@@ -1,9 +1,9 @@
 #pragma once
 
-#include "muster/catalog/change.hpp"
-#include "muster/catalog/loader.hpp"
-#include "muster/replication/durable_meta.hpp"
-#include "muster/replication/store.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/store.hpp"
 
 namespace muster::apps {
 

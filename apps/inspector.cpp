@@ -2,8 +2,8 @@
 
 #include <utility>
 
-#include "muster/ice/admin/facet_calls.hpp"
-#include "muster/ice/admin/process_facet.hpp"
+#include "muster/grid/ice/admin/facet_calls.hpp"
+#include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::apps {

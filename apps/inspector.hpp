@@ -5,9 +5,9 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid_node/ready.hpp"
-#include "muster/ice/admin/facet_log.hpp"
-#include "muster/os/processes/file_reader.hpp"
+#include "muster/grid/ice/admin/facet_log.hpp"
+#include "muster/grid/node/ready.hpp"
+#include "muster/grid/processes/file_reader.hpp"
 
 namespace muster::apps {
 

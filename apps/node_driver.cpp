@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "muster/config/endpoint_text.hpp"
-#include "muster/os/base/entropy.hpp"
-#include "muster/os/processes/machine.hpp"
+#include "muster/grid/processes/machine.hpp"
+#include "muster/os/entropy.hpp"
 
 namespace muster::apps {
 

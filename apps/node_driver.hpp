@@ -7,13 +7,13 @@
 
 #include "apps/daemon.hpp"
 #include "apps/inspector.hpp"
-#include "muster/config/programs/node_settings.hpp"
-#include "muster/grid_node/node.hpp"
-#include "muster/ice/nodes/replica_connector.hpp"
-#include "muster/ice/nodes/replica_search.hpp"
-#include "muster/ice/nodes/server_calls.hpp"
-#include "muster/os/base/strand.hpp"
-#include "muster/os/processes/server_host.hpp"
+#include "muster/grid/ice/nodes/replica_connector.hpp"
+#include "muster/grid/ice/nodes/replica_search.hpp"
+#include "muster/grid/ice/nodes/server_calls.hpp"
+#include "muster/grid/node/node.hpp"
+#include "muster/grid/processes/server_host.hpp"
+#include "muster/grid/settings/node_settings.hpp"
+#include "muster/os/strand.hpp"
 
 namespace muster::apps {
 

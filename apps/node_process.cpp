@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "apps/application_file.hpp"
-#include "muster/ice/admin/process_facet.hpp"
+#include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/daemon/user_account_file.hpp"
+#include "muster/grid/ice/admin/process_facet.hpp"
+#include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
-#include "muster/ice/locate/communicator.hpp"
-#include "muster/os/daemon/encrypted_key.hpp"
-#include "muster/os/daemon/user_account_file.hpp"
 
 namespace muster::apps {
 namespace {

@@ -8,7 +8,7 @@
 #include "apps/inspector.hpp"
 #include "apps/node_driver.hpp"
 #include "apps/registry_process.hpp"
-#include "muster/config/programs/node_command_line.hpp"
+#include "muster/grid/settings/node_command_line.hpp"
 
 namespace muster::apps {
 

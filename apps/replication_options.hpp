@@ -1,7 +1,7 @@
 #pragma once
 
-#include "muster/config/programs/registry_settings.hpp"
-#include "muster/replication/options.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::apps {
 

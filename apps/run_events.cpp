@@ -11,8 +11,8 @@
 #include "apps/configuration.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/log_line.hpp"
-#include "muster/config/programs/events_command_line.hpp"
-#include "muster/os/base/clock.hpp"
+#include "muster/grid/settings/events_command_line.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {

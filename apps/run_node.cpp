@@ -4,8 +4,8 @@
 
 #include "apps/node_process.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/config/programs/node_command_line.hpp"
-#include "muster/config/programs/property_reference.hpp"
+#include "muster/grid/settings/node_command_line.hpp"
+#include "muster/grid/settings/property_reference.hpp"
 
 namespace muster::apps {
 

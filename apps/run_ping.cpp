@@ -5,9 +5,9 @@
 
 #include "apps/configuration.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/ice/locate/ping.hpp"
-#include "muster/os/base/clock.hpp"
-#include "muster/os/daemon/encrypted_key.hpp"
+#include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/ice/locate/ping.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {

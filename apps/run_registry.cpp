@@ -2,8 +2,8 @@
 
 #include "apps/registry_process.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/config/programs/property_reference.hpp"
-#include "muster/config/programs/registry_command_line.hpp"
+#include "muster/grid/settings/property_reference.hpp"
+#include "muster/grid/settings/registry_command_line.hpp"
 
 namespace muster::apps {
 

@@ -9,7 +9,7 @@
 #include <benchmark/benchmark.h>
 
 #include "muster/actor/actor_system.hpp"
-#include "muster/os/base/actor_pool.hpp"
+#include "muster/os/actor_pool.hpp"
 
 namespace muster::bench {
 namespace {

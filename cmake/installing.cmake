@@ -33,7 +33,7 @@ install(TARGETS ${registry_libraries} muster_spdlog muster_systemd EXPORT muster
 foreach(targets muster-targets muster-registry-targets)
   install(EXPORT ${targets} NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 endforeach()
-install(DIRECTORY muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
+install(DIRECTORY muster/ ${MUSTER_FORWARDING_DIR}/muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
         FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE)
 # For users' tests of their actors.
 install(FILES muster/actor/test_system.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/actor COMPONENT dev)

@@ -48,7 +48,7 @@ endfunction()
 #               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [SEQUENTIAL])
 #
 # Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
-# <name>_test from its *.test.cpp.
+# <name>_test from its *.test.cpp. Programs link by that name, so it stays when the folder moves.
 # - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
@@ -96,17 +96,6 @@ function(muster_folder name)
       muster_compile_together(${name}_test ${arg_ALONE})
     endif()
   endif()
-endfunction()
-
-# muster_subfolders(<name> subfolder...): defines muster_<name> (alias muster::<name>), which links all subfolders. Each
-# subfolder is a library of its own, muster_<name>_<subfolder>.
-function(muster_subfolders name)
-  add_library(muster_${name} INTERFACE)
-  add_library(muster::${name} ALIAS muster_${name})
-  set_target_properties(muster_${name} PROPERTIES EXPORT_NAME ${name})
-  list(TRANSFORM ARGN PREPEND muster_${name}_)
-  target_link_libraries(muster_${name} INTERFACE ${ARGN})
-  set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_${name})
 endfunction()
 
 # muster_golden(<target>): gives a test program the path of tests/golden. Does nothing if tests are not built.

@@ -7,13 +7,13 @@
 #include <vector>
 
 #include "muster/base/invariant.hpp"
-#include "muster/catalog/apply.hpp"
-#include "muster/catalog/apply_application.hpp"
-#include "muster/catalog/loader.hpp"
-#include "muster/catalog/row_cursor.hpp"
-#include "muster/descriptor/marshal.hpp"
-#include "muster/descriptor/plan.hpp"
-#include "muster/descriptor/sample.test.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/apply_application.hpp"
+#include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/catalog/row_cursor.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/descriptor/sample.test.hpp"
 
 namespace {
 

@@ -6,9 +6,9 @@
 #include <string>
 
 #include "muster/base/invariant.hpp"
-#include "muster/descriptor/contents.hpp"
-#include "muster/descriptor/marshal.hpp"
-#include "muster/descriptor/xml/reader.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/descriptor/xml/reader.hpp"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

@@ -7,10 +7,10 @@
 #include <vector>
 
 #include "muster/base/invariant.hpp"
-#include "muster/catalog/apply.hpp"
-#include "muster/catalog/change.hpp"
-#include "muster/catalog/loader.hpp"
-#include "muster/catalog/row_cursor.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/catalog/row_cursor.hpp"
 
 namespace {
 

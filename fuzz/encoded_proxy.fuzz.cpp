@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "muster/base/invariant.hpp"
-#include "muster/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
 
 namespace {
 

@@ -7,8 +7,8 @@
 #include <Ice/Initialize.h>
 
 #include "muster/base/invariant.hpp"
-#include "muster/ice/admin/data_transfer.hpp"
-#include "muster/transfer/text_format.hpp"
+#include "muster/grid/ice/admin/data_transfer.hpp"
+#include "muster/grid/transfer/text_format.hpp"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {

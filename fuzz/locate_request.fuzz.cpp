@@ -6,9 +6,9 @@
 #include <vector>
 
 #include "muster/base/invariant.hpp"
-#include "muster/locator/proxy_transcoding.hpp"
-#include "muster/locator/replies.hpp"
-#include "muster/locator/requests.hpp"
+#include "muster/grid/locator/proxy_transcoding.hpp"
+#include "muster/grid/locator/replies.hpp"
+#include "muster/grid/locator/requests.hpp"
 
 namespace {
 

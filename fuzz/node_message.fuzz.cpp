@@ -4,7 +4,7 @@
 #include <cstdint>
 
 #include "muster/base/invariant.hpp"
-#include "muster/node_protocol/message_codec.hpp"
+#include "muster/grid/node_protocol/message_codec.hpp"
 
 namespace {
 

@@ -9,10 +9,10 @@
 #include <vector>
 
 #include "muster/base/invariant.hpp"
-#include "muster/replication/diverged_tail.hpp"
-#include "muster/replication/durable_meta.hpp"
-#include "muster/replication/framing.hpp"
-#include "muster/replication/message_codec.hpp"
+#include "muster/grid/replication/diverged_tail.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/framing.hpp"
+#include "muster/grid/replication/message_codec.hpp"
 
 namespace {
 

@@ -6,10 +6,18 @@ function add_words(list, set, i, n, part) {
     for (i = 1; i <= n; ++i) set[part[i]] = 1
 }
 
-# The folder of muster/ that contains a path, with its subfolder if any: "ice/base" for muster/ice/base/a.hpp.
-function library_of(path, part, n) {
-    n = split(path, part, "/")
-    return n > 3 ? part[2] "/" part[3] : part[2]
+# The folder below muster/ that contains a path: "grid/ice/admin" for muster/grid/ice/admin/a.hpp.
+function library_of(path) {
+    sub(/^muster\//, "", path)
+    sub(/\/[^\/]*$/, "", path)
+    return path
+}
+
+# The name under which the lists below know a library: "ice" for ice/base and for grid/ice/admin.
+function kind_of(path) {
+    sub(/^grid\//, "", path)
+    sub(/\/.*/, "", path)
+    return path ~ /^(store|processes|daemon|http)$/ ? "os" : path
 }
 
 BEGIN {
@@ -18,11 +26,11 @@ BEGIN {
     for (i = 1; i <= n; ++i) {
         for (j = split(row[i], part, " "); j > 1; --j) arrows[part[1], part[j]] = 1
     }
-    arrows["os", "os/base"] = 1 # the public headers in muster/os/ forward to os/base, see docs/reference.md
     # Programs and tests may include everything.
     add_words("apps bench fuzz tests examples", program_folders)
 
-    # Folders that may use the operating system or Ice's run time.
+    # Folders that may use the operating system or Ice's run time. "os" includes the grid's store, processes, daemon
+    # and http.
     add_words("os apps bench fuzz tests examples", system_folders)
     add_words("os ice runtime metrics apps bench fuzz tests", lock_folders)
     add_words("ice apps bench fuzz tests", runtime_folders)
@@ -60,8 +68,8 @@ FNR == 1 {
     assertion = ""
     exemption = ""
     n = split(file, part, "/")
-    folder = part[1] == "muster" ? part[2] : part[1]
-    library = part[1] == "muster" ? library_of(file) : folder
+    library = part[1] == "muster" ? library_of(file) : part[1]
+    folder = kind_of(library)
     # Programs include this header to get the whole actor library.
     if (file == "muster/muster.hpp") folder = library = "runtime"
     # The simulator's program, unlike the world that it simulates, has processes and a terminal.

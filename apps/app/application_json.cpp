@@ -5,8 +5,8 @@
 #include <IceGrid/Descriptor.h>
 
 #include "apps/json_text.hpp"
-#include "muster/catalog/identity.hpp"
-#include "muster/descriptor/plan.hpp"
+#include "muster/grid/catalog/identity.hpp"
+#include "muster/grid/descriptor/plan.hpp"
 
 namespace muster::apps::app {
 namespace {

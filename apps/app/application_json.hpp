@@ -6,7 +6,7 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-#include "muster/descriptor/contents.hpp"
+#include "muster/grid/descriptor/contents.hpp"
 
 namespace muster::apps::app {
 

@@ -12,9 +12,9 @@
 #include "apps/app/registry_access.hpp"
 #include "apps/app/valid_files.hpp"
 #include "apps/json_text.hpp"
-#include "muster/catalog/apply.hpp"
-#include "muster/descriptor/difference.hpp"
-#include "muster/descriptor/marshal.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/descriptor/difference.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::apps::app {
 namespace {

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "apps/app/report.hpp"
-#include "muster/config/programs/app_command_line.hpp"
+#include "muster/grid/settings/app_command_line.hpp"
 
 /// The subcommands of `muster app` (docs/guide-app-command.md).
 namespace muster::apps::app {

@@ -12,7 +12,7 @@
 #include "apps/app/registry_access.hpp"
 #include "apps/app/valid_files.hpp"
 #include "apps/json_text.hpp"
-#include "muster/catalog/conflicts.hpp"
+#include "muster/grid/catalog/conflicts.hpp"
 
 namespace muster::apps::app {
 namespace {

@@ -2,9 +2,9 @@
 
 #include "apps/application_file.hpp"
 #include "apps/configuration.hpp"
+#include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/transfer/registry_data.hpp"
 #include "muster/ice/base/client_communicator.hpp"
-#include "muster/os/daemon/encrypted_key.hpp"
-#include "muster/transfer/registry_data.hpp"
 
 namespace muster::apps::app {
 

@@ -4,10 +4,10 @@
 
 #include <Ice/Initialize.h>
 
-#include "muster/catalog/state.hpp"
-#include "muster/config/programs/app_command_line.hpp"
-#include "muster/descriptor/xml/reader.hpp"
-#include "muster/ice/admin/admin_client.hpp"
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/descriptor/xml/reader.hpp"
+#include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/grid/settings/app_command_line.hpp"
 
 namespace muster::apps::app {
 

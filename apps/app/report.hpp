@@ -7,7 +7,7 @@
 #include <boost/json/object.hpp>
 
 #include "muster/base/error.hpp"
-#include "muster/config/programs/app_command_line.hpp"
+#include "muster/grid/settings/app_command_line.hpp"
 
 namespace muster::apps::app {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "apps/app/report.hpp"
-#include "muster/descriptor/contents.hpp"
-#include "muster/descriptor/xml/reader.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/descriptor/xml/reader.hpp"
 
 namespace muster::apps::app {
 

@@ -6,7 +6,7 @@
 #include <gtest/gtest.h>
 #include <rapidcheck/gtest.h>
 
-#include "muster/config/programs/receptionist_command_line.hpp"
+#include "muster/grid/settings/receptionist_command_line.hpp"
 
 namespace muster::apps {
 namespace {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/os/base/file.hpp"
+#include "muster/os/file.hpp"
 
 namespace muster::apps {
 

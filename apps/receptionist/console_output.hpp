@@ -7,7 +7,7 @@
 
 #include "apps/receptionist/console.hpp"
 #include "muster/base/result.hpp"
-#include "muster/os/base/line_writer.hpp"
+#include "muster/os/line_writer.hpp"
 
 namespace muster::apps {
 

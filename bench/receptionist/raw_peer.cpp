@@ -13,7 +13,7 @@
 #include "bench/receptionist/followed_keys.hpp"
 #include "muster/base/event.hpp"
 #include "muster/ice/cluster/cluster_transport.hpp"
-#include "muster/os/base/clock.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::bench {
 

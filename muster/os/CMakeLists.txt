@@ -1,1 +1,4 @@
-muster_subfolders(os base store http daemon processes)
+muster_folder(os_base TOGETHER
+    ALONE strand.test.cpp
+    DEPENDS config actor
+    LIBRARIES Boost::headers Threads::Threads)

@@ -1,3 +1,75 @@
 #pragma once
-// The public include path of the actor thread pool (see docs/reference.md).
-#include "muster/os/base/actor_pool.hpp"
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <thread>  // unused here, but programs get std::jthread through this header
+
+#include "muster/actor/executor.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::os {
+
+/// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
+/// messages. *System actors* are those directly under /system; all others are *user actors*.
+///
+/// One thread always stays free for timers and for the system actors that never block (`spawn_options::is_brief`), so
+/// user actors cannot delay them. If a user actor blocks, other user actors may wait about 10 ms, until the pool adds a
+/// thread for them. An actor can therefore block until another actor answers. The limit is 256 extra threads.
+///
+/// A separate thread, the monitor, detects blocked threads and starts new ones. It also queues each `runnable` that was
+/// passed to `wake_at`, once its deadline arrives.
+///
+/// Signals are masked in all these threads (signals.hpp). The destructor runs the queued turns and joins the threads.
+/// It must run after the actor systems have stopped, and not on one of the pool's threads.
+class actor_pool final : public actor_executor {
+ public:
+  struct options {
+    /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: one per processor.
+    std::size_t threads{0};
+    std::string name{"actors"};  ///< the prefix of the threads' names
+    /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the
+    /// message need not wait for a pool thread to wake. Messages sent in rapid succession still go to the pool.
+    bool tellers_help{true};
+    /// How many actors with `actor_threads::blocking` can run in parallel. Their threads start on demand.
+    std::size_t blocking_threads{64};
+    /// How long a thread keeps checking for the next turn before it sleeps. A turn that comes within this time starts
+    /// sooner, but the thread uses a whole processor meanwhile.
+    duration spin{0};
+  };
+
+  /// Fails with `invalid_argument` if `threads` or `blocking_threads` exceeds 1024, if `blocking_threads` is 0, or if
+  /// `spin` is negative or longer than a second.
+  [[nodiscard]] static result<std::shared_ptr<actor_pool>> make(options settings);
+  ~actor_pool() override;
+
+  [[nodiscard]] result<void> admit(runnable& turn) override;
+  void dismiss(runnable& turn) override;
+  void execute(runnable& turn) override;
+  void execute_here(runnable& turn) override;
+  /// True if the current turn runs inside `tell`, on the sender's thread (see `options::tellers_help`).
+  [[nodiscard]] bool is_at_teller() const noexcept override;
+  /// If a turn waits to run on this thread right after the current one, queues it for the pool's threads instead.
+  void hand_over() override;
+  [[nodiscard]] instant now() const override;
+  void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
+  [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
+  void notify() override;
+
+  [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
+
+ private:
+  struct parts;
+
+  actor_pool(const options& settings, std::size_t threads);
+  /// Queues a turn for the pool's threads.
+  void submit(runnable& turn);
+
+  const std::size_t thread_count_;
+  const bool tellers_help_;
+  const std::unique_ptr<parts> parts_;
+};
+
+}  // namespace muster::os

@@ -9,9 +9,9 @@
 #include "muster/ice/cluster/cluster_transport.hpp"
 #include "muster/ice/cluster/message_streams.hpp"
 #include "muster/message/inbound.hpp"
-#include "muster/os/base/clock.hpp"
-#include "muster/os/base/entropy.hpp"
-#include "muster/os/base/name_resolver.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/entropy.hpp"
+#include "muster/os/name_resolver.hpp"
 #include "muster/runtime/join_plan.hpp"
 #include "muster/runtime/named_seeds.hpp"
 

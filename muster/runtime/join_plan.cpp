@@ -15,9 +15,9 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/ice/cluster/cluster_address.hpp"
 #include "muster/membership/messages.hpp"
-#include "muster/os/base/clock.hpp"
-#include "muster/os/base/file.hpp"
-#include "muster/os/base/name_resolver.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
 #include "muster/runtime/property_reader.hpp"
 
 namespace muster::cluster {

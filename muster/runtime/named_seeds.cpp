@@ -4,7 +4,7 @@
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/ice/cluster/cluster_address.hpp"
-#include "muster/os/base/name_resolver.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::cluster {
 namespace {

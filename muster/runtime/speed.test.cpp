@@ -4,7 +4,7 @@
 #include <semaphore>
 
 #include "muster/ice/cluster/cluster_transport.hpp"
-#include "muster/os/base/clock.hpp"
+#include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
 
 namespace muster::cluster::testing {

@@ -5,7 +5,7 @@
 
 #include <IceGrid/Descriptor.h>
 
-#include "muster/catalog/apply.hpp"
+#include "muster/grid/catalog/apply.hpp"
 
 namespace muster::sim::nodes {
 namespace {

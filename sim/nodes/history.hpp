@@ -6,7 +6,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/catalog/state.hpp"
+#include "muster/grid/catalog/state.hpp"
 #include "sim/nodes/run_state.hpp"
 
 namespace muster::sim::nodes {

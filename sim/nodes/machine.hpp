@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/grid_node/ready.hpp"
+#include "muster/grid/node/ready.hpp"
 #include "sim/nodes/replica.hpp"
 
 namespace muster::sim::nodes {

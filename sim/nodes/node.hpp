@@ -5,7 +5,7 @@
 #include <set>
 #include <string>
 
-#include "muster/grid_node/node.hpp"
+#include "muster/grid/node/node.hpp"
 #include "sim/nodes/machine.hpp"
 
 namespace muster::sim::nodes {

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "muster/deployment/node_tracker.hpp"
-#include "muster/locator/resolver.hpp"
+#include "muster/grid/deployment/node_tracker.hpp"
+#include "muster/grid/locator/resolver.hpp"
 #include "sim/nodes/history.hpp"
 #include "sim/nodes/network.hpp"
 #include "sim/nodes/observer.hpp"

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/locator/test_proxies.hpp"
+#include "muster/grid/locator/test_proxies.hpp"
 
 namespace muster::sim::nodes {
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "muster/base/event.hpp"
-#include "muster/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
 #include "sim/nodes/scenario.hpp"
 #include "sim/scheduler.hpp"
 #include "sim/trace.hpp"

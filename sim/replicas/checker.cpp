@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <optional>
 
-#include "muster/catalog/apply.hpp"
-#include "muster/catalog/change.hpp"
-#include "muster/catalog/row_cursor.hpp"
-#include "muster/replication/diverged_tail.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/row_cursor.hpp"
+#include "muster/grid/replication/diverged_tail.hpp"
 #include "sim/digest.hpp"
 #include "sim/replicas/model.hpp"
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "muster/base/prng.hpp"
-#include "muster/replication/store.hpp"
+#include "muster/grid/replication/store.hpp"
 
 namespace muster::sim::replicas {
 

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "muster/base/prng.hpp"
-#include "muster/registry/catalog_machine.hpp"
-#include "muster/replication/state_machine.hpp"
+#include "muster/grid/registry/catalog_machine.hpp"
+#include "muster/grid/replication/state_machine.hpp"
 
 namespace muster::sim::replicas {
 

@@ -4,8 +4,8 @@
 
 #include <fmt/format.h>
 
-#include "muster/catalog/apply.hpp"
-#include "muster/catalog/change.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/change.hpp"
 #include "sim/digest.hpp"
 
 namespace muster::sim::replicas {

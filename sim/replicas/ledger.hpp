@@ -7,9 +7,9 @@
 #include <utility>
 
 #include "muster/base/instant.hpp"
-#include "muster/catalog/state.hpp"
-#include "muster/replication/position.hpp"
-#include "muster/replication/shared_bytes.hpp"
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/replication/position.hpp"
+#include "muster/grid/replication/shared_bytes.hpp"
 #include "sim/replicas/network.hpp"
 
 namespace muster::sim::replicas {

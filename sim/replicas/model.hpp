@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "muster/catalog/change.hpp"
-#include "muster/catalog/state.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/state.hpp"
 
 namespace muster::sim::replicas {
 

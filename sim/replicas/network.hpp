@@ -7,7 +7,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/replication/messages.hpp"
+#include "muster/grid/replication/messages.hpp"
 #include "sim/links.hpp"
 #include "sim/scheduler.hpp"
 #include "sim/trace.hpp"

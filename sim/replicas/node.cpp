@@ -5,8 +5,8 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/replication/framing.hpp"
-#include "muster/replication/message_codec.hpp"
+#include "muster/grid/replication/framing.hpp"
+#include "muster/grid/replication/message_codec.hpp"
 
 namespace muster::sim::replicas {
 

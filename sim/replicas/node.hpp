@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "muster/base/prng.hpp"
-#include "muster/replication/replica.hpp"
+#include "muster/grid/replication/replica.hpp"
 #include "sim/replicas/disk.hpp"
 #include "sim/replicas/faulty_machine.hpp"
 #include "sim/replicas/network.hpp"

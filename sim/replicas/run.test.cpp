@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <set>
 
-#include "muster/replication/ready.hpp"
+#include "muster/grid/replication/ready.hpp"
 #include "sim/batch.hpp"
 
 namespace muster::sim::replicas {

@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "muster/base/prng.hpp"
-#include "muster/replication/options.hpp"
+#include "muster/grid/replication/options.hpp"
 #include "sim/replicas/network.hpp"
 
 namespace muster::sim::replicas {

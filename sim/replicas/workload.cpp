@@ -6,7 +6,7 @@
 #include <IceGrid/Descriptor.h>
 #include <fmt/format.h>
 
-#include "muster/catalog/change.hpp"
+#include "muster/grid/catalog/change.hpp"
 
 namespace muster::sim::replicas {
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "muster/replication/store.hpp"
+#include "muster/grid/replication/store.hpp"
 #include "tests/support/store_content.hpp"
 
 namespace muster::tests {

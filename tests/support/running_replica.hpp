@@ -12,13 +12,13 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/instant.hpp"
-#include "muster/config/programs/registry_settings.hpp"
+#include "muster/grid/ice/locate/communicator.hpp"
+#include "muster/grid/ice/locate/registry_host.hpp"
+#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/service.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
 #include "muster/ice/base/proxies.hpp"
-#include "muster/ice/locate/communicator.hpp"
-#include "muster/ice/locate/registry_host.hpp"
-#include "muster/metrics/registry_metrics.hpp"
-#include "muster/os/base/strand.hpp"
-#include "muster/registry/service.hpp"
+#include "muster/os/strand.hpp"
 #include "tests/support/event_recorder.hpp"
 #include "tests/support/store_content.hpp"
 

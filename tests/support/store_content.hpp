@@ -7,7 +7,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
-#include "muster/replication/store.hpp"
+#include "muster/grid/replication/store.hpp"
 
 namespace muster::tests {
 

@@ -23,9 +23,9 @@
 
 #include <fmt/format.h>
 
-#include "muster/os/base/signals.hpp"
-#include "muster/os/store/data_directory.hpp"
-#include "muster/os/store/lmdb_store.hpp"
+#include "muster/grid/store/data_directory.hpp"
+#include "muster/grid/store/lmdb_store.hpp"
+#include "muster/os/signals.hpp"
 #include "tests/support/numbered_steps.hpp"
 #include "tests/support/store_content.hpp"
 

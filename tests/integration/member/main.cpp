@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/os/base/actor_pool.hpp"
+#include "muster/os/actor_pool.hpp"
 #include "muster/runtime/join.hpp"
 #include "tests/integration/member/member.hpp"
 

@@ -1,1 +1,0 @@
-muster_folder(catalog TOGETHER BUSY DEPENDS descriptor LIBRARIES Boost::headers PCH <Ice/Ice.h>)

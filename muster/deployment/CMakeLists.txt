@@ -1,1 +1,0 @@
-muster_folder(deployment SEQUENTIAL TOGETHER DEPENDS node_protocol locator)

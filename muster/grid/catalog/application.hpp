@@ -1,0 +1,41 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "muster/grid/catalog/counted.hpp"
+#include "muster/grid/catalog/interned.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/descriptor/slice_types.hpp"
+
+namespace muster::catalog {
+
+/// A stored application. Its *entries* are the servers, adapters, replica groups and objects that it defines.
+struct application final : counted<application> {
+  application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
+              std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key)
+      : name{std::move(in_name)},
+        info{std::move(in_info)},
+        expanded{std::move(in_expanded)},
+        owned{expanded},
+        row_key{in_row_key} {}
+  application(const application& other, std::shared_ptr<const descriptor::contents> owned_contents)
+      : name{other.name},
+        info{other.info},
+        expanded{other.expanded},
+        owned{std::move(owned_contents)},
+        row_key{other.row_key} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
+
+  ref<interned> name;
+  std::shared_ptr<const IceGrid::ApplicationInfo> info;  ///< the descriptor, its creator and last editor
+  std::shared_ptr<const descriptor::contents> expanded;  ///< all entries, with templates and variables expanded
+  /// The entries of `expanded` that are in effect. An entry is left out if its name is taken, for example by another
+  /// application (ownership.hpp). `owned->problems` reports the entries left out.
+  std::shared_ptr<const descriptor::contents> owned;
+  std::uint64_t row_key;
+};
+
+}  // namespace muster::catalog

@@ -1,0 +1,99 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <variant>
+
+#include <Ice/Identity.h>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/descriptor/slice_types.hpp"
+
+namespace muster::catalog {
+
+/// Registers a well-known object under the identity of `proxy`.
+struct add_object {
+  std::string type;
+  encoded_proxy proxy;
+};
+
+/// Replaces the proxy of a registered object. Its type remains.
+struct update_object {
+  encoded_proxy proxy;
+};
+
+struct remove_object {
+  Ice::Identity id;
+};
+
+/// Registers an adapter that no application defines, or replaces its registration. `replica_group` may be empty. If
+/// the proxy is null or has no endpoints, the adapter is known but unavailable.
+struct set_adapter {
+  std::string id;
+  std::string replica_group;
+  encoded_proxy proxy;
+};
+
+/// A server removes the registration of its own adapter.
+struct unset_adapter {
+  std::string id;
+};
+
+/// An administrator removes an adapter. `id` may also name a replica group that no application defines. The group is
+/// then removed, and its members remain as adapters without a group.
+struct remove_adapter {
+  std::string id;
+};
+
+/// The user who changed an application, and the time by the master's wall clock, in milliseconds since 1970. Both are
+/// part of the change, so that every replica stores the same values.
+struct edit_stamp {
+  std::int64_t time_ms{0};
+  std::string user;
+
+  friend bool operator==(const edit_stamp&, const edit_stamp&) = default;
+};
+
+struct add_application {
+  std::string uuid;
+  edit_stamp edit;
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
+};
+
+/// Replaces the whole descriptor of an application (`Admin::syncApplication`).
+struct sync_application {
+  edit_stamp edit;
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> descriptor;
+};
+
+/// Applies differences to the application's current descriptor (`Admin::updateApplication`). The master writes the
+/// resulting descriptor to the replication log as a `sync_application`. A log contains an `update_application` only if
+/// an earlier version of Muster wrote that log.
+struct update_application {
+  edit_stamp edit;
+  std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update;
+};
+
+struct remove_application {
+  std::string name;
+};
+
+/// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
+using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
+                            add_application, sync_application, update_application, remove_application>;
+
+/// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
+/// is the kind of change.
+[[nodiscard]] bytes encode(const change& change);
+
+/// Decodes a change. Fails with `corrupt` for malformed bytes, and with `incompatible` for a version or kind that this
+/// program does not know. Any input is safe.
+[[nodiscard]] result<change> decode(byte_view input);
+
+/// Describes a change in one line, for logs and for `muster db diverged`.
+[[nodiscard]] std::string describe(const change& change);
+
+}  // namespace muster::catalog

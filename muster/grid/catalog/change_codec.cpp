@@ -1,0 +1,175 @@
+#include <optional>
+#include <utility>
+
+#include <IceGrid/Descriptor.h>
+
+#include "muster/base/codec.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+
+namespace muster::catalog {
+
+namespace {
+
+constexpr std::uint8_t format_version = 1;
+
+// The numbers of the kinds are part of the format and must never be reused.
+enum class kind : std::uint8_t {
+  add_object = 1,
+  update_object = 2,
+  remove_object = 3,
+  set_adapter = 4,
+  unset_adapter = 5,
+  remove_adapter = 6,
+  add_application = 7,
+  sync_application = 8,
+  update_application = 9,
+  remove_application = 10,
+};
+
+class change_writer {
+ public:
+  explicit change_writer(byte_writer& out) noexcept : out_{out} {}
+
+  void operator()(const add_object& proposed) {
+    begin(kind::add_object);
+    out_.string(proposed.type);
+    out_.blob(proposed.proxy.content());
+  }
+  void operator()(const update_object& proposed) {
+    begin(kind::update_object);
+    out_.blob(proposed.proxy.content());
+  }
+  void operator()(const remove_object& proposed) {
+    begin(kind::remove_object);
+    out_.string(proposed.id.name);
+    out_.string(proposed.id.category);
+  }
+  void operator()(const set_adapter& proposed) {
+    begin(kind::set_adapter);
+    out_.string(proposed.id);
+    out_.string(proposed.replica_group);
+    out_.blob(proposed.proxy.content());
+  }
+  void operator()(const unset_adapter& proposed) {
+    begin(kind::unset_adapter);
+    out_.string(proposed.id);
+  }
+  void operator()(const remove_adapter& proposed) {
+    begin(kind::remove_adapter);
+    out_.string(proposed.id);
+  }
+  void operator()(const add_application& proposed) {
+    begin(kind::add_application);
+    out_.string(proposed.uuid);
+    write(proposed.edit);
+    out_.blob(descriptor::encode(*proposed.descriptor));
+  }
+  void operator()(const sync_application& proposed) {
+    begin(kind::sync_application);
+    write(proposed.edit);
+    out_.blob(descriptor::encode(*proposed.descriptor));
+  }
+  void operator()(const update_application& proposed) {
+    begin(kind::update_application);
+    write(proposed.edit);
+    out_.blob(descriptor::encode(*proposed.update));
+  }
+  void operator()(const remove_application& proposed) {
+    begin(kind::remove_application);
+    out_.string(proposed.name);
+  }
+
+ private:
+  void begin(kind number) { out_.u8(static_cast<std::uint8_t>(number)); }
+  void write(const edit_stamp& edit) {
+    out_.u64(static_cast<std::uint64_t>(edit.time_ms));
+    out_.string(edit.user);
+  }
+
+  byte_writer& out_;
+};
+
+/// Reads the parts of a change. It remembers the first error, so the caller checks only once.
+class change_reader {
+ public:
+  explicit change_reader(byte_view input) noexcept : in_{input} {}
+
+  [[nodiscard]] std::uint8_t octet() noexcept { return in_.u8(); }
+  [[nodiscard]] std::string string() { return std::string{in_.string()}; }
+  [[nodiscard]] edit_stamp edit() {
+    const auto time_ms = static_cast<std::int64_t>(in_.u64());
+    return {time_ms, string()};
+  }
+  [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
+  [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> application() {
+    return std::make_shared<const IceGrid::ApplicationDescriptor>(
+        value_or_default(descriptor::decode_application(in_.blob())));
+  }
+  [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationUpdateDescriptor> update() {
+    return std::make_shared<const IceGrid::ApplicationUpdateDescriptor>(
+        value_or_default(descriptor::decode_application_update(in_.blob())));
+  }
+
+  [[nodiscard]] result<void> finish() const {
+    // Report truncated input first, because truncation can also be the cause of `error_`.
+    if (auto finished = in_.finish("a change"); !finished) return finished;
+    if (error_) return fail(errc::corrupt, "cannot decode a change: {}", error_->message);
+    return {};
+  }
+
+ private:
+  template <typename Part>
+  [[nodiscard]] Part value_or_default(result<Part> part) {
+    if (part) return std::move(*part);
+    if (!error_) error_ = std::move(part.error());
+    return {};
+  }
+
+  byte_reader in_;
+  std::optional<error> error_;
+};
+
+/// Returns nothing for an unknown kind. Braced initializers are evaluated from left to right.
+[[nodiscard]] std::optional<change> read_change(kind number, change_reader& in) {
+  switch (number) {
+    case kind::add_object: return add_object{in.string(), in.proxy()};
+    case kind::update_object: return update_object{in.proxy()};
+    case kind::remove_object: return remove_object{Ice::Identity{in.string(), in.string()}};
+    case kind::set_adapter: return set_adapter{in.string(), in.string(), in.proxy()};
+    case kind::unset_adapter: return unset_adapter{in.string()};
+    case kind::remove_adapter: return remove_adapter{in.string()};
+    case kind::add_application: return add_application{in.string(), in.edit(), in.application()};
+    case kind::sync_application: return sync_application{in.edit(), in.application()};
+    case kind::update_application: return update_application{in.edit(), in.update()};
+    case kind::remove_application: return remove_application{in.string()};
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+bytes encode(const change& proposed) {
+  byte_writer out;
+  out.u8(format_version);
+  std::visit(change_writer{out}, proposed);
+  return std::move(out).take();
+}
+
+result<change> decode(byte_view input) {
+  change_reader in{input};
+  const auto version = in.octet();
+  if (!input.empty() && version != format_version) {
+    return fail(errc::incompatible, "a change has format {}, but this program knows only {}", version, format_version);
+  }
+  const auto kind_number = in.octet();
+  if (input.size() < 2) return fail(errc::corrupt, "a change ends before its kind");
+  auto decoded = read_change(static_cast<kind>(kind_number), in);
+  if (!decoded) {
+    return fail(errc::incompatible, "a change is of kind {}, which this program does not know", kind_number);
+  }
+  if (auto finished = in.finish(); !finished) return fail(finished.error());
+  return std::move(*decoded);
+}
+
+}  // namespace muster::catalog

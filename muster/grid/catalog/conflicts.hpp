@@ -1,0 +1,40 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+
+namespace muster::catalog {
+
+/// Returns the prefix for an error message about a group, server or adapter, such as "application `A': node `N'".
+[[nodiscard]] std::string location_text(std::string_view application_name,
+                                        const descriptor::replica_group_entry& group);
+[[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::server_entry& server);
+[[nodiscard]] std::string location_text(std::string_view application_name, const descriptor::adapter_entry& adapter);
+
+/// The error for a name that is already in use. `owner` is the name of an application, or empty if the name was
+/// registered dynamically (outside any application). `kind` is a word such as "server".
+[[nodiscard]] error name_taken(std::string_view location, std::string_view kind, std::string_view name,
+                               std::string_view owner);
+[[nodiscard]] error group_missing(std::string_view location, std::string_view group);
+
+/// Checks the names in `added`, the new contents of the application `application_name`. Fails with `already_exists` if
+/// another application or a dynamic registration uses one of them.
+[[nodiscard]] result<void> check_names(const state& current, const descriptor::contents& added,
+                                       std::string_view application_name);
+
+/// Checks that each replica group named by an adapter in `added` is deployed by some application. Fails with
+/// `invalid_argument` otherwise.
+[[nodiscard]] result<void> check_groups_exist(const state& current, const descriptor::contents& added,
+                                              std::string_view application_name);
+
+/// Checks the replica groups that are in `old_contents` but not in `new_contents`. Fails with `conflict` if another
+/// application has an adapter in one of them. `verb` is "remove" or "update", for the error message.
+[[nodiscard]] result<void> check_groups_unused(const state& current, const descriptor::contents& old_contents,
+                                               const descriptor::contents& new_contents,
+                                               std::string_view application_name, std::string_view verb);
+
+}  // namespace muster::catalog

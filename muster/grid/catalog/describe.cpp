@@ -1,0 +1,58 @@
+#include <IceGrid/Descriptor.h>
+
+#include "muster/grid/catalog/change.hpp"
+
+namespace muster::catalog {
+
+namespace {
+
+[[nodiscard]] std::string proxy_summary(const encoded_proxy& proxy) {
+  const auto view = proxy.view();
+  if (view.is_null()) return "null";
+  if (view.has_endpoints()) return fmt::format("`{}' at {}", to_text(view.identity), endpoints_text(view));
+  if (view.adapter_id.empty()) return fmt::format("`{}'", to_text(view.identity));
+  return fmt::format("`{}' @ `{}'", to_text(view.identity), view.adapter_id);
+}
+
+struct describer {
+  std::string operator()(const add_object& proposed) const {
+    return fmt::format("add object {} of type `{}'", proxy_summary(proposed.proxy), proposed.type);
+  }
+  std::string operator()(const update_object& proposed) const {
+    return fmt::format("update object {}", proxy_summary(proposed.proxy));
+  }
+  std::string operator()(const remove_object& proposed) const {
+    return fmt::format("remove object `{}'", to_text(view_of(proposed.id)));
+  }
+  std::string operator()(const set_adapter& proposed) const {
+    if (proposed.replica_group.empty()) {
+      return fmt::format("register adapter `{}' as {}", proposed.id, proxy_summary(proposed.proxy));
+    }
+    return fmt::format("register adapter `{}' of replica group `{}' as {}", proposed.id, proposed.replica_group,
+                       proxy_summary(proposed.proxy));
+  }
+  std::string operator()(const unset_adapter& proposed) const {
+    return fmt::format("deregister adapter `{}'", proposed.id);
+  }
+  std::string operator()(const remove_adapter& proposed) const {
+    return fmt::format("remove adapter or replica group `{}'", proposed.id);
+  }
+  std::string operator()(const add_application& proposed) const {
+    return fmt::format("add application `{}' by `{}'", proposed.descriptor->name, proposed.edit.user);
+  }
+  std::string operator()(const sync_application& proposed) const {
+    return fmt::format("sync application `{}' by `{}'", proposed.descriptor->name, proposed.edit.user);
+  }
+  std::string operator()(const update_application& proposed) const {
+    return fmt::format("update application `{}' by `{}'", proposed.update->name, proposed.edit.user);
+  }
+  std::string operator()(const remove_application& proposed) const {
+    return fmt::format("remove application `{}'", proposed.name);
+  }
+};
+
+}  // namespace
+
+std::string describe(const change& proposed) { return std::visit(describer{}, proposed); }
+
+}  // namespace muster::catalog

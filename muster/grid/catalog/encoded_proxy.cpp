@@ -1,0 +1,269 @@
+#include "muster/grid/catalog/encoded_proxy.hpp"
+
+#include <algorithm>
+#include <array>
+#include <unordered_set>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/base/invariant.hpp"
+
+namespace muster::catalog {
+
+namespace {
+
+// An endpoint consists of its type (two bytes) and an encapsulation. The encapsulation begins with its size (four
+// bytes) and its encoding version (two bytes). The size includes these six bytes.
+constexpr std::size_t type_bytes = 2;
+constexpr std::size_t encapsulation_header_bytes = 6;
+
+/// Reads Ice's encoding, which is little-endian; a size is one byte, or the byte 255 followed by four bytes. After the
+/// first error the reader stays failed and returns empty values.
+class ice_reader {
+ public:
+  explicit ice_reader(byte_view input) noexcept : input_{input} {}
+
+  [[nodiscard]] std::uint8_t octet() noexcept {
+    const auto content = take(1);
+    return content.empty() ? std::uint8_t{0} : content.front();
+  }
+  [[nodiscard]] std::size_t int32() noexcept {
+    std::uint32_t value = 0;
+    unsigned shift = 0;
+    for (const auto byte : take(4)) {
+      value |= static_cast<std::uint32_t>(byte) << shift;
+      shift += 8;
+    }
+    if (value > 0x7fffffffU) failed_ = true;
+    return value;
+  }
+  [[nodiscard]] std::size_t size() noexcept {
+    const auto first = octet();
+    if (first != 255) return first;
+    const auto value = int32();
+    if (value < 255) failed_ = true;  // accepts only the shortest form, so that equal proxies have equal bytes
+    return failed_ ? 0 : value;
+  }
+  [[nodiscard]] std::string_view string() noexcept {
+    const auto content = take(size());
+    return {reinterpret_cast<const char*>(content.data()), content.size()};
+  }
+  byte_view take(std::size_t byte_count) noexcept {
+    if (failed_ || byte_count > input_.size() - position_) {
+      failed_ = true;
+      return {};
+    }
+    const auto content = input_.subspan(position_, byte_count);
+    position_ += byte_count;
+    return content;
+  }
+  /// Reads one endpoint and returns all its bytes.
+  byte_view endpoint() noexcept {
+    const std::size_t start = position_;
+    take(type_bytes);
+    const std::size_t encapsulation_bytes = int32();
+    if (encapsulation_bytes < encapsulation_header_bytes) failed_ = true;
+    take(failed_ ? 0 : encapsulation_bytes - 4);  // the four bytes of the size are already read
+    return failed_ ? byte_view{} : input_.subspan(start, position_ - start);
+  }
+
+  void set_failed() noexcept { failed_ = true; }
+  [[nodiscard]] bool failed() const noexcept { return failed_; }
+  [[nodiscard]] std::size_t position() const noexcept { return position_; }
+
+ private:
+  byte_view input_;
+  std::size_t position_{0};
+  bool failed_{false};
+};
+
+void append(bytes& out, byte_view content) { out.insert(out.end(), content.begin(), content.end()); }
+
+void append_size(bytes& out, std::size_t size) {
+  MUSTER_INVARIANT(size <= 0x7fffffffU, "Ice has no sizes beyond 31 bits");
+  if (size < 255) {
+    out.push_back(static_cast<std::uint8_t>(size));
+    return;
+  }
+  out.push_back(255);
+  for (unsigned shift = 0; shift < 32; shift += 8) out.push_back(static_cast<std::uint8_t>((size >> shift) & 0xffU));
+}
+
+void append_string(bytes& out, std::string_view text) {
+  append_size(out, text.size());
+  out.insert(out.end(), text.begin(), text.end());
+}
+
+[[nodiscard]] std::size_t identity_bytes(identity_view id) noexcept {
+  const auto encoded_size = [](std::string_view text) { return text.size() + (text.size() < 255 ? 1U : 5U); };
+  return encoded_size(id.name) + encoded_size(id.category);
+}
+
+/// The endpoints of all proxies, in order and without duplicates.
+[[nodiscard]] std::vector<byte_view> distinct_endpoints(std::span<const proxy_view> proxies) {
+  constexpr std::size_t linear_search_max = 16;  // up to this many endpoints, a linear search is cheaper than hashing
+  std::vector<byte_view> distinct;
+  std::unordered_set<std::string_view> seen;
+  const auto text_of = [](byte_view endpoint) {
+    return std::string_view{reinterpret_cast<const char*>(endpoint.data()), endpoint.size()};
+  };
+  for (const auto& proxy : proxies) {
+    ice_reader reader{proxy.endpoints};
+    for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
+      const auto endpoint = reader.endpoint();
+      if (distinct.size() < linear_search_max) {
+        if (std::ranges::none_of(distinct, [&](byte_view earlier) { return std::ranges::equal(earlier, endpoint); })) {
+          distinct.push_back(endpoint);
+        }
+        continue;
+      }
+      if (seen.empty()) {
+        for (const auto earlier : distinct) seen.insert(text_of(earlier));
+      }
+      if (seen.insert(text_of(endpoint)).second) distinct.push_back(endpoint);
+    }
+  }
+  return distinct;
+}
+
+}  // namespace
+
+result<proxy_view> parse_front(byte_view& input) {
+  ice_reader reader{input};
+  proxy_view view;
+  view.identity.name = reader.string();
+  view.identity.category = reader.string();
+  if (!view.is_null()) {
+    // For historical reasons Ice writes the facet as a sequence of strings. More than one string is invalid.
+    const auto facet_count = reader.size();
+    if (facet_count > 1) reader.set_failed();
+    if (facet_count == 1) {
+      view.facet = reader.string();
+      if (view.facet.empty()) reader.set_failed();
+    }
+    const auto mode = reader.octet();
+    if (mode > static_cast<std::uint8_t>(proxy_mode::batch_datagram)) reader.set_failed();
+    view.mode = static_cast<proxy_mode>(mode);
+    const auto secure = reader.octet();
+    if (secure > 1) reader.set_failed();
+    view.secure = secure == 1;
+    view.protocol = {reader.octet(), reader.octet()};
+    view.encoding = {reader.octet(), reader.octet()};
+    view.header = input.first(reader.failed() ? 0 : reader.position());
+
+    view.endpoint_count = reader.size();
+    const std::size_t endpoints_start = reader.position();
+    for (std::size_t i = 0; i != view.endpoint_count && !reader.failed(); ++i) reader.endpoint();
+    if (!reader.failed()) view.endpoints = input.subspan(endpoints_start, reader.position() - endpoints_start);
+    if (view.endpoint_count == 0) view.adapter_id = reader.string();
+  }
+  if (reader.failed()) {
+    return fail(errc::corrupt, "{} bytes are not, or do not begin with, an encoded proxy", input.size());
+  }
+  view.encoded = input.first(reader.position());
+  input = input.subspan(reader.position());
+  return view;
+}
+
+result<proxy_view> parse(byte_view input) {
+  byte_view rest = input;
+  auto view = parse_front(rest);
+  if (view && !rest.empty()) return fail(errc::corrupt, "an encoded proxy has {} bytes too many", rest.size());
+  return view;
+}
+
+result<encoded_proxy> encoded_proxy::read(byte_view input) {
+  if (const auto view = parse(input); !view) return fail(view.error());
+  return encoded_proxy{bytes{input.begin(), input.end()}};
+}
+
+encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view adapter_id,
+                                      const proxy_options& options) {
+  if (identity.is_none()) return {};
+  bytes out;
+  out.reserve(identity_bytes(identity) + options.facet.size() + adapter_id.size() + 32);
+  append_string(out, identity.name);
+  append_string(out, identity.category);
+  append_size(out, options.facet.empty() ? 0 : 1);
+  if (!options.facet.empty()) append_string(out, options.facet);
+  out.push_back(static_cast<std::uint8_t>(options.mode));
+  out.push_back(options.secure ? 1 : 0);
+  for (const auto byte :
+       {options.protocol.major, options.protocol.minor, options.encoding.major, options.encoding.minor}) {
+    out.push_back(byte);
+  }
+  append_size(out, 0);  // no endpoints
+  append_string(out, adapter_id);
+  return encoded_proxy{std::move(out)};
+}
+
+std::string endpoints_text(const proxy_view& proxy) {
+  constexpr std::array<std::string_view, 5> transports{"tcp", "ssl", "udp", "ws", "wss"};  // Ice numbers them from 1
+  std::string out;
+  ice_reader reader{proxy.endpoints};
+  for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
+    ice_reader endpoint{reader.endpoint()};
+    const std::size_t low_byte = endpoint.octet();
+    const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();
+    endpoint.take(encapsulation_header_bytes);
+    if (!out.empty()) out += ':';
+    if (type == 0 || type > transports.size()) {
+      out += fmt::format("an endpoint of type {}", type);
+      continue;
+    }
+    const auto host = endpoint.string();
+    out += fmt::format("{} -h {} -p {}", transports[type - 1], host, endpoint.int32());
+  }
+  return out;
+}
+
+encoded_proxy encoded_proxy::merge_endpoints(const proxy_view& base, std::span<const proxy_view> proxies) {
+  bytes out;
+  append_merged(out, base, proxies);
+  return encoded_proxy{std::move(out)};
+}
+
+encoded_proxy encoded_proxy::with_identity(identity_view identity) const {
+  if (is_null() || identity.is_none()) return {};
+  const auto rest = content().subspan(identity_bytes(trusted_identity(content_)));
+  bytes out;
+  out.reserve(identity_bytes(identity) + rest.size());
+  append_string(out, identity.name);
+  append_string(out, identity.category);
+  append(out, rest);
+  return encoded_proxy{std::move(out)};
+}
+
+proxy_view encoded_proxy::view() const noexcept { return trusted_view(content_); }
+
+void append_merged(bytes& out, const proxy_view& base, std::span<const proxy_view> proxies) {
+  std::size_t bytes_max = base.encoded.size() + 5;  // the endpoint count takes up to five bytes
+  for (const auto& proxy : proxies) bytes_max += proxy.endpoints.size();
+  out.reserve(out.size() + bytes_max);
+
+  const auto endpoints = base.is_null() ? std::vector<byte_view>{} : distinct_endpoints(proxies);
+  if (endpoints.empty()) {
+    append(out, base.encoded);
+    return;
+  }
+  append(out, base.header);
+  append_size(out, endpoints.size());
+  for (const auto endpoint : endpoints) append(out, endpoint);
+}
+
+proxy_view trusted_view(byte_view content) noexcept {
+  const auto view = parse(content);
+  MUSTER_INVARIANT(view.has_value(), "a proxy is checked before it is stored");
+  return *view;
+}
+
+identity_view trusted_identity(byte_view content) noexcept {
+  ice_reader reader{content};
+  identity_view identity;
+  identity.name = reader.string();
+  identity.category = reader.string();
+  return identity;
+}
+
+}  // namespace muster::catalog

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <string_view>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/adapter.hpp"
+#include "muster/grid/catalog/application.hpp"
+#include "muster/grid/catalog/object.hpp"
+#include "muster/grid/catalog/row.hpp"
+
+namespace muster::catalog {
+
+/// Encodes a record as a database row. The first byte of the value is the version of its format:
+///
+///     object        1, type, proxy
+///     adapter       1, id, replica group, proxy
+///     application   1, IceGrid::ApplicationInfo
+///
+/// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
+/// defines has no row of its own.
+[[nodiscard]] row row_of(const object& record);
+[[nodiscard]] row row_of(const adapter& record);
+[[nodiscard]] row row_of(const application& record);
+
+/// The row that erases a record.
+[[nodiscard]] row erasure_row(table target_table, std::uint64_t key);
+
+/// The decoded values of rows. The members point into the encoded bytes.
+struct object_row {
+  std::string_view type;
+  byte_view proxy;  ///< known to be well formed
+};
+struct adapter_row {
+  std::string_view id;
+  std::string_view replica_group;
+  byte_view proxy;  ///< known to be well formed
+};
+/// These functions fail with `corrupt` for malformed bytes, and with `incompatible` for an unknown version.
+[[nodiscard]] result<object_row> read_object_row(byte_view value);
+[[nodiscard]] result<adapter_row> read_adapter_row(byte_view value);
+[[nodiscard]] result<std::shared_ptr<const IceGrid::ApplicationInfo>> read_application_row(byte_view value);
+
+}  // namespace muster::catalog

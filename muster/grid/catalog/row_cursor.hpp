@@ -1,0 +1,32 @@
+#pragma once
+
+#include <optional>
+
+#include "muster/grid/catalog/row.hpp"
+#include "muster/grid/catalog/state.hpp"
+
+namespace muster::catalog {
+
+/// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
+/// catalog may change meanwhile. Objects come first, then adapters, then applications, each in hash order.
+class row_cursor {
+ public:
+  explicit row_cursor(state snapshot);
+  row_cursor(const row_cursor&) = delete;
+  row_cursor& operator=(const row_cursor&) = delete;
+  // A move is safe, because the iterators point to the trie nodes of the state's maps, which are on the heap.
+  row_cursor(row_cursor&&) noexcept = default;
+  row_cursor& operator=(row_cursor&&) noexcept = default;
+  ~row_cursor() = default;
+
+  /// The next row, or nothing after the last one. The row always has a value: it is never an erasure.
+  [[nodiscard]] std::optional<row> next();
+
+ private:
+  state state_;
+  object_map::iterator object_;
+  adapter_map::iterator adapter_;
+  application_map::iterator application_;
+};
+
+}  // namespace muster::catalog

@@ -1,0 +1,97 @@
+#include "muster/grid/daemon/configured_hosts.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+
+#include <cerrno>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::os {
+namespace {
+
+/// Whether the address belongs to this machine. To find out, binds a socket to it on any port. Only the error
+/// EADDRNOTAVAIL means no; any other socket error counts as yes.
+bool is_local_address(const std::string& numeric_host) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* addresses = nullptr;
+  if (::getaddrinfo(numeric_host.c_str(), nullptr, &hints, &addresses) != 0) return false;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{addresses, &::freeaddrinfo};
+  const file_descriptor probe{::socket(addresses->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  return !probe || ::bind(probe.get(), addresses->ai_addr, addresses->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
+}
+
+result<void> check_host(std::string_view property, std::string_view value, const std::string& host) {
+  if (is_numeric_host(host)) {
+    if (is_local_address(host)) return {};
+    return fail(errc::invalid_argument,
+                "{}={}: {} is not an address of this machine; use an address or a name of this machine", property,
+                value, host);
+  }
+  const auto addresses = addresses_of(host);
+  if (addresses) return {};
+  return fail(errc::invalid_argument, "{}={}: {}; use an address or a name of this machine", property, value,
+              addresses.error().message);
+}
+
+result<void> check_endpoints(std::string_view property, const std::string& endpoints) {
+  if (endpoints.empty()) return {};
+  const auto parsed = config::parse_endpoints(endpoints);
+  if (!parsed) return fail(parsed.error());
+  for (const auto& endpoint : *parsed) {
+    // Without a host, or with "*", the endpoint listens on all interfaces.
+    if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*") continue;
+    if (auto checked = check_host(property, endpoints, *endpoint.host); !checked) return checked;
+  }
+  return {};
+}
+
+result<void> check_discovery_hosts(const config::discovery_settings& discovery) {
+  if (!is_numeric_host(discovery.address)) {
+    return fail(errc::invalid_argument,
+                "IceGrid.Registry.Discovery.Address={}: expected the IPv4 or IPv6 address of a multicast group, such "
+                "as 239.255.0.1 or ff15::1",
+                discovery.address);
+  }
+  if (!discovery.enabled) return {};
+  const auto parsed = config::parse_endpoints(discovery.endpoints);
+  if (!parsed) return fail(parsed.error());
+  for (const auto& endpoint : *parsed) {
+    // Skip numeric hosts: here they are multicast addresses, which belong to no machine.
+    if (!endpoint.host || is_numeric_host(*endpoint.host)) continue;
+    if (auto checked = check_host("IceGrid.Registry.Discovery.Endpoints", discovery.endpoints, *endpoint.host);
+        !checked) {
+      return checked;
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+result<void> check_hosts(const config::registry_settings& settings) {
+  const auto& configured = settings.endpoints;
+  for (const auto& [property, endpoints] : {
+           std::pair<std::string_view, const std::string&>{"IceGrid.Registry.Client.Endpoints", configured.client},
+           {"IceGrid.Registry.Server.Endpoints", configured.server},
+           {"IceGrid.Registry.Internal.Endpoints", configured.internal},
+           {"IceGrid.Registry.SessionManager.Endpoints", configured.session_manager},
+           {"IceGrid.Registry.AdminSessionManager.Endpoints", configured.admin_session_manager},
+       }) {
+    if (auto checked = check_endpoints(property, endpoints); !checked) return checked;
+  }
+  if (auto checked = check_discovery_hosts(settings.discovery); !checked) return checked;
+  if (!settings.http) return {};
+  return check_host("Muster.Registry.Http.Endpoint", fmt::format("{}:{}", settings.http->host, settings.http->port),
+                    settings.http->host);
+}
+
+}  // namespace muster::os

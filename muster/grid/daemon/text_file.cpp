@@ -1,0 +1,35 @@
+#include "muster/grid/daemon/text_file.hpp"
+
+#include <sys/mman.h>
+
+#include <cerrno>
+
+namespace muster::os {
+
+result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max) {
+  const auto content = read_file(file, bytes_max);
+  if (!content) return fail(content.error());
+  std::string text{content->begin(), content->end()};
+  if (text.find('\0') != std::string::npos) {
+    return fail(errc::invalid_argument, "'{}' contains NUL bytes, so it may be UTF-16: save it as UTF-8",
+                file.string());
+  }
+  // Refuse "a\rb", whose lines are separated by CR alone. Accept "a\r", a single line with a trailing CR.
+  if (text.find('\n') == std::string::npos && text.find('\r') < text.find_last_not_of(" \t\r") + 1) {
+    return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
+  }
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
+  if (text.starts_with(byte_order_mark)) text.erase(0, byte_order_mark.size());
+  return text;
+}
+
+result<file_descriptor> file_in_memory(std::string_view text) {
+  file_descriptor file{::memfd_create("text", MFD_CLOEXEC)};
+  if (!file) return storage_failure(errno, "cannot create a file in memory");
+  const auto written =
+      write_all(file.get(), {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()}, "memory");
+  if (!written) return fail(written.error());
+  return file;
+}
+
+}  // namespace muster::os

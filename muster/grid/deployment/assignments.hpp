@@ -1,0 +1,104 @@
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/deployment/grid_state_builder.hpp"
+#include "muster/grid/deployment/node_sessions.hpp"
+#include "muster/grid/deployment/server_changes.hpp"
+
+namespace muster::deployment {
+
+/// Says that a node has applied the catalog's changes up to the one with the number `serial`.
+struct confirmation {
+  std::uint64_t serial{0};
+  bool is_partial{false};  ///< the node has yet to get some servers, which still run on their former nodes
+  std::vector<std::string> failures{};
+};
+
+/// Sends each subscribed node its servers: first all of them, and later those whose `server_plan` (how the node runs
+/// the server) changes. Each such message is an *assignment*.
+///
+/// A server that moves is withheld from its new node while it still runs on its old one
+/// (`grid_state::leaving_servers`).
+///
+/// A *removal* tells a node to delete the data of a removed server or service. A failed update must delete nothing, so
+/// a removal is *held* until `release_removals` sends it or `cancel_removals` discards it. A released removal is kept
+/// until its node confirms it, so a disconnected node gets it on its return. A restart of the master loses removals.
+class assignments {
+ public:
+  assignments(shared_state& shared, node_sessions& sessions, const grid_state_builder& grid)
+      : shared_{shared}, sessions_{sessions}, grid_{grid} {}
+
+  void subscribe(const std::string& node);
+  void unsubscribe(const std::string& node);
+
+  /// Records the removals among these changes. Call it only for changes that this master has committed itself, and
+  /// before `handle_changes`.
+  void record_removals(const by_name<std::vector<server_change>>& changes);
+  /// Sends the removals that are held for the change with this serial. Returns the nodes that it sends to.
+  name_set release_removals(std::uint64_t serial);
+  /// Forgets the removals that are held for the change with this serial, and returns whether there were any. Tells the
+  /// nodes a second time to drop the removed servers, which makes each node log a warning that it keeps their data.
+  bool cancel_removals(std::uint64_t serial);
+  void forget_removals() noexcept { removals_.clear(); }
+  /// Sends the changed servers to the node, if it is subscribed. Returns whether the changes may affect the node, which
+  /// is always true for a node that is not subscribed.
+  [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
+  /// Call it when a client allocates or releases the server. Resends the server's plan if `activation="session"`.
+  void handle_owner_changed(const std::string& server);
+  /// Handles a node's confirmation of an assignment. Returns nullopt if no assignment was waiting for it.
+  [[nodiscard]] std::optional<confirmation> handle_applied(const std::string& node,
+                                                           const node_protocol::applied& applied);
+  /// Sends the withheld servers that have stopped on their former nodes.
+  void send_withheld();
+
+  [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
+  /// True until the node has confirmed the removals of the change with this serial.
+  [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
+  /// True until all nodes have confirmed the removals of the change with this serial.
+  [[nodiscard]] bool has_removals(std::uint64_t serial) const;
+
+ private:
+  struct draft {
+    node_protocol::assignment message;
+    std::vector<std::string> failures;  ///< the errors of the servers for which no plan could be made
+  };
+
+  struct unconfirmed_assignment {
+    std::uint64_t number{0};
+    confirmation expected;  ///< what `handle_applied` returns when the node confirms this assignment
+  };
+
+  struct pending_removal {
+    node_protocol::removal content;
+    std::uint64_t serial{0};  ///< of the change that removed the server or service
+    bool is_held{true};
+    std::uint64_t assignment_number{0};  ///< 0 until it is sent
+  };
+
+  /// Adds the server to the draft, unless it is withheld or its plan equals that of `old_entry`.
+  void add_server(draft& update, const descriptor::server_entry& server,
+                  const descriptor::server_entry* old_entry = nullptr);
+  void send(const std::string& node, draft update);
+  /// Adds the node's released removals to the message. If the message drops servers (takes them off the node), also
+  /// sends a `removal_notice` that lists the servers whose removals are still held. Without the notice, the node would
+  /// warn that it keeps their data.
+  void add_removals(const std::string& node, node_protocol::assignment& message);
+
+  shared_state& shared_;
+  node_sessions& sessions_;
+  const grid_state_builder& grid_;
+  by_name<std::deque<unconfirmed_assignment>> subscribers_;
+  by_name<name_set> withheld_;                      ///< by node; no set is empty
+  by_name<std::vector<pending_removal>> removals_;  ///< by node
+  /// By node: the servers that were added while the node was not subscribed. Removing such a server deletes no data:
+  /// this registry never sent it to the node, so any data under its id belongs to another registry.
+  by_name<name_set> never_sent_;
+  std::uint64_t last_number_{0};
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,72 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/grid/locator/activity.hpp"
+#include "muster/grid/node_protocol/messages.hpp"
+
+namespace muster::deployment {
+
+/// A node that has a session with this replica and has reported its servers.
+struct active_node final : catalog::counted<active_node> {
+  active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load)
+      : facts{std::move(in_facts)}, address{std::move(in_address)}, load{in_load} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
+
+  descriptor::node_facts facts;
+  std::string address;  ///< the network address from which the node has connected
+  node_protocol::load_averages load;
+};
+
+struct reported_server final : catalog::counted<reported_server> {
+  reported_server(std::string in_node, node_protocol::server_status in_status)
+      : node{std::move(in_node)}, status{std::move(in_status)} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return status.id; }
+
+  std::string node;
+  node_protocol::server_status status;
+};
+
+/// A server that a client session has allocated.
+struct owned_server final : catalog::counted<owned_server> {
+  owned_server(std::string in_name, descriptor::server_owner in_owner)
+      : name{std::move(in_name)}, owner{std::move(in_owner)} {}
+
+  [[nodiscard]] std::string_view id() const noexcept { return name; }
+
+  std::string name;
+  descriptor::server_owner owner;
+};
+
+using reported_server_map = catalog::persistent_map<catalog::by_id<reported_server>>;
+
+/// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
+struct grid_state {
+  catalog::persistent_map<catalog::by_id<active_node>> nodes;
+  /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
+  /// that has reported it.
+  reported_server_map servers;
+  /// Servers that still run on a node, although they were moved or removed. Omits nodes that do not answer pings.
+  reported_server_map leaving_servers;
+  locator::activity activity;  ///< the part of the reports that locate requests need
+  /// The servers that client sessions have allocated. Empty on a slave.
+  catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
+
+  [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
+    const auto* found = owned_servers.find(server);
+    return found != nullptr ? found->owner : descriptor::server_owner{};
+  }
+
+  /// Whether the replica expects the node's first report of its servers within seconds. A request for such a node waits
+  /// for the report, at most for `options::arrival_timeout`.
+  [[nodiscard]] bool is_awaited(std::string_view node) const noexcept {
+    const auto* entry = activity.nodes.find(node);
+    return entry != nullptr && entry->presence == locator::node_presence::awaited;
+  }
+};
+
+}  // namespace muster::deployment

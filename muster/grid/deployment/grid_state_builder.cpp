@@ -1,0 +1,233 @@
+#include "muster/grid/deployment/grid_state_builder.hpp"
+
+#include <algorithm>
+#include <cmath>
+#include <utility>
+
+#include "muster/grid/descriptor/values.hpp"
+
+namespace muster::deployment {
+namespace {
+
+using locator::node_presence;
+using node_protocol::server_state;
+
+template <typename Record, typename... Args>
+catalog::ref<Record> make_record(Args&&... args) {
+  return catalog::ref<Record>{new Record{std::forward<Args>(args)...}};
+}
+
+// Replaces averages that are not finite with -1 (unknown). Nodes are sorted by load, and NaN would break the order.
+node_protocol::load_averages sanitize_load(node_protocol::load_averages load) {
+  std::ranges::replace_if(
+      load, [](float average) { return !std::isfinite(average); }, -1.0F);
+  return load;
+}
+
+// Limits a timeout that a node has reported, so that adding it to the current time cannot overflow.
+duration clamp_timeout(duration timeout) {
+  return std::clamp<duration>(timeout, duration::zero(), std::chrono::years{1});
+}
+
+float load_factor_of(std::string_view text, const descriptor::node_facts& facts) {
+  const float factor = descriptor::parse_load_factor(text).value_or(-1.0F);
+  return factor >= 0 ? factor : 1.0F / static_cast<float>(std::max(facts.processors, 1));
+}
+
+std::vector<std::string> take_expired(by_name<instant>& deadlines, instant now) {
+  std::vector<std::string> expired;
+  for (const auto& [name, deadline] : deadlines) {
+    if (now >= deadline) expired.push_back(name);
+  }
+  for (const auto& name : expired) deadlines.erase(name);
+  return expired;
+}
+
+}  // namespace
+
+// --- Inputs ---
+
+void grid_state_builder::expect(const std::string& node) {
+  awaited_[node] = shared_.now + shared_.settings.arrival_timeout;
+  update_node(node);
+}
+
+void grid_state_builder::handle_opened(const connecting_node& node) {
+  nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, sanitize_load(node.hello.load)});
+  expect(node.name());
+}
+
+result<void> grid_state_builder::handle_report(const std::string& node,
+                                               std::vector<node_protocol::server_status> servers) {
+  auto& reporter = nodes_.at(node);
+  for (auto& status : servers) {
+    if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous);
+    if (status.state == server_state::destroyed) continue;
+    if (reporter.servers.size() >= shared_.settings.servers_max) {
+      return fail(errc::limit_exceeded, "it reports more than {} servers", shared_.settings.servers_max);
+    }
+    status.activation_timeout = clamp_timeout(status.activation_timeout);
+    status.deactivation_timeout = clamp_timeout(status.deactivation_timeout);
+    const auto server = make_record<reported_server>(node, std::move(status));
+    reporter.servers.set(server);
+    add_server(reporter, *server);
+  }
+  if (!std::exchange(reporter.has_reported, true)) {
+    awaited_.erase(node);
+    update_node(node);
+  }
+  return {};
+}
+
+void grid_state_builder::handle_load(const std::string& node, const node_protocol::load_averages& load) {
+  const auto new_load = sanitize_load(load);
+  if (std::exchange(nodes_.at(node).load, new_load) != new_load) update_node(node);
+}
+
+void grid_state_builder::handle_silence(const std::string& node, bool is_silent) {
+  auto& entry = nodes_.at(node);
+  entry.is_silent = is_silent;
+  update_node(node);
+  // Update `leaving_servers`: the servers that still run on a node although they were moved or removed. It omits the
+  // servers of silent nodes.
+  for (const auto& server : entry.servers) {
+    remove_server(server);
+    add_server(entry, server);
+  }
+}
+
+void grid_state_builder::handle_ended(const std::string& node) {
+  const auto entry = nodes_.extract(node);
+  for (const auto& server : entry.mapped().servers) remove_server(server);
+  update_node(node);
+}
+
+void grid_state_builder::handle_applications_changed() {
+  current_.servers = {};
+  current_.leaving_servers = {};
+  current_.activity.servers = {};
+  current_.activity.adapters = {};
+  current_.activity.disabled_servers = 0;
+  failed_to_start_.clear();  // the change may have repaired the servers that failed to start
+  for (const auto& [name, node] : nodes_) {
+    for (const auto& server : node.servers) add_server(node, server);
+  }
+}
+
+void grid_state_builder::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner) {
+  has_changed_ = true;
+  if (owner.allocation == 0) {
+    current_.owned_servers.erase(server);
+  } else {
+    current_.owned_servers.set(make_record<owned_server>(server, owner));
+  }
+}
+
+void grid_state_builder::handle_failed_activation(const std::string& server) {
+  failed_to_start_[server] = shared_.now + shared_.settings.failure_pause;
+  refresh_server(server);
+}
+
+void grid_state_builder::tick() {
+  for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
+  for (const auto& server : take_expired(failed_to_start_, shared_.now)) refresh_server(server);
+}
+
+// --- The grid state ---
+
+void grid_state_builder::update_node(const std::string& name) {
+  has_changed_ = true;
+  auto& node_activities = current_.activity.nodes;
+  if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
+    const auto& node = found->second;
+    current_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
+    const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;
+    node_activities.set(make_record<locator::node_activity>(name, presence, node.load));
+    return;
+  }
+  current_.nodes.erase(name);
+  if (awaited_.contains(name)) {
+    node_activities.set(
+        make_record<locator::node_activity>(name, node_presence::awaited, node_protocol::load_averages{}));
+  } else {
+    node_activities.erase(name);
+  }
+}
+
+void grid_state_builder::add_server(const connected_node& node, const reported_server& server) {
+  has_changed_ = true;
+  const auto& status = server.status;
+  const auto* deployed = shared_.replica.catalog.find_server(status.id);
+  if (deployed == nullptr || deployed->entry.node != node.facts.name) {
+    const bool may_be_running = status.state != server_state::inactive;
+    if (may_be_running && !node.is_silent) current_.leaving_servers.set(&server);
+    return;
+  }
+  if (status.state == server_state::active) failed_to_start_.erase(status.id);
+  current_.servers.set(&server);
+  current_.activity.servers.set(make_record<locator::server_activity>(
+      status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
+  if (!status.is_enabled) {
+    // As in Ice 3.7, clients do not find a disabled server even while it runs.
+    ++current_.activity.disabled_servers;
+    return;
+  }
+  for (const auto& adapter : status.adapters) {
+    if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
+    current_.activity.adapters.set(
+        catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0));
+  }
+}
+
+void grid_state_builder::remove_server(const reported_server& server) {
+  has_changed_ = true;
+  const auto& status = server.status;
+  // Two nodes may report the same server id. Comparing pointers ensures that the other node's entry is not erased.
+  if (current_.leaving_servers.find(status.id) == &server) current_.leaving_servers.erase(status.id);
+  if (current_.servers.find(status.id) != &server) return;
+  current_.servers.erase(status.id);
+  current_.activity.servers.erase(status.id);
+  if (!status.is_enabled) --current_.activity.disabled_servers;
+  for (const auto& adapter : status.adapters) {
+    if (belongs_to(adapter, status.id)) current_.activity.adapters.erase(adapter.id);
+  }
+}
+
+void grid_state_builder::refresh_server(std::string_view id) {
+  const auto* server = current_.servers.find(id);
+  if (server == nullptr) return;
+  remove_server(*server);
+  add_server(nodes_.at(shared_.replica.catalog.find_server(id)->entry.node), *server);
+}
+
+bool grid_state_builder::belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const {
+  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter.id);
+  return deployed != nullptr && deployed->entry.server == server;
+}
+
+locator::startability grid_state_builder::startability_of(const node_protocol::server_status& status) const {
+  using locator::startability;
+  if (!status.is_enabled || !status.starts_on_demand) return startability::none;
+  const bool is_starting = status.state == server_state::activating;
+  const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
+  if (!is_starting && !can_start) return startability::none;
+  if (failed_to_start_.contains(status.id)) return startability::last_resort;
+  return is_starting ? startability::starting : startability::startable;
+}
+
+// --- Queries ---
+
+std::optional<node_presence> grid_state_builder::presence_of(std::string_view node) const noexcept {
+  const auto* entry = current_.activity.nodes.find(node);
+  return entry != nullptr ? std::optional{entry->presence} : std::nullopt;
+}
+
+duration grid_state_builder::longest_deactivation(std::string_view node) const {
+  duration longest{};
+  if (const auto found = nodes_.find(node); found != nodes_.end()) {
+    for (const auto& server : found->second.servers) longest = std::max(longest, server.status.deactivation_timeout);
+  }
+  return longest;
+}
+
+}  // namespace muster::deployment

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/grid/deployment/node_sessions.hpp"
+#include "muster/grid/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// Builds the `grid_state`: this replica's view of the grid's nodes and their servers. A node may report a server
+/// before or after this replica's catalog (the replicated database) has that server. So the builder keeps all reported
+/// servers, and compares them with the catalog again whenever an application changes.
+class grid_state_builder {
+ public:
+  explicit grid_state_builder(shared_state& shared) : shared_{shared} {}
+
+  /// Marks a node as *awaited*: it should report its servers soon, for example because this replica has just begun to
+  /// serve. Requests that need the node wait for that report. The mark ends with the report, or after
+  /// `options::arrival_timeout`.
+  void expect(const std::string& node);
+  /// The node has opened a session with this replica.
+  void handle_opened(const connecting_node& node);
+  /// Fails with `limit_exceeded` if the node reports too many servers.
+  [[nodiscard]] result<void> handle_report(const std::string& node, std::vector<node_protocol::server_status> servers);
+  void handle_load(const std::string& node, const node_protocol::load_averages& load);
+  /// A node is *silent* while it does not answer pings.
+  void handle_silence(const std::string& node, bool is_silent);
+  /// The node's session has ended.
+  void handle_ended(const std::string& node);
+  void handle_applications_changed();
+  /// A client session has allocated or released the server.
+  void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
+  /// For the next `options::failure_pause`, a replica group's other members are started in preference to this server.
+  void handle_failed_activation(const std::string& server);
+  void tick();
+
+  [[nodiscard]] const grid_state& current() const noexcept { return current_; }
+  /// Whether the grid state has changed since the last `take_change`.
+  [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
+  [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
+  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failed_to_start_.empty(); }
+  /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
+  [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
+  /// The longest deactivation timeout among the servers that the node has reported.
+  [[nodiscard]] duration longest_deactivation(std::string_view node) const;
+
+ private:
+  struct connected_node {
+    descriptor::node_facts facts;
+    std::string address;
+    node_protocol::load_averages load;
+    reported_server_map servers{};
+    bool has_reported{false};
+    bool is_silent{false};
+  };
+
+  void update_node(const std::string& name);
+  void add_server(const connected_node& node, const reported_server& server);
+  void remove_server(const reported_server& server);
+  void refresh_server(std::string_view id);
+  [[nodiscard]] bool belongs_to(const node_protocol::active_adapter& adapter, std::string_view server) const;
+  [[nodiscard]] locator::startability startability_of(const node_protocol::server_status& status) const;
+
+  shared_state& shared_;
+  by_name<connected_node> nodes_;
+  by_name<instant> awaited_;          ///< by node: the time when the wait for its first report ends
+  by_name<instant> failed_to_start_;  ///< by server: the time when its `failure_pause` ends
+  grid_state current_;
+  bool has_changed_{false};
+};
+
+}  // namespace muster::deployment

@@ -1,0 +1,60 @@
+#include "muster/grid/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+using reported_state = tracker_fixture;
+
+TEST_F(reported_state, shows_an_adapter_whether_its_node_reports_it_before_or_after_it_is_deployed) {
+  const auto node = connect("n", {active("a")});
+  EXPECT_TRUE(last_grid_state.activity.adapters.empty());
+  deploy(application_with({{"a"}, {"b"}}));
+  const auto earlier_state = last_grid_state;
+  send_from(node, wire::report{{active("b")}});
+  EXPECT_EQ(last_grid_state.activity.adapters.size(), 2U);
+  EXPECT_EQ(earlier_state.activity.adapters.size(), 1U);
+  disconnect(node);
+  EXPECT_TRUE(last_grid_state.activity.adapters.empty());
+  EXPECT_TRUE(last_grid_state.servers.empty());
+}
+
+TEST_F(reported_state, lets_no_node_set_or_remove_the_adapters_of_another) {
+  deploy(application_with({{"a"}, {.adapter = "b", .node = "m"}}));
+  auto server_b_with_adapter_a = active("a");
+  server_b_with_adapter_a.id = "b";
+  const auto other_node = connect("m", {active("a"), server_b_with_adapter_a});
+  EXPECT_TRUE(last_grid_state.activity.adapters.empty());
+  connect("n", {active("a")});
+  disconnect(other_node);
+  EXPECT_NE(last_grid_state.activity.adapters.find("a"), nullptr);
+  EXPECT_NE(last_grid_state.servers.find("a"), nullptr);
+}
+
+TEST_F(reported_state, hides_the_adapters_of_a_disabled_server_and_forgets_a_destroyed_one) {
+  deploy(application_with({{"a"}}));
+  auto status = active("a");
+  status.is_enabled = false;
+  const auto node = connect("n", {status});
+  EXPECT_TRUE(last_grid_state.activity.adapters.empty());
+  EXPECT_EQ(last_grid_state.activity.disabled_servers, 1U);
+  status.state = wire::server_state::destroyed;
+  send_from(node, wire::report{{status}});
+  EXPECT_TRUE(last_grid_state.servers.empty());
+  EXPECT_EQ(last_grid_state.activity.disabled_servers, 0U);
+}
+
+TEST_F(reported_state, divides_the_load_by_the_processors_unless_the_application_has_a_load_factor) {
+  auto application = application_with({{"a"}});
+  deploy(application);
+  // The node has 4 processors. Its pong carries the load averages of 1, 5 and 15 minutes, which `sample` indexes.
+  send_from(connect("n", {active("a")}), wire::pong{{8, std::numeric_limits<float>::quiet_NaN(), 0}});
+  const auto adapter = replica.catalog.find_deployed_adapter("a")->entry;
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 2.0F);
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/1), locator::assumed_load);
+  application.nodes["n"].loadFactor = "0.5";
+  deploy(application);
+  EXPECT_EQ(last_grid_state.activity.load_of(adapter, /*sample=*/0), 4.0F);
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

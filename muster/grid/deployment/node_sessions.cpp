@@ -1,0 +1,235 @@
+#include "muster/grid/deployment/node_sessions.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "muster/base/duration_text.hpp"
+
+namespace muster::deployment {
+namespace {
+
+constexpr std::size_t facts_bytes_max = 16'384;
+
+std::size_t bytes_of(const descriptor::node_facts& facts) {
+  return facts.name.size() + facts.os.size() + facts.hostname.size() + facts.release.size() + facts.version.size() +
+         facts.machine.size() + facts.data_directory.size();
+}
+
+bool asks_for_pong(const node_protocol::to_node& message) {
+  if (const auto* request = std::get_if<node_protocol::request>(&message)) {
+    return std::holds_alternative<node_protocol::ping_node>(request->content);
+  }
+  return std::holds_alternative<node_protocol::ping>(message);
+}
+
+}  // namespace
+
+// --- Admission ---
+
+void node_sessions::handle_hello(connecting_node node) {
+  if (node_names_.contains(node.link)) {
+    close_link(node.link, "it has sent a second hello");
+    return;
+  }
+  if (auto allowed = check_hello(node.hello); !allowed) {
+    refuse(node, std::move(allowed).error());
+    return;
+  }
+  const auto name = node.name();
+  const auto existing = sessions_.find(name);
+  if (existing == sessions_.end()) {
+    open_session(std::move(node));
+  } else if (existing->second.node.hello.incarnation == node.hello.incarnation) {
+    shared_.effects.links_to_close.push_back(existing->second.node.link);
+    end_session(name, "it has connected again");
+    open_session(std::move(node));
+    if (const auto pending_challenge = challenges_.find(name); pending_challenge != challenges_.end()) {
+      send(name, node_protocol::ping{shared_.replica.status.log_position});
+      pending_challenge->second.pongs_needed = 1;  // the ping above is the first of the new session
+      pending_challenge->second.deadline = shared_.now + shared_.settings.challenge_timeout;
+    }
+  } else if (challenges_.contains(name)) {
+    refuse(node, {errc::unavailable, fmt::format("another process is claiming the name of node '{}'", name)});
+  } else {
+    send(name, node_protocol::ping{shared_.replica.status.log_position});
+    node_names_.emplace(node.link, name);
+    challenges_.emplace(name, challenge{std::move(node), existing->second.pongs_requested,
+                                        shared_.now + shared_.settings.challenge_timeout});
+  }
+}
+
+result<void> node_sessions::check_hello(const node_protocol::hello& hello) const {
+  using node_protocol::version_newest;
+  using node_protocol::version_oldest;
+  const auto& replica = shared_.settings.replica_name;
+  if (std::max(hello.oldest_version, version_oldest) > std::min(hello.newest_version, version_newest)) {
+    return fail(
+        errc::incompatible,
+        "the node speaks protocol versions {} to {}, and replica '{}' speaks {} to {}: upgrade the older program",
+        hello.oldest_version, hello.newest_version, replica, version_oldest, version_newest);
+  }
+  if (hello.facts.name.empty() || bytes_of(hello.facts) > facts_bytes_max) {
+    return fail(errc::invalid_argument, "a node needs a name, and its description may have at most {} bytes",
+                facts_bytes_max);
+  }
+  if (!shared_.replica.is_serving) return fail(errc::unavailable, "replica '{}' is starting or stopping", replica);
+  if (sessions_.size() >= shared_.settings.nodes_max && !sessions_.contains(hello.facts.name)) {
+    return fail(errc::limit_exceeded, "replica '{}' has reached its limit of {} nodes", replica, sessions_.size());
+  }
+  return {};
+}
+
+void node_sessions::open_session(connecting_node node) {
+  const auto name = node.name();
+  if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
+  node_names_[node.link] = name;
+  shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
+                                                 shared_.settings.session_timeout, shared_.replica.status});
+  if (shared_.settings.logs_nodes) {
+    shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
+  }
+  const auto it = sessions_.emplace(name, session{.node = std::move(node), .last_heard = shared_.now}).first;
+  observer_.on_opened(it->second.node);
+}
+
+void node_sessions::refuse(const connecting_node& node, error reason) {
+  if (reason.code != errc::unavailable) {
+    ++shared_.effects.nodes_refused;
+    shared_.log(event{severity::warning, "node_refused"}
+                    .with("node", node.name().substr(0, facts_bytes_max))
+                    .with("address", node.address)
+                    .with("message", reason.message));
+  }
+  shared_.send(node.link, node_protocol::refusal{std::move(reason)});
+  shared_.effects.links_to_close.push_back(node.link);
+  node_names_.erase(node.link);
+}
+
+// --- Liveness ---
+
+std::optional<std::string> node_sessions::handle_traffic(node_protocol::link_id link) {
+  const auto found = node_names_.find(link);
+  auto* peer = found == node_names_.end() ? nullptr : &sessions_.at(found->second);
+  if (peer == nullptr || peer->node.link != link) {
+    close_link(link, "it has no session");
+    return std::nullopt;
+  }
+  peer->last_heard = shared_.now;
+  peer->missed_pings = 0;
+  if (std::exchange(peer->is_silent, false)) {
+    shared_.log(event{severity::info, "node_responsive"}.with("node", found->second));
+    observer_.on_silence_changed(found->second, /*is_silent=*/false);
+  }
+  return found->second;
+}
+
+void node_sessions::handle_pong(const std::string& node) {
+  auto& peer = sessions_.at(node);
+  ++peer.pongs_received;
+  const auto pending_challenge = challenges_.find(node);
+  if (pending_challenge == challenges_.end() || peer.pongs_received < pending_challenge->second.pongs_needed) return;
+  refuse(pending_challenge->second.rival,
+         {errc::already_exists,
+          fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
+                      node, peer.node.address, peer.node.hello.facts.hostname)});
+  challenges_.erase(pending_challenge);
+}
+
+void node_sessions::tick() {
+  std::vector<node_protocol::link_id> timed_out;
+  for (const auto& [name, pending_challenge] : challenges_) {
+    if (shared_.now >= pending_challenge.deadline) timed_out.push_back(sessions_.at(name).node.link);
+  }
+  for (const auto link : timed_out) close_link(link, "it does not answer, and a new process has its name");
+  if (shared_.now >= next_ping_) ping_all();
+}
+
+// Only a node that has missed pings can count as silent or lose its session here. If elapsed time alone decided, all
+// nodes would seem silent after a pause of this replica's own process.
+void node_sessions::ping_all() {
+  next_ping_ = shared_.now + ping_interval();
+  const auto timeout = shared_.settings.session_timeout;
+  std::vector<node_protocol::link_id> expired;
+  for (auto& [name, peer] : sessions_) {
+    if (timeout != duration::zero() && peer.missed_pings != 0 && shared_.now - peer.last_heard >= timeout) {
+      expired.push_back(peer.node.link);
+      continue;
+    }
+    if (peer.missed_pings >= shared_.settings.missed_pings_max && !std::exchange(peer.is_silent, true)) {
+      shared_.log(event{severity::warning, "node_silent"}.with("node", name).with("address", peer.node.address));
+      observer_.on_silence_changed(name, /*is_silent=*/true);
+    }
+    ++peer.missed_pings;
+    send(name, node_protocol::ping{shared_.replica.status.log_position});
+  }
+  for (const auto link : expired) {
+    close_link(link,
+               fmt::format("it was silent for {} (IceGrid.Registry.NodeSessionTimeout)", to_duration_text(timeout)));
+  }
+}
+
+duration node_sessions::ping_interval() const noexcept {
+  const auto& settings = shared_.settings;
+  if (settings.session_timeout == duration::zero()) return settings.ping_interval;
+  return std::min(settings.ping_interval, settings.session_timeout / 3);
+}
+
+instant node_sessions::next_deadline() const noexcept {
+  auto next = sessions_.empty() ? instant_never : next_ping_;
+  for (const auto& [name, pending_challenge] : challenges_) next = std::min(next, pending_challenge.deadline);
+  return next;
+}
+
+// --- Sending ---
+
+void node_sessions::send(const std::string& node, node_protocol::to_node message) {
+  auto& peer = sessions_.at(node);
+  if (asks_for_pong(message)) ++peer.pongs_requested;
+  shared_.send(peer.node.link, std::move(message));
+}
+
+void node_sessions::broadcast(const node_protocol::to_node& message) {
+  for (const auto& [name, peer] : sessions_) send(name, message);
+}
+
+const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {
+  return sessions_.at(node).node.hello.facts;
+}
+
+// --- Ending sessions ---
+
+void node_sessions::handle_closed(node_protocol::link_id link) { forget_link(link, "its connection has closed"); }
+
+void node_sessions::close_link(node_protocol::link_id link, std::string_view reason) {
+  shared_.effects.links_to_close.push_back(link);
+  forget_link(link, reason);
+}
+
+void node_sessions::close_all(std::string_view reason) {
+  while (!challenges_.empty()) close_link(challenges_.begin()->second.rival.link, reason);
+  while (!sessions_.empty()) close_link(sessions_.begin()->second.node.link, reason);
+}
+
+void node_sessions::forget_link(node_protocol::link_id link, std::string_view reason) {
+  const auto entry = node_names_.extract(link);
+  if (entry.empty()) return;
+  const auto& name = entry.mapped();
+  const auto pending_challenge = challenges_.extract(name);
+  if (sessions_.at(name).node.link != link) return;  // the link belonged to a second process that claimed the name
+  end_session(name, reason);
+  if (!pending_challenge.empty()) open_session(std::move(pending_challenge.mapped().rival));
+}
+
+void node_sessions::end_session(const std::string& node, std::string_view reason) {
+  const auto entry = sessions_.extract(node);
+  node_names_.erase(entry.mapped().node.link);
+  ++shared_.effects.sessions_ended;
+  if (const bool was_silent = entry.mapped().is_silent; was_silent || shared_.settings.logs_nodes) {
+    shared_.log(
+        event{was_silent ? severity::warning : severity::info, "node_down"}.with("node", node).with("message", reason));
+  }
+  observer_.on_ended(node);
+}
+
+}  // namespace muster::deployment

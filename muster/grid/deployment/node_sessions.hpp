@@ -1,0 +1,98 @@
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/grid/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// A node's `hello`, and where it came from.
+struct connecting_node {
+  node_protocol::link_id link;
+  std::string address;
+  node_protocol::hello hello;
+
+  [[nodiscard]] const std::string& name() const noexcept { return hello.facts.name; }
+  /// The version of the protocol that the node's session uses.
+  [[nodiscard]] std::uint32_t version() const noexcept {
+    return std::min(hello.newest_version, node_protocol::version_newest);
+  }
+};
+
+/// A replica's sessions with the grid's nodes, the daemons that start servers. It admits nodes, pings them, and ends
+/// their sessions. There is at most one session for each node name.
+class node_sessions {
+ public:
+  /// The observer's functions may send messages, but must not open or end a session.
+  class observer {
+   public:
+    virtual ~observer() = default;
+
+    virtual void on_opened(const connecting_node& node) = 0;
+    virtual void on_silence_changed(const std::string& node, bool is_silent) = 0;
+    virtual void on_ended(const std::string& node) = 0;
+  };
+
+  node_sessions(shared_state& shared, observer& in_observer) : shared_{shared}, observer_{in_observer} {}
+
+  void handle_hello(connecting_node node);
+  /// Records that the link's node is alive, and returns the node's name. If the link has no session, closes it.
+  [[nodiscard]] std::optional<std::string> handle_traffic(node_protocol::link_id link);
+  void handle_pong(const std::string& node);
+  void handle_closed(node_protocol::link_id link);
+  void tick();
+
+  /// The node must have a session.
+  void send(const std::string& node, node_protocol::to_node message);
+  void broadcast(const node_protocol::to_node& message);
+  /// Closes the link and ends its session.
+  void close_link(node_protocol::link_id link, std::string_view reason);
+  void close_all(std::string_view reason);
+
+  /// The node must have a session.
+  [[nodiscard]] const descriptor::node_facts& facts_of(const std::string& node) const;
+  /// The node must have a session.
+  [[nodiscard]] std::uint32_t version_of(const std::string& node) const { return sessions_.at(node).node.version(); }
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct session {
+    connecting_node node;
+    instant last_heard{};
+    unsigned missed_pings{0};
+    bool is_silent{false};
+    std::uint64_t pongs_requested{0};
+    std::uint64_t pongs_received{0};
+  };
+
+  /// Another process, the *rival*, claims the name of a node that has a session.
+  struct challenge {
+    connecting_node rival;
+    /// When the rival appears, the replica pings the node. The node has answered that ping once `pongs_received`
+    /// reaches this number. A pong to an earlier ping proves nothing: the node may have sent it just before it died.
+    std::uint64_t pongs_needed{0};
+    instant deadline{};
+  };
+
+  [[nodiscard]] result<void> check_hello(const node_protocol::hello& hello) const;
+  void open_session(connecting_node node);
+  void refuse(const connecting_node& node, error reason);
+  void forget_link(node_protocol::link_id link, std::string_view reason);
+  void end_session(const std::string& node, std::string_view reason);
+  void ping_all();
+  [[nodiscard]] duration ping_interval() const noexcept;
+
+  shared_state& shared_;
+  observer& observer_;
+  by_name<session> sessions_;
+  by_name<challenge> challenges_;                             ///< each name here has a session
+  std::map<node_protocol::link_id, std::string> node_names_;  ///< the node name for each link of a session or rival
+  instant next_ping_{};
+};
+
+}  // namespace muster::deployment

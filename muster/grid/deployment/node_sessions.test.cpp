@@ -1,0 +1,129 @@
+#include "muster/grid/deployment/tracker_fixture.test.hpp"
+
+namespace muster::deployment::tests {
+namespace {
+
+using node_session = tracker_fixture;
+
+TEST_F(node_session, uses_the_newest_common_version_or_is_refused) {
+  send_from(/*link=*/1, wire::hello{.newest_version = 99, .facts = {.name = "n"}});
+  EXPECT_EQ(take<wire::welcome>(/*link=*/1).at(0).version, wire::version_newest);
+  send_from(/*link=*/2, wire::hello{.oldest_version = 98, .newest_version = 99, .facts = {.name = "m"}});
+  EXPECT_EQ(take<wire::refusal>(/*link=*/2).at(0).reason.code, errc::incompatible);
+  EXPECT_EQ(closed, std::set<link_number>{2});
+}
+
+TEST_F(node_session, is_unavailable_before_the_replica_serves_and_after_it_stops) {
+  replica.is_serving = false;
+  restart();
+  EXPECT_EQ(take<wire::refusal>(send_hello("n")).at(0).reason.code, errc::unavailable);
+  replica.is_serving = true;
+  publish();
+  const auto node = connect("n");
+  EXPECT_FALSE(closed.contains(node));
+  tracker->handle_stop(now);
+  publish();
+  EXPECT_TRUE(closed.contains(node));
+  EXPECT_EQ(take<wire::refusal>(send_hello("n")).at(0).reason.code, errc::unavailable);
+}
+
+TEST_F(node_session, ends_after_the_session_timeout_of_silence) {
+  const auto node = connect("n");
+  pass(100s);
+  paused.insert(node);
+  pass(29s);
+  EXPECT_EQ(last_grid_state.nodes.size(), 1U);
+  pass(2s);
+  EXPECT_TRUE(last_grid_state.nodes.empty());
+  EXPECT_TRUE(closed.contains(node));
+  EXPECT_THAT(log, HasSubstr("NodeSessionTimeout"));
+  EXPECT_EQ(tracker->next_deadline(), instant_never);
+}
+
+TEST_F(node_session, without_a_timeout_outlasts_any_silence) {
+  restart({.session_timeout = 0s});
+  paused.insert(connect("n"));
+  pass(100s);
+  EXPECT_EQ(last_grid_state.nodes.size(), 1U);
+}
+
+TEST_F(node_session, outlasts_a_pause_of_the_replica) {
+  connect("n");
+  now += 100s;
+  poll();
+  EXPECT_TRUE(closed.empty());
+}
+
+TEST_F(node_session, is_replaced_immediately_when_the_same_node_process_connects_again) {
+  const auto first = connect("n");
+  const auto second = connect("n");
+  EXPECT_EQ(closed, std::set{first});
+  disconnect(first);
+  EXPECT_EQ(take<wire::welcome>(second).size(), 1U);
+  EXPECT_EQ(last_grid_state.nodes.find("n")->address, "address 2");
+}
+
+// A *rival* is another process that claims the name of a node that has a session.
+TEST_F(node_session, is_refused_to_a_rival_if_the_connected_node_still_answers) {
+  connect("n");
+  const auto rival = send_hello("n", /*incarnation=*/2);
+  const auto reason = take<wire::refusal>(rival).at(0).reason;
+  EXPECT_EQ(reason.code, errc::already_exists);
+  EXPECT_THAT(reason.message, HasSubstr("address 1")) << "the refusal names the address of the connected node";
+  EXPECT_EQ(closed, std::set{rival});
+}
+
+TEST_F(node_session, goes_to_the_rival_when_the_old_link_closes) {
+  const auto old_link = connect("n");
+  paused.insert(old_link);
+  const auto rival = send_hello("n", /*incarnation=*/2);
+  EXPECT_TRUE(inboxes[rival].empty());
+  EXPECT_EQ(take<wire::refusal>(send_hello("n", /*incarnation=*/3)).at(0).reason.code, errc::unavailable);
+  disconnect(old_link);
+  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+}
+
+TEST_F(node_session, goes_to_the_rival_after_two_seconds_if_the_node_does_not_answer_a_new_ping) {
+  const auto old_link = connect("n");
+  paused.insert(old_link);
+  pass(1s);
+  const auto rival = send_hello("n", /*incarnation=*/2);
+  // This pong answers the ping from before the rival appeared, so it does not prove that the node is still alive.
+  send_from(old_link, wire::pong{});
+  pass(1999ms);
+  EXPECT_TRUE(inboxes[rival].empty());
+  pass(1ms);
+  EXPECT_EQ(take<wire::welcome>(rival).size(), 1U);
+  EXPECT_EQ(closed, std::set{old_link});
+}
+
+TEST_F(node_session, stays_when_the_rival_leaves) {
+  paused.insert(connect("n"));
+  disconnect(send_hello("n", /*incarnation=*/2));
+  pass(5s);
+  EXPECT_TRUE(closed.empty());
+}
+
+TEST_F(node_session, gets_a_replica_status_when_a_replica_joins_but_not_when_an_application_changes) {
+  const auto node = connect("n");
+  deploy(application_with({{"a"}}));
+  EXPECT_TRUE(take<wire::replica_status>(node).empty());
+  replica.status.replicas.push_back({.name = "slave"});
+  publish();
+  EXPECT_EQ(take<wire::replica_status>(node).at(0).replicas.at(0).name, "slave");
+}
+
+TEST_F(node_session, ends_when_the_node_breaks_the_protocol_or_a_limit) {
+  restart({.nodes_max = 1, .servers_max = 1});
+  send_from(/*link=*/99, wire::pong{});
+  EXPECT_TRUE(closed.contains(99));
+  EXPECT_TRUE(closed.contains(send_hello("")));
+  EXPECT_TRUE(closed.contains(connect("n", {inactive("a"), inactive("b")})));
+  const auto node = connect("n");
+  EXPECT_EQ(take<wire::refusal>(send_hello("m")).at(0).reason.code, errc::limit_exceeded);
+  send_from(node, wire::hello{.facts = {.name = "other"}});
+  EXPECT_TRUE(last_grid_state.nodes.empty());
+}
+
+}  // namespace
+}  // namespace muster::deployment::tests

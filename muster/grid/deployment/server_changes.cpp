@@ -1,0 +1,62 @@
+#include "muster/grid/deployment/server_changes.hpp"
+
+#include <IceGrid/Descriptor.h>
+
+namespace muster::deployment {
+namespace {
+
+name_set services_of(const descriptor::server_entry& entry) {
+  name_set names;
+  if (const auto* box = dynamic_cast<const IceGrid::IceBoxDescriptor*>(entry.server.get())) {
+    for (const auto& service : box->services) {
+      // Skip empty names: a `node_protocol::removal` with an empty service name removes the whole server.
+      if (service.descriptor && !service.descriptor->name.empty()) names.insert(service.descriptor->name);
+    }
+  }
+  return names;
+}
+
+}  // namespace
+
+by_name<std::vector<server_change>> changes_between(const catalog::state& before, const catalog::state& after) {
+  by_name<std::vector<server_change>> changes;
+  for (const auto& old_server : before.servers()) {
+    const auto* new_server = after.find_server(old_server.id());
+    if (new_server == nullptr || new_server->entry.node != old_server.entry.node) {
+      changes[old_server.entry.node].push_back({.before = &old_server.entry});
+    } else if (new_server != &old_server && new_server->entry != old_server.entry) {
+      changes[old_server.entry.node].push_back({&old_server.entry, &new_server->entry});
+    }
+  }
+  for (const auto& new_server : after.servers()) {
+    const auto* old_server = before.find_server(new_server.id());
+    if (old_server == nullptr || old_server->entry.node != new_server.entry.node) {
+      changes[new_server.entry.node].push_back({.after = &new_server.entry});
+    }
+  }
+  return changes;
+}
+
+std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
+                                                const catalog::state& state) {
+  const auto* application = state.find_application(old_entry.application);
+  // `owned` is the part of the application that is in effect. Its `problems` report the entries that were left out.
+  if (application != nullptr && !application->owned->problems.empty()) return {};
+  const auto* current = state.find_server(old_entry.id);
+  if (current == nullptr) return {{.server = old_entry.id}};
+  if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};
+
+  std::vector<node_protocol::removal> removals;
+  const auto remaining = services_of(current->entry);
+  for (const auto& service : services_of(old_entry)) {
+    if (!remaining.contains(service)) removals.push_back({old_entry.id, service});
+  }
+  return removals;
+}
+
+bool is_deployed(const node_protocol::removal& removal, const catalog::state& state) {
+  const auto* server = state.find_server(removal.server);
+  return server != nullptr && (removal.service.empty() || services_of(server->entry).contains(removal.service));
+}
+
+}  // namespace muster::deployment

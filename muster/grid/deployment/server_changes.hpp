@@ -1,0 +1,30 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/grid/deployment/shared_state.hpp"
+
+namespace muster::deployment {
+
+/// How a server differs between two states of the catalog, as one node sees it. Both pointers point into those states.
+struct server_change {
+  const descriptor::server_entry* before{nullptr};  ///< null: the server is new on this node
+  const descriptor::server_entry* after{nullptr};   ///< null: the server has left this node
+};
+
+/// The changed servers, by node. A server that has moved appears under both nodes.
+[[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
+                                                                  const catalog::state& after);
+
+/// Finds the data that a node should delete for `old_entry`, a server from an earlier state of the catalog. If `state`
+/// lacks the server, returns one removal for the whole server. Otherwise returns one for each IceBox service that the
+/// server has lost. Returns nothing if the server has moved to another node. Also returns nothing if the application
+/// has `problems` (invalid parts, or names already taken): `state` may then lack servers that the descriptor still has.
+[[nodiscard]] std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
+                                                              const catalog::state& state);
+
+/// Whether `state` has the server or service that `removal` names, on any node.
+[[nodiscard]] bool is_deployed(const node_protocol::removal& removal, const catalog::state& state);
+
+}  // namespace muster::deployment

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/deployment/options.hpp"
+#include "muster/grid/deployment/ready.hpp"
+
+namespace muster::deployment {
+
+template <typename Value>
+using by_name = std::map<std::string, Value, std::less<>>;
+using name_set = std::set<std::string, std::less<>>;
+
+/// The state, at one moment, of the replica that owns the `node_tracker`.
+struct replica_state {
+  catalog::state catalog{};
+  node_protocol::replica_status status{};
+  bool is_serving{false};  ///< false while the replica starts or stops
+  bool accepts_changes{false};
+};
+
+/// The inputs that all parts of the `node_tracker` read, and the effects that they produce.
+struct shared_state {
+  options settings;
+  replica_state replica{};
+  instant now{};
+  ready effects{};
+
+  void send(node_protocol::link_id link, node_protocol::to_node message) {
+    effects.messages.push_back({link, std::move(message)});
+  }
+  void log(event entry) { effects.events.push_back(std::move(entry)); }
+};
+
+}  // namespace muster::deployment

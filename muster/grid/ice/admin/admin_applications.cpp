@@ -1,0 +1,123 @@
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "muster/grid/ice/admin/admin_exceptions.hpp"
+#include "muster/grid/ice/admin/admin_servant.hpp"
+#include "muster/ice/base/reply_size.hpp"
+
+namespace muster::ice {
+namespace {
+
+template <typename Description>
+std::size_t size_of_reply(const Description& description) {
+  Ice::OutputStream out;
+  out.startEncapsulation();
+  out.write(description);
+  out.writePendingValues();
+  out.endEncapsulation();
+  return out.b.size();
+}
+
+/// Sends the reply, and logs if it may exceed the client's `Ice.MessageSizeMax`. A descriptor can be larger than any
+/// request that built it, because updates add to it and the registry expands templates.
+template <typename Description>
+void answer_description(const session_host& host, const Description& description, std::string_view operation,
+                        const admin_servant::reply<Description>& response) {
+  log_if_large_reply(host.communicator(), operation, size_of_reply(description));
+  response(description);
+}
+
+}  // namespace
+
+void admin_servant::addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                        exception_callback exception, const Ice::Current&) {
+  administration().add_application(session_, std::move(descriptor),
+                                   reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                         exception_callback exception, const Ice::Current&) {
+  administration().sync_application(session_, std::move(descriptor), registry::restarts::allowed,
+                                    reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::updateApplicationAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
+                                           exception_callback exception, const Ice::Current&) {
+  administration().update_application(session_, std::move(descriptor), registry::restarts::allowed,
+                                      reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::syncApplicationWithoutRestartAsync(IceGrid::ApplicationDescriptor descriptor, done response,
+                                                       exception_callback exception, const Ice::Current&) {
+  administration().sync_application(session_, std::move(descriptor), registry::restarts::refused,
+                                    reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::updateApplicationWithoutRestartAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
+                                                         exception_callback exception, const Ice::Current&) {
+  administration().update_application(session_, std::move(descriptor), registry::restarts::refused,
+                                      reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::removeApplicationAsync(std::string name, done response, exception_callback exception,
+                                           const Ice::Current&) {
+  administration().remove_application(session_, name, reply_callback(std::move(response), std::move(exception)));
+}
+
+void admin_servant::instantiateServerAsync(std::string application, std::string node,
+                                           IceGrid::ServerInstanceDescriptor instance, done response,
+                                           exception_callback exception, const Ice::Current&) {
+  administration().instantiate_server(session_, application, node, std::move(instance),
+                                      reply_callback(std::move(response), std::move(exception)));
+}
+
+// Muster does not distribute files (IcePatch2). The two patch operations only check that there are none to distribute,
+// so they answer at once.
+void admin_servant::patchApplicationAsync(std::string name, bool, done response, exception_callback exception,
+                                          const Ice::Current&) {
+  reply_callback(std::move(response), std::move(exception))(administration().patch_application(name));
+}
+
+void admin_servant::patchServerAsync(std::string id, bool, done response, exception_callback exception,
+                                     const Ice::Current&) {
+  reply_callback(std::move(response), std::move(exception))(administration().patch_server(id));
+}
+
+void admin_servant::getApplicationInfoAsync(std::string name, reply<IceGrid::ApplicationInfo> response,
+                                            exception_callback exception, const Ice::Current&) const {
+  const auto info = administration().application_info(name);
+  if (!info) return exception(to_admin_exception(info.error()));
+  answer_description(*host_, **info, "getApplicationInfo", response);
+}
+
+void admin_servant::getServerInfoAsync(std::string id, reply<IceGrid::ServerInfo> response,
+                                       exception_callback exception, const Ice::Current&) const {
+  const auto info = administration().server_info(id);
+  if (!info) return exception(to_admin_exception(info.error()));
+  answer_description(*host_, *info, "getServerInfo", response);
+}
+
+void admin_servant::getDefaultApplicationDescriptorAsync(reply<IceGrid::ApplicationDescriptor> response,
+                                                         exception_callback exception, const Ice::Current&) const {
+  in_background(
+      [host = host_, response = std::move(response), exception] {
+        const auto templates = host->administration().default_templates();
+        if (!templates) return exception(to_admin_exception(templates.error()));
+        answer_description(*host, *templates, "getDefaultApplicationDescriptor", response);
+      },
+      exception);
+}
+
+void admin_servant::getAllApplicationNamesAsync(reply<Ice::StringSeq> response, exception_callback,
+                                                const Ice::Current&) const {
+  const auto state = snapshot();
+  Ice::StringSeq names;
+  for (const auto& application : state->view.state.applications()) names.emplace_back(application.id());
+  std::ranges::sort(names);
+  answer_names(*host_, names, "getAllApplicationNames", response);
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,196 @@
+#include "muster/grid/ice/admin/admin_client.hpp"
+
+#include <algorithm>
+#include <exception>
+#include <type_traits>
+
+#include <Ice/Ice.h>
+#include <IceGrid/Registry.h>
+
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr int login_timeout_ms = 10'000;
+constexpr int admin_request_timeout_ms = 30'000;
+// A registry may stop servers before it answers a request to change an application.
+constexpr int deployment_timeout_ms = 300'000;
+constexpr int logout_timeout_ms = 2'000;
+
+/// The error for the exception that is being handled.
+error admin_call_error() {
+  try {
+    throw;
+  } catch (const IceGrid::ApplicationNotExistException& exception) {
+    return {errc::not_found, fmt::format("the registry has no application '{}'", exception.name)};
+  } catch (const IceGrid::DeploymentException& exception) {
+    return {errc::conflict, to_one_line(exception.reason)};
+  } catch (const IceGrid::AccessDeniedException& exception) {
+    return {errc::locked, fmt::format("the session of '{}' holds the registry's update lock", exception.lockUserId)};
+  } catch (const Ice::Exception&) {
+    return to_error(std::current_exception());
+  }
+}
+
+template <typename Call>
+result<std::invoke_result_t<Call>> request_value(const Call& call) {
+  try {
+    return call();
+  } catch (const Ice::Exception&) {
+    return fail(admin_call_error());
+  }
+}
+
+template <typename Call>
+result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
+  try {
+    call(*admin.ice_invocationTimeout(deployment_timeout_ms));
+    return {};
+  } catch (const Ice::ConnectionLostException&) {
+    return fail(errc::outcome_unknown,
+                "the connection to the registry was lost, so the change may or may not be stored; a registry also "
+                "closes the connection if the application is larger than its Ice.MessageSizeMax");
+  } catch (const Ice::InvocationTimeoutException&) {
+    return fail(errc::outcome_unknown, "the registry did not answer in {} s, so the change may or may not be stored",
+                deployment_timeout_ms / 1000);
+  } catch (const Ice::Exception&) {
+    return fail(admin_call_error());
+  }
+}
+
+/// Finds the `Registry` object of a replica and pings it. Throws if the ping fails. Returns null if the locator does
+/// not know the replica. An empty name means the master.
+std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
+  const std::string name = replica.empty() || replica == "Master" ? "Registry" : "Registry-" + replica;
+  try {
+    const auto proxy = locator.findObjectById({name, locator.ice_getIdentity().category});
+    if (!proxy) return nullptr;
+    proxy->ice_invocationTimeout(login_timeout_ms)->ice_ping();
+    return Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy);
+  } catch (const Ice::ObjectNotFoundException&) {
+    return nullptr;
+  }
+}
+
+std::shared_ptr<IceGrid::RegistryPrx> find_master_or_any(IceGrid::LocatorPrx& locator) {
+  try {
+    if (auto master = find_registry_object(locator, /*replica=*/"")) return master;
+  } catch (const Ice::LocalException&) {
+    // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
+  }
+  return locator.getLocalRegistry();
+}
+
+bool logs_in_by_certificate(Ice::Properties& properties) {
+  return properties.getPropertyAsInt("IceGridAdmin.AuthenticateUsingSSL") > 0;
+}
+
+std::shared_ptr<IceGrid::AdminSessionPrx> create_admin_session(const IceGrid::RegistryPrx& registry_proxy,
+                                                               Ice::Properties& properties) {
+  // A password should not travel in the clear if the registry has a secure endpoint.
+  const auto registry = registry_proxy.ice_preferSecure(true)->ice_invocationTimeout(admin_request_timeout_ms);
+  const auto session =
+      logs_in_by_certificate(properties)
+          ? registry->createAdminSessionFromSecureConnection()
+          : registry->createAdminSession(properties.getPropertyWithDefault("IceGridAdmin.Username", "muster"),
+                                         properties.getPropertyWithDefault("IceGridAdmin.Password", "none"));
+  // The registry ends a session that is idle for too long, so make the connection send heartbeats. The connection is
+  // null if the registry runs in the same communicator.
+  const auto connection = registry->ice_getCachedConnection();
+  if (!connection) return session->ice_invocationTimeout(admin_request_timeout_ms);
+  if (const int timeout_s = registry->getSessionTimeout(); timeout_s > 0) {
+    connection->setACM(timeout_s, Ice::ACMClose::CloseOff, Ice::ACMHeartbeat::HeartbeatAlways);
+  }
+  return session->ice_fixed(connection)->ice_invocationTimeout(admin_request_timeout_ms);
+}
+
+}  // namespace
+
+result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose) {
+  const std::string replica = communicator->getProperties()->getProperty("IceGridAdmin.Replica");
+  const bool accepts_any_replica = replica.empty() && session_purpose == purpose::for_reading;
+  const std::string default_peer = accepts_any_replica ? "the registry" : "the master";
+  const std::string peer = replica.empty() ? default_peer : fmt::format("the replica '{}'", replica);
+  const auto default_locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(communicator->getDefaultLocator());
+  if (!default_locator) {
+    return fail(errc::invalid_argument, "Ice.Default.Locator is not set; set it as for any client of the registry");
+  }
+  try {
+    const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
+    const auto registry = accepts_any_replica ? find_master_or_any(*locator) : find_registry_object(*locator, replica);
+    if (!registry) return fail(errc::unavailable, "{} cannot be reached: the locator does not know it", peer);
+    admin_client client{create_admin_session(*registry, *communicator->getProperties())};
+    client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);
+    // A registry serves the objects of a session only on the session's connection.
+    if (const auto connection = client.session_->ice_getCachedConnection()) {
+      client.admin_ = client.admin_->ice_fixed(connection);
+    }
+    return client;
+  } catch (const IceGrid::PermissionDeniedException& exception) {
+    const bool uses_certificate = logs_in_by_certificate(*communicator->getProperties());
+    return fail(errc::permission_denied, "{} refused to create an administrative session: {} (check {})", peer,
+                exception.reason.empty() ? "it does not accept the credentials" : exception.reason,
+                uses_certificate ? "IceSSL.CertFile" : "IceGridAdmin.Username and IceGridAdmin.Password");
+  } catch (const Ice::Exception&) {
+    return fail(errc::unavailable, "{} cannot be reached: {} (the locator is '{}')", peer,
+                to_text(std::current_exception()), default_locator->ice_toString());
+  }
+}
+
+admin_client::~admin_client() {
+  try {
+    if (session_) session_->ice_invocationTimeout(logout_timeout_ms)->destroy();
+  } catch (const Ice::Exception&) {
+    // No harm: the session also ends when its connection closes.
+  }
+}
+
+result<std::vector<std::string>> admin_client::application_names() const {
+  return request_value([&] { return admin_->getAllApplicationNames(); });
+}
+
+result<IceGrid::ApplicationInfo> admin_client::application(const std::string& name) const {
+  return request_value([&] { return admin_->getApplicationInfo(name); });
+}
+
+result<std::vector<IceGrid::ApplicationInfo>> admin_client::applications() const {
+  const auto names = application_names();
+  if (!names) return fail(names.error());
+  std::vector<IceGrid::ApplicationInfo> infos;
+  for (const std::string& name : *names) {
+    auto info = application(name);
+    if (info) {
+      infos.push_back(*std::move(info));
+    } else if (info.error().code != errc::not_found) {  // another administrator may just have removed it
+      return fail(info.error());
+    }
+  }
+  std::ranges::stable_sort(infos, {}, &IceGrid::ApplicationInfo::createTime);
+  return infos;
+}
+
+result<IceGrid::ApplicationDescriptor> admin_client::default_templates() const {
+  return request_value([&] { return admin_->getDefaultApplicationDescriptor(); });
+}
+
+result<IceGrid::ServerState> admin_client::server_state(const std::string& id) const {
+  return request_value([&] { return admin_->getServerState(id); });
+}
+
+result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor) const {
+  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.addApplication(descriptor); });
+}
+
+result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const {
+  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
+    if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor);
+    admin.syncApplication(descriptor);
+  });
+}
+
+result<void> admin_client::remove(const std::string& name) const {
+  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,37 @@
+#include "muster/grid/ice/admin/facet_log.hpp"
+
+#include <utility>
+
+#include "muster/base/log_line.hpp"
+
+namespace muster::ice {
+
+void facet_log::attach_logger(std::shared_ptr<Ice::Logger> logger) {
+  const std::lock_guard lock{mutex_};
+  logger_ = std::move(logger);
+}
+
+void facet_log::write(const event& entry) {
+  // The communicator's logger passes each message to the `Logger` admin facet, and also back to this log.
+  thread_local bool is_echo = false;
+  if (is_echo || !wants(entry.level)) return;
+  log_.write(entry);
+  if (entry.name.starts_with("ice_")) return;  // Ice itself logged this event, so the facet already has it.
+
+  const auto line = to_log_line(entry);
+  const std::lock_guard lock{mutex_};
+  if (!logger_) return;
+  is_echo = true;
+  try {
+    switch (entry.level) {
+      case severity::error: logger_->error(line); break;
+      case severity::warning: logger_->warning(line); break;
+      default: logger_->trace(std::string{entry.name}, line);
+    }
+  } catch (const std::exception&) {
+    // Ice could not start the thread that sends to remote loggers. The event is already in `log_`.
+  }
+  is_echo = false;
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,20 @@
+#pragma once
+
+#include <IceGrid/Admin.h>
+
+#include "muster/grid/node_protocol/messages.hpp"
+
+namespace muster::ice {
+
+[[nodiscard]] inline IceGrid::ServerState to_slice(node_protocol::server_state state) noexcept {
+  static_assert(static_cast<int>(node_protocol::server_state::destroyed) ==
+                static_cast<int>(IceGrid::ServerState::Destroyed));
+  return static_cast<IceGrid::ServerState>(state);
+}
+
+[[nodiscard]] inline IceGrid::NodeInfo to_slice(const descriptor::node_facts& facts) {
+  return {facts.name,    facts.os,      facts.hostname,   facts.release,
+          facts.version, facts.machine, facts.processors, facts.data_directory};
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,136 @@
+#include "muster/grid/ice/admin/reapply.hpp"
+
+#include <exception>
+#include <type_traits>
+#include <variant>
+
+#include <IceGrid/Admin.h>
+#include <IceGrid/Registry.h>
+
+#include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+// How long the master may take to answer one request.
+constexpr int request_timeout_ms = 30'000;
+
+template <typename... Kinds>
+struct overloaded : Kinds... {
+  using Kinds::operator()...;
+};
+template <typename... Kinds>
+overloaded(Kinds...) -> overloaded<Kinds...>;
+
+class change_applier {
+ public:
+  change_applier(Ice::CommunicatorPtr communicator, std::shared_ptr<IceGrid::AdminPrx> admin,
+                 std::shared_ptr<Ice::LocatorRegistryPrx> registry)
+      : communicator_{std::move(communicator)}, admin_{std::move(admin)}, registry_{std::move(registry)} {}
+
+  /// Applies the change. Returns the proxy that it replaced or removed, as text; empty if there was none.
+  result<std::string> apply(const catalog::change& change) const {
+    try {
+      std::string old_proxy = replaced_proxy(change);
+      std::visit(
+          overloaded{
+              [&](const catalog::add_object& entry) { admin_->addObjectWithType(proxy_of(entry.proxy), entry.type); },
+              [&](const catalog::update_object& entry) { admin_->updateObject(proxy_of(entry.proxy)); },
+              [&](const catalog::remove_object& entry) { admin_->removeObject(entry.id); },
+              [&](const catalog::set_adapter& entry) {
+                registry_->setReplicatedAdapterDirectProxy(entry.id, entry.replica_group, proxy_of(entry.proxy));
+              },
+              [&](const catalog::unset_adapter& entry) { registry_->setAdapterDirectProxy(entry.id, nullptr); },
+              [&](const catalog::remove_adapter& entry) { admin_->removeAdapter(entry.id); },
+              [&](const catalog::add_application& entry) { admin_->addApplication(*entry.descriptor); },
+              [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
+              [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
+              [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); }},
+          change);
+      return old_proxy;
+    } catch (const IceGrid::DeploymentException& exception) {
+      return fail(errc::conflict, "{}", exception.reason);
+    } catch (const Ice::Exception&) {
+      return fail(errc::conflict, "{}", to_text(std::current_exception()));
+    }
+  }
+
+ private:
+  [[nodiscard]] std::string replaced_proxy(const catalog::change& change) const {
+    return std::visit(
+        overloaded{
+            [&](const catalog::update_object& entry) {
+              return replaced_object_proxy(proxy_of(entry.proxy)->ice_getIdentity(), proxy_of(entry.proxy));
+            },
+            [&](const catalog::remove_object& entry) { return replaced_object_proxy(entry.id, nullptr); },
+            [&](const catalog::set_adapter& entry) { return replaced_adapter_proxy(entry.id, proxy_of(entry.proxy)); },
+            [&](const catalog::unset_adapter& entry) { return replaced_adapter_proxy(entry.id, nullptr); },
+            [&](const catalog::remove_adapter& entry) { return replaced_adapter_proxy(entry.id, nullptr); },
+            [](const auto&) { return std::string{}; }},
+        change);
+  }
+
+  [[nodiscard]] std::string replaced_object_proxy(const Ice::Identity& id,
+                                                  const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
+    try {
+      const auto existing = admin_->getObjectInfo(id).proxy;
+      return Ice::targetEqualTo(existing, replacement) ? std::string{} : existing->ice_toString();
+    } catch (const IceGrid::ObjectNotRegisteredException&) {
+      return {};
+    }
+  }
+
+  [[nodiscard]] std::string replaced_adapter_proxy(const std::string& id,
+                                                   const std::shared_ptr<Ice::ObjectPrx>& replacement) const {
+    try {
+      for (const auto& info : admin_->getAdapterInfo(id)) {
+        if (info.id == id && info.proxy && !Ice::targetEqualTo(info.proxy, replacement)) {
+          return info.proxy->ice_toString();
+        }
+      }
+    } catch (const IceGrid::AdapterNotExistException&) {
+      // There is no adapter to replace.
+    }
+    return {};
+  }
+
+  [[nodiscard]] std::shared_ptr<Ice::ObjectPrx> proxy_of(const catalog::encoded_proxy& encoded) const {
+    const auto proxy = to_proxy(communicator_, encoded.content());
+    return proxy ? *proxy : nullptr;
+  }
+
+  const Ice::CommunicatorPtr communicator_;
+  const std::shared_ptr<IceGrid::AdminPrx> admin_;
+  const std::shared_ptr<Ice::LocatorRegistryPrx> registry_;
+};
+
+}  // namespace
+
+result<std::size_t> reapply(std::span<const catalog::change> changes, const config::property_map& properties,
+                            const std::function<void(std::size_t, const result<std::string>&)>& report) {
+  auto new_communicator = make_client_communicator(properties, config::value_of(properties, "Ice.Default.Locator"));
+  if (!new_communicator) return fail(std::move(new_communicator).error());
+  const Ice::CommunicatorHolder holder{*std::move(new_communicator)};
+  const auto& communicator = holder.communicator();
+  const auto client = admin_client::log_in(communicator, admin_client::purpose::for_writing);
+  if (!client) return fail(client.error());
+  try {
+    const auto locator = communicator->getDefaultLocator()->ice_invocationTimeout(request_timeout_ms);
+    const change_applier applier{communicator, client->proxy(),
+                                 locator->getRegistry()->ice_invocationTimeout(request_timeout_ms)};
+    std::size_t applied_count = 0;
+    for (std::size_t index = 0; index < changes.size(); ++index) {
+      const auto outcome = applier.apply(changes[index]);
+      if (outcome) ++applied_count;
+      report(index, outcome);
+    }
+    return applied_count;
+  } catch (const Ice::Exception&) {
+    return fail(errc::unavailable, "the master cannot be reached: {}", to_text(std::current_exception()));
+  }
+}
+
+}  // namespace muster::ice

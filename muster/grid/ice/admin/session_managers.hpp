@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include <Glacier2/Session.h>
+
+#include "muster/grid/ice/admin/session_host.hpp"
+
+namespace muster::ice {
+
+/// Makes sessions for the clients of a Glacier2 router (`Glacier2.SessionManager`). The router authenticates the
+/// users, and this servant trusts every caller. So the servant has its own endpoints, and exists only if they are set.
+class session_manager final : public Glacier2::SessionManager {
+ public:
+  session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)
+      : host_{std::move(host)}, kind_{kind}, adapter_{std::move(adapter)} {}
+
+  void createAsync(std::string user, std::shared_ptr<Glacier2::SessionControlPrx> control,
+                   std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)> response,
+                   std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+
+ private:
+  const std::shared_ptr<session_host> host_;
+  const session::session_kind kind_;
+  const Ice::ObjectAdapterPtr adapter_;
+};
+
+/// Like `session_manager`, for clients that the router has authenticated by their certificate.
+class ssl_session_manager final : public Glacier2::SSLSessionManager {
+ public:
+  ssl_session_manager(std::shared_ptr<session_host> host, session::session_kind kind, Ice::ObjectAdapterPtr adapter)
+      : host_{std::move(host)}, kind_{kind}, adapter_{std::move(adapter)} {}
+
+  void createAsync(Glacier2::SSLInfo info, std::shared_ptr<Glacier2::SessionControlPrx> control,
+                   std::function<void(const std::shared_ptr<Glacier2::SessionPrx>&)> response,
+                   std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+
+ private:
+  const std::shared_ptr<session_host> host_;
+  const session::session_kind kind_;
+  const Ice::ObjectAdapterPtr adapter_;
+};
+
+}  // namespace muster::ice

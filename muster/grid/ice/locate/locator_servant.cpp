@@ -1,0 +1,155 @@
+#include "muster/grid/ice/locate/locator_servant.hpp"
+
+#include <atomic>
+#include <utility>
+
+#include "muster/grid/locator/replies.hpp"
+#include "muster/grid/locator/requests.hpp"
+
+namespace muster::ice {
+
+namespace {
+
+using locator::locate_result;
+using locator::locator_exception;
+using metrics::locate_kind;
+using metrics::locate_outcome;
+
+constexpr std::string_view replica_object_name = "MusterReplica";
+
+// Enough for most replies, so that the reply buffer is allocated only once.
+constexpr std::size_t usual_reply_bytes = 256;
+
+locate_outcome outcome_of(locate_result::status_code status) noexcept {
+  switch (status) {
+    case locate_result::status_code::found: return locate_outcome::found;
+    case locate_result::status_code::unavailable: return locate_outcome::unavailable;
+    case locate_result::status_code::unknown: return locate_outcome::unknown;
+  }
+  return locate_outcome::unknown;
+}
+
+}  // namespace
+
+locator_servant::locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
+                                 locator_servant_options options)
+    : byte_servant{object_types{"::IceGrid::Locator", {"::Ice::Locator"}}},
+      service_{service},
+      metrics_{metrics},
+      log_{log},
+      options_{std::move(options)} {}
+
+locator_servant::scratch& locator_servant::scratch_of_this_thread() {
+  static std::atomic<std::uint64_t> thread_count{0};
+  thread_local scratch buffers{prng{options_.seed + thread_count.fetch_add(1, std::memory_order_relaxed)}, {}, {}};
+  return buffers;
+}
+
+byte_servant::reply_kind locator_servant::answer(const std::string& operation, byte_view params, bytes& reply) {
+  if (operation == "findObjectById") return find_object(params, reply);
+
+  const auto reply_with_proxy = [&](const auto& select_proxy) {
+    const auto request = unwrap(locator::read_no_params(params));
+    const auto state = service_.current();
+    locator::append_proxy_reply(request.version, select_proxy(*state->view.builtins).content(), reply);
+    return reply_kind::reply;
+  };
+  if (operation == "getRegistry") {
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.locator_registry(); });
+  }
+  if (operation == "getLocalRegistry") {
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_registry(); });
+  }
+  if (operation == "getLocalQuery") {
+    return reply_with_proxy([](const auto& builtins) -> auto& { return builtins.local_query(); });
+  }
+  return reply_kind::not_handled;
+}
+
+byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& reply) {
+  const auto request = unwrap(locator::read_identity(params));
+  const auto state = service_.current();
+  auto lookup = locator::resolver::find_object(state->view, request.params);
+  // `state->view` does not contain `<instance>/MusterReplica`. `is_reserved` checks that the category is `<instance>`.
+  if (!lookup.is_found() && request.params.name == replica_object_name &&
+      state->view.builtins->is_reserved(request.params)) {
+    lookup = {locate_result::status_code::found, options_.replica.content()};
+  }
+  metrics_.locates[locate_kind::object][outcome_of(lookup.status)].add();
+  if (lookup.status == locate_result::status_code::unknown) {
+    if (options_.logs_unknown) log_unknown("object", catalog::to_text(request.params));
+    locator::append(reply, locator::exception_reply(request.version, locator_exception::object_not_found));
+    return reply_kind::user_exception;
+  }
+  reply.reserve(usual_reply_bytes);
+  locator::append_proxy_reply(request.version, lookup.proxy, reply);
+  return reply_kind::reply;
+}
+
+bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) {
+  if (std::string_view{current.operation} != "findAdapterById") return byte_servant::_iceDispatch(incoming, current);
+  const Ice::Byte* params = nullptr;
+  Ice::Int params_bytes = 0;
+  incoming.readParamEncaps(params, params_bytes);
+  const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
+
+  const auto state = service_.current();
+  auto& buffers = scratch_of_this_thread();
+  auto lookup =
+      resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.group_proxy);
+  if (lookup.should_wait()) {
+    answer_later(incoming, request, std::move(lookup.to_activate), current);
+    return false;
+  }
+  write_answer(incoming, request, lookup, current);
+  if (!lookup.to_activate.adapters.empty()) service_.nodes().activate(std::move(lookup.to_activate.adapters));
+  return true;
+}
+
+// `on_done` can safely use `this`: Ice keeps an object adapter and its servants until every request is answered.
+void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
+                                   locator::activation_candidates candidates, const Ice::Current& current) {
+  std::string id{request.params};
+  auto on_done = [this, id, version = request.version, current,
+                  pending = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
+    try {
+      // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because
+      // Ice on the client retries after an exception, but not after a null proxy. A stopping replica has already closed
+      // its endpoints, so the retry goes to another replica.
+      if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
+      const auto state = service_.current();
+      auto& buffers = scratch_of_this_thread();
+      const auto lookup =
+          locator::resolver::find_adapter_after_waiting(state->view, id, version, buffers.random, buffers.group_proxy);
+      write_answer(*pending, {version, id}, lookup, current);
+    } catch (const Ice::Exception&) {
+      pending->completed(std::current_exception());
+      return;
+    }
+    pending->completed();
+  };
+  service_.nodes().await_active(std::move(id), std::move(candidates), std::move(on_done));
+}
+
+void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
+                                   const locate_result& lookup, const Ice::Current& current) {
+  metrics_.locates[lookup.is_group ? locate_kind::replica_group : locate_kind::adapter][outcome_of(lookup.status)]
+      .add();
+  auto& reply = scratch_of_this_thread().reply;
+  reply.clear();
+  const bool is_known = lookup.status != locate_result::status_code::unknown;
+  if (is_known) {
+    locator::append_proxy_reply(request.version, lookup.proxy, reply);
+    warn_if_large_reply(reply, current);
+  } else {
+    if (options_.logs_unknown) log_unknown("adapter", std::string{request.params});
+    locator::append(reply, locator::exception_reply(request.version, locator_exception::adapter_not_found));
+  }
+  incoming.writeParamEncaps(reply.data(), static_cast<Ice::Int>(reply.size()), is_known);
+}
+
+void locator_servant::log_unknown(std::string_view kind, const std::string& name) {
+  log_.write(event{severity::info, "locate_failed"}.with("kind", kind).with("id", name));
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,64 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/locator/resolver.hpp"
+#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/service.hpp"
+
+namespace muster::ice {
+
+struct locator_servant_options {
+  /// The proxy through which other replicas call this one. `findObjectById` returns it for `<instance>/MusterReplica`.
+  /// By sending that request to one of the locator's endpoints, a peer learns which replica listens there.
+  catalog::encoded_proxy replica;
+  std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
+  /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
+  bool logs_unknown{false};
+};
+
+/// Serves `<instance>/Locator` and `<instance>/Locator-<replica>` (`Ice::Locator` and `IceGrid::Locator`). This is the
+/// hottest path of the program: it takes no lock and allocates nothing but the reply.
+class locator_servant final : public byte_servant {
+ public:
+  locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
+                  locator_servant_options options);
+
+  /// Dispatches `findAdapterById` through the Ice internals that generated skeletons use. If the request must wait for
+  /// a server to start, returns false and answers later. All other requests are answered synchronously, because Ice's
+  /// asynchronous base classes would cost every request several allocations.
+  bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
+
+ protected:
+  [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
+
+ private:
+  // The random generator and the buffers that a dispatch thread reuses from request to request.
+  struct scratch {
+    prng random;
+    bytes group_proxy;
+    bytes reply;
+  };
+  using adapter_request = locator::request<std::string_view>;
+
+  [[nodiscard]] scratch& scratch_of_this_thread();
+  [[nodiscard]] reply_kind find_object(byte_view params, bytes& reply);
+  void answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
+                    locator::activation_candidates candidates, const Ice::Current& current);
+  void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
+                    const locator::locate_result& lookup, const Ice::Current& current);
+  void log_unknown(std::string_view kind, const std::string& name);
+
+  registry::service& service_;
+  metrics::registry_metrics& metrics_;
+  event_log& log_;
+  const locator_servant_options options_;
+  locator::resolver resolver_;
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,69 @@
+#include "muster/grid/ice/locate/ping.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+
+#include <Ice/Ice.h>
+#include <IceGrid/Registry.h>
+
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+
+namespace {
+
+ping_answer ping_endpoint(const std::shared_ptr<IceGrid::LocatorPrx>& locator, const std::function<instant()>& now) {
+  ping_answer answer;
+  answer.endpoint = locator->ice_getEndpoints().front()->toString();
+  try {
+    const auto registry = locator->getLocalRegistry();
+    if (!registry) {
+      answer.failure = "the locator answers, but its registry does not serve clients yet";
+      return answer;
+    }
+    answer.registry = locator->ice_getCommunicator()->identityToString(registry->ice_getIdentity());
+    const auto start_time = now();
+    locator->ice_ping();
+    answer.round_trip = now() - start_time;
+    answer.is_up = true;
+  } catch (const Ice::Exception&) {
+    answer.failure = to_text(std::current_exception());
+  }
+  return answer;
+}
+
+}  // namespace
+
+result<std::vector<ping_answer>> ping_locator(const std::string& proxy_text, duration timeout,
+                                              const std::function<instant()>& now,
+                                              const config::property_map& properties) {
+  auto communicator = make_client_communicator(properties, proxy_text);
+  if (!communicator) return fail(std::move(communicator).error());
+  const Ice::CommunicatorHolder holder{*communicator};
+
+  Ice::EndpointSeq endpoints;
+  std::shared_ptr<IceGrid::LocatorPrx> locator;
+  try {
+    const auto proxy = (*communicator)->stringToProxy(proxy_text);
+    if (proxy) endpoints = proxy->ice_getEndpoints();
+    if (endpoints.empty()) {
+      return fail(errc::invalid_argument,
+                  "'{}' names no endpoint; a locator's proxy looks like MusterGrid/Locator:tcp -h host -p 4061",
+                  proxy_text);
+    }
+    const auto timeout_ms = std::chrono::ceil<std::chrono::milliseconds>(timeout).count();
+    locator = Ice::uncheckedCast<IceGrid::LocatorPrx>(
+        proxy->ice_invocationTimeout(static_cast<int>(std::max<std::int64_t>(timeout_ms, 1))));
+  } catch (const Ice::Exception&) {
+    return fail(errc::invalid_argument, "'{}' is not a proxy: {}", proxy_text, to_text(std::current_exception()));
+  }
+
+  std::vector<ping_answer> answers;
+  answers.reserve(endpoints.size());
+  for (const auto& endpoint : endpoints) answers.push_back(ping_endpoint(locator->ice_endpoints({endpoint}), now));
+  return answers;
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,66 @@
+#include "muster/grid/ice/nodes/node_listener.hpp"
+
+#include <functional>
+#include <utility>
+
+#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/ice/base/certificate_name.hpp"
+#include "muster/ice/base/remote_address.hpp"
+
+namespace muster::ice {
+
+node_listener::node_listener(const Ice::ObjectAdapterPtr& internal, const config::registry_settings& settings,
+                             registry::node_registry& nodes, event_log& log)
+    : requires_certificate_name_{settings.require_node_certificate_name},
+      verifies_peers_{
+          internal->getCommunicator()->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
+      nodes_{nodes},
+      log_{log},
+      links_{settings.instance_name,
+             {.received = std::bind_front(&node_listener::receive, this),
+              .closed = [this](node_protocol::link_id link, const std::string&) { nodes_.handle_closed(link); },
+              .accept = [this] { return node_protocol::link_id{++last_link_id_}; }}} {
+  nodes_.attach(*this);
+  internal->add(links_.make_servant(), links_.identity());
+}
+
+void node_listener::send(node_protocol::link_id link, const node_protocol::to_node& message) {
+  links_.send(link, node_protocol::encode(message));
+}
+
+void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPtr& connection, byte_view encoded) {
+  auto message = node_protocol::decode_to_replica(encoded);
+  if (!message) {
+    log_.write(event{severity::warning, "node_message_unreadable"}
+                   .with("address", remote_address(connection))
+                   .with("message", message.error().message));
+    return close(link);
+  }
+  std::string address;
+  if (const auto* hello = std::get_if<node_protocol::hello>(&*message)) {
+    address = remote_address(connection);
+    if (const auto trusted = check_certificate(connection, hello->facts.name); !trusted) {
+      log_.write(event{severity::error, "node_certificate_refused"}
+                     .with("node", hello->facts.name)
+                     .with("address", address)
+                     .with("message", trusted.error().message));
+      send(link, node_protocol::refusal{trusted.error()});
+      return close(link);
+    }
+  }
+  nodes_.handle_message(link, std::move(address), *std::move(message));
+}
+
+result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {
+  if (!requires_certificate_name_) {
+    // With `IceSSL.VerifyPeer=1`, Ice accepts TLS connections without a certificate. Nodes must still send one.
+    if (!verifies_peers_ || !is_anonymous(connection)) return {};
+    return fail(errc::permission_denied, "node '{}' has sent no certificate; over TLS it needs IceSSL.CertFile", node);
+  }
+  const auto name = peer_common_name(connection);
+  if (name == node) return {};
+  return fail(errc::permission_denied, "IceGrid.Registry.RequireNodeCertCN requires a certificate for '{}', but {}",
+              node, name ? fmt::format("the node's certificate is for '{}'", *name) : name.error().message);
+}
+
+}  // namespace muster::ice

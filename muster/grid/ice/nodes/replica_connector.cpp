@@ -1,0 +1,85 @@
+#include "muster/grid/ice/nodes/replica_connector.hpp"
+
+#include <utility>
+
+#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr int link_timeout_ms = 10'000;
+
+}  // namespace
+
+replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks)
+    : communicator_{std::move(communicator)},
+      requires_tls_{settings.requires_tls},
+      handlers_{std::move(callbacks)},
+      links_{settings.instance_name,
+             {.received = std::bind_front(&replica_connector::receive, this), .closed = handlers_.closed}},
+      adapter_{communicator_->createObjectAdapter("")} {
+  adapter_->add(links_.make_servant(), links_.identity());
+  adapter_->activate();
+}
+
+void replica_connector::open(const grid_node::new_link& request) {
+  const auto link = request.link;
+  const auto decoded = to_proxy(communicator_, request.replica.content());
+  if (!decoded) return handlers_.closed(link, decoded.error().message);
+  const auto internal_proxy = requires_tls_ ? with_secure_endpoints_only(*decoded) : *decoded;
+  if (internal_proxy->ice_getEndpoints().empty()) {
+    return handlers_.closed(link,
+                            "the replica has no internal endpoint with TLS, and IceGrid.Node.Endpoints requires TLS");
+  }
+  {
+    const std::lock_guard lock{mutex_};
+    wanted_links_.insert(link);
+  }
+  const auto replica = internal_proxy->ice_identity(links_.identity())
+                           ->ice_collocationOptimized(false)
+                           ->ice_preferSecure(true)
+                           ->ice_connectionId(fmt::format("muster-node-{}", link))
+                           ->ice_timeout(link_timeout_ms);
+  const auto on_failure = [this, link](const std::exception_ptr& failure) { handlers_.closed(link, to_text(failure)); };
+  try {
+    replica->ice_getConnectionAsync(std::bind_front(&replica_connector::handle_connected, this, link), on_failure);
+  } catch (const Ice::LocalException&) {
+    on_failure(std::current_exception());  // Ice throws if the connection fails immediately.
+  }
+}
+
+void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
+  try {
+    connection->setAdapter(adapter_);
+  } catch (const Ice::LocalException&) {
+    return handlers_.closed(link, to_text(std::current_exception()));
+  }
+  links_.add(link, connection);
+  std::unique_lock lock{mutex_};
+  const bool is_still_wanted = wanted_links_.contains(link);
+  lock.unlock();
+  if (!is_still_wanted) return links_.close(link);
+  handlers_.connected(link);
+}
+
+void replica_connector::send(const grid_node::outgoing& message) {
+  links_.send(message.link, node_protocol::encode(message.message));
+}
+
+void replica_connector::close(link_id link) {
+  {
+    const std::lock_guard lock{mutex_};
+    wanted_links_.erase(link);
+  }
+  links_.close(link);
+}
+
+void replica_connector::receive(link_id link, const Ice::ConnectionPtr& /*connection*/, byte_view encoded) {
+  auto message = node_protocol::decode_to_node(encoded);
+  if (!message) return links_.close(link, message.error().message);
+  handlers_.received(link, *std::move(message));
+}
+
+}  // namespace muster::ice

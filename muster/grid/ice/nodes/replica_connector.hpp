@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <mutex>
+#include <set>
+#include <string>
+
+#include "muster/grid/ice/nodes/link_table.hpp"
+#include "muster/grid/node/ready.hpp"
+
+namespace muster::ice {
+
+/// Opens and holds a grid node's connections (*links*) to the replicas. The connector's object adapter has no
+/// endpoints, so the node takes commands only on connections that it has opened. Only one thread may call the
+/// connector. The connector must outlive the communicator.
+class replica_connector {
+ public:
+  using link_id = node_protocol::link_id;
+
+  /// Called on any thread; they must not block.
+  struct handlers {
+    std::function<void(link_id)> connected;
+    std::function<void(link_id, node_protocol::to_node)> received;
+    std::function<void(link_id, std::string reason)> closed;
+  };
+
+  struct options {
+    std::string instance_name;
+    bool requires_tls{false};
+  };
+
+  replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks);
+
+  void open(const grid_node::new_link& request);
+  void send(const grid_node::outgoing& message);
+  void close(link_id link);
+
+ private:
+  void handle_connected(link_id link, const Ice::ConnectionPtr& connection);
+  void receive(link_id link, const Ice::ConnectionPtr& connection, byte_view encoded);
+
+  const Ice::CommunicatorPtr communicator_;
+  const bool requires_tls_;
+  const handlers handlers_;
+  link_table links_;
+  const Ice::ObjectAdapterPtr adapter_;
+
+  std::mutex mutex_;
+  std::set<link_id> wanted_links_;  ///< opened and not yet closed, including links that are still connecting
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,104 @@
+#include "muster/grid/ice/nodes/replica_search.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "muster/grid/ice/locate/encoded_proxies.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr int search_timeout_ms = 3000;
+constexpr std::size_t locators_max = 256;
+
+}  // namespace
+
+replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name,
+                               event_log& log, found_handler on_found)
+    : instance_name_{std::move(instance_name)}, log_{log}, on_found_{std::move(on_found)} {
+  const auto endpoints = locator->ice_getEndpoints();
+  if (endpoints.empty()) {
+    // The discovery plug-in's locator is an object in this process, and has no endpoints.
+    locators_.emplace("IceLocatorDiscovery", known_locator{locator->ice_invocationTimeout(search_timeout_ms)});
+    return;
+  }
+  requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
+  add(locator);
+}
+
+void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+  const auto with_timeouts = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
+                                 ->ice_connectionId("muster-search")
+                                 ->ice_timeout(search_timeout_ms)
+                                 ->ice_invocationTimeout(search_timeout_ms);
+  const std::lock_guard lock{mutex_};
+  for (const auto& endpoint : with_timeouts->ice_getEndpoints()) {
+    if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
+    if (locators_.size() < locators_max) {
+      locators_.emplace(endpoint->toString(), known_locator{with_timeouts->ice_endpoints({endpoint})});
+    }
+  }
+}
+
+void replica_search::ask() {
+  std::vector<std::pair<std::string, std::shared_ptr<Ice::LocatorPrx>>> idle;
+  {
+    const std::lock_guard lock{mutex_};
+    for (auto& [endpoint, entry] : locators_) {
+      if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry.locator);
+    }
+  }
+  for (const auto& [endpoint, locator] : idle) ask(endpoint, locator);
+}
+
+void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator) {
+  const auto connection = locator->ice_getCachedConnection();
+  locator->findObjectByIdAsync(
+      {"MusterReplica", instance_name_},
+      [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal_proxy) {
+        finish_request(endpoint, {});
+        on_found_(to_encoded(internal_proxy));
+      },
+      [this, endpoint, connection](const std::exception_ptr& failure) {
+        // The network may have silently dropped the connection. Close it, so that the next request opens a new one.
+        if (connection) connection->close(Ice::ConnectionClose::Forcefully);
+        finish_request(endpoint, describe_failure(failure));
+      });
+  locator->findObjectByIdAsync(
+      {"Locator", instance_name_},
+      [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
+        if (locator_of_all_replicas) add(locator_of_all_replicas);
+      },
+      [](const std::exception_ptr&) {});  // The request for `MusterReplica` above reports failures.
+}
+
+void replica_search::finish_request(const std::string& endpoint, const std::string& failure) {
+  {
+    const std::lock_guard lock{mutex_};
+    auto& entry = locators_.at(endpoint);
+    entry.has_pending_request = false;
+    if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
+  }
+  log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));
+}
+
+/// Returns an empty string if the failure is not worth a line in the log.
+std::string replica_search::describe_failure(const std::exception_ptr& failure) const {
+  try {
+    std::rethrow_exception(failure);
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    return {};
+  } catch (const Ice::ObjectNotExistException&) {
+    return fmt::format("the registry there is not named '{}'; check Ice.Default.Locator", instance_name_);
+  } catch (const Ice::ObjectNotFoundException&) {
+    return fmt::format("no 'muster registry' named '{}' answers there; this node cannot work with icegridregistry",
+                       instance_name_);
+  } catch (...) {
+    return to_text(failure);
+  }
+}
+
+}  // namespace muster::ice

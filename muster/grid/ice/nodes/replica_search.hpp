@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include <Ice/Ice.h>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+
+namespace muster::ice {
+
+/// Finds the replicas' internal endpoints, to which a grid node connects. The search asks each endpoint of the default
+/// locator separately, so a stopped replica does not hide the others. It also remembers the locators of all replicas
+/// that it hears of. So it can find a replica that `Ice.Default.Locator` does not list, even after all listed replicas
+/// have gone down. Any thread may call this object. It must outlive the communicator.
+class replica_search {
+ public:
+  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy)>;
+
+  replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
+                 found_handler on_found);
+
+  /// Adds the endpoints of `locator` to those that `ask` contacts.
+  void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
+  /// Asks each locator for its replica's endpoints, unless that locator has a request pending. Does not wait.
+  void ask();
+
+ private:
+  struct known_locator {
+    std::shared_ptr<Ice::LocatorPrx> locator;
+    bool has_pending_request{false};
+    std::string logged_failure{};
+  };
+
+  void ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator);
+  void finish_request(const std::string& endpoint, const std::string& failure);
+  [[nodiscard]] std::string describe_failure(const std::exception_ptr& failure) const;
+
+  const std::string instance_name_;
+  event_log& log_;
+  const found_handler on_found_;
+  bool requires_tls_{false};  ///< the default locator uses only TLS, so `add` ignores endpoints without TLS
+
+  std::mutex mutex_;
+  std::map<std::string, known_locator> locators_;  ///< by endpoint
+};
+
+}  // namespace muster::ice

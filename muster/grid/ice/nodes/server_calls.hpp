@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include <Ice/Ice.h>
+
+#include "muster/grid/node/ready.hpp"
+
+namespace muster::ice {
+
+/// Makes a grid node's remote calls: shuts a server down, sets its properties, or maps its user to an operating system
+/// account. No function waits for an answer. This object must outlive the communicator.
+class server_calls {
+ public:
+  struct accounts {
+    std::shared_ptr<Ice::ObjectPrx> mapper{};                   ///< an `IceGrid::UserAccountMapper`, or null
+    std::map<std::string, std::string, std::less<>> by_user{};  ///< each user's account; used if `mapper` is null
+    /// Used if a server's descriptor names no user; may be empty. It is not an error if this user has no account.
+    std::string default_user{};
+  };
+
+  /// `done` is called once for each call of `perform`, on any thread.
+  server_calls(Ice::CommunicatorPtr communicator, accounts users, std::function<void(grid_node::call_done)> done);
+
+  void perform(const grid_node::remote_call& call);
+
+ private:
+  /// On success, the string is the account that `map_user` has found. It is empty for the other calls.
+  using answer_callback = std::function<void(const result<std::string>&)>;
+
+  void start(const grid_node::shut_down_process& call, const answer_callback& finish);
+  void start(const grid_node::set_properties& call, const answer_callback& finish);
+  void start(const grid_node::map_user& call, const answer_callback& finish);
+
+  const Ice::CommunicatorPtr communicator_;
+  const accounts accounts_;
+  const std::function<void(grid_node::call_done)> done_;
+};
+
+}  // namespace muster::ice

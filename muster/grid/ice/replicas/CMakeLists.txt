@@ -1,0 +1,3 @@
+muster_folder(ice_replicas TOGETHER
+    DEPENDS ice/base grid/registry
+    PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

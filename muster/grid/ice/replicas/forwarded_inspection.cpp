@@ -1,0 +1,66 @@
+#include <utility>
+
+#include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/ice/replicas/replica_transport.hpp"
+#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+// The master's side and the slave's side of `Muster::Replica::inspect`. With this operation, the master calls a slave's
+// admin facets or reads the slave's output files.
+namespace muster::ice {
+namespace {
+
+// If a message exceeded the slave's size limit, the slave would close its connection to the master.
+constexpr std::size_t inspection_bytes_max = std::size_t{256} << 10U;
+// A replica answers calls to its facets and reads of its files quickly, so a short timeout is enough.
+constexpr int inspection_timeout_ms = 10'000;
+
+result<node_protocol::inspection_result> decode_inspection_result(byte_view encoded) {
+  auto message = node_protocol::decode_to_replica(encoded);
+  auto* reply = message ? std::get_if<node_protocol::reply>(&*message) : nullptr;
+  if (reply == nullptr) return fail(errc::outcome_unknown, "the replica's answer cannot be read");
+  if (reply->failure) return fail(*reply->failure);
+  return std::move(reply->content);
+}
+
+}  // namespace
+
+void replica_transport::inspect(replication::peer_id slave, const node_protocol::inspection& request,
+                                const node_protocol::inspection_done& done) {
+  const auto link = find(slave);
+  if (!link) return done(fail(errc::outcome_unknown, "the connection to the replica is gone"));
+  const auto encoded = node_protocol::encode_inspection(request);
+  if (encoded.size() > inspection_bytes_max) {
+    return done(
+        fail(errc::limit_exceeded, "a request to another replica may have at most {} bytes", inspection_bytes_max));
+  }
+  const auto on_failure = [done](const std::exception_ptr& failure) {
+    const auto cause = to_error(failure);
+    done(fail(errc::outcome_unknown, "{}",
+              cause.code == errc::incompatible ? "the replica's version cannot serve facets or files" : cause.message));
+  };
+  const auto on_reply = [done](const replica_servant::byte_range& reply) {
+    done(decode_inspection_result(to_view(reply)));
+  };
+  try {
+    link->remote()->ice_invocationTimeout(inspection_timeout_ms)->inspectAsync(to_range(encoded), on_reply, on_failure);
+  } catch (const Ice::LocalException&) {
+    on_failure(std::current_exception());
+  }
+}
+
+void replica_servant::inspectAsync(byte_range request, std::function<void(const byte_range&)> response,
+                                   std::function<void(std::exception_ptr)>, const Ice::Current& current) {
+  const auto done = [response = std::move(response)](const result<node_protocol::inspection_result>& outcome) {
+    response(to_range(node_protocol::encode(node_protocol::make_reply(/*request_id=*/0, outcome))));
+  };
+  const auto transport = transport_.lock();
+  const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
+  if (!link) return done(fail(errc::outcome_unknown, "the replica is shutting down"));
+  auto decoded = node_protocol::decode_inspection(to_view(request));
+  if (!decoded) return done(fail(decoded.error()));
+  transport->service().inspections().handle_forwarded(link->id(), *std::move(decoded), done);
+}
+
+}  // namespace muster::ice

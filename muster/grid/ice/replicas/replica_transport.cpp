@@ -1,0 +1,287 @@
+#include "muster/grid/ice/replicas/replica_transport.hpp"
+
+#include <exception>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/grid/ice/replicas/forwarded_registration.hpp"
+#include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/certificate_name.hpp"
+
+namespace muster::ice {
+namespace {
+
+bool is_closed(const Ice::ConnectionPtr& connection) {
+  try {
+    return !connection->getInfo();
+  } catch (const Ice::LocalException&) {
+    return true;
+  }
+}
+
+// The sender that a handshake message claims to come from. Null for the other messages: they belong to a session that
+// began with a handshake.
+const replication::self_description* claimed_sender(const replication::message& message) {
+  return std::visit(
+      [](const auto& content) -> const replication::self_description* {
+        if constexpr (requires { content.from.name; }) {
+          return &content.from;
+        } else {
+          return nullptr;
+        }
+      },
+      message);
+}
+
+}  // namespace
+
+std::shared_ptr<replica_transport> replica_transport::make(Ice::CommunicatorPtr communicator,
+                                                           replica_transport_options options, event_log& log) {
+  std::shared_ptr<replica_transport> transport{new replica_transport{std::move(communicator), std::move(options), log}};
+  transport->make_bidirectional_adapter();
+  return transport;
+}
+
+replica_transport::replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options,
+                                     event_log& log)
+    : communicator_{std::move(communicator)},
+      options_{std::move(options)},
+      verifies_peers_{communicator_->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
+      log_{log} {}
+
+replica_transport::~replica_transport() = default;
+
+void replica_transport::make_bidirectional_adapter() {
+  bidirectional_adapter_ = communicator_->createObjectAdapter("");
+  bidirectional_adapter_->add(servant(), identity());
+  bidirectional_adapter_->activate();
+}
+
+void replica_transport::attach(registry::service& service) { service_ = &service; }
+
+void replica_transport::set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal) {
+  const std::lock_guard lock{mutex_};
+  own_proxy_ = internal;
+}
+
+std::shared_ptr<Ice::Object> replica_transport::servant() {
+  return std::make_shared<replica_servant>(weak_from_this());
+}
+
+void replica_transport::close() {
+  std::vector<std::shared_ptr<replica_link>> links;
+  decltype(pending_questions_) dropped;  // outlives the lock, because `~discovery_round` takes the same mutex
+  {
+    const std::lock_guard lock{mutex_};
+    is_closed_ = true;
+    for (const auto& [id, link] : links_) links.push_back(link);
+    dropped.swap(pending_questions_);
+  }
+  for (const auto& link : links) link->close();
+}
+
+// --- Calls from the replica's strand ---
+
+void replica_transport::send(replication::outgoing message) {
+  if (const auto link = find(message.to)) link->send(message.content, message.version);
+}
+
+void replica_transport::forward(replication::peer_id master, registry::adapter_registration registration,
+                                registry::registration_done done) {
+  forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
+    const auto content = registration.proxy.content();
+    remote->setAdapterAsync(registration.adapter_id, registration.replica_group_id, to_range(content),
+                            std::move(on_reply), std::move(on_failure));
+  });
+}
+
+void replica_transport::forward(replication::peer_id master, registry::process_registration registration,
+                                registry::registration_done done) {
+  forward(master, std::move(done), [&](const auto& remote, auto on_reply, auto on_failure) {
+    const auto content = registration.process.content();
+    remote->setServerProcessAsync(registration.server_id, to_range(content), std::move(on_reply),
+                                  std::move(on_failure));
+  });
+}
+
+template <typename Send>
+void replica_transport::forward(replication::peer_id master, registry::registration_done done, const Send& send) {
+  const auto link = find(master);
+  if (!link) {
+    done(tl::unexpected<registry::registration_refusal>{
+        {registry::registration_failure::unavailable, "the connection to the master is gone"}});
+    return;
+  }
+  const auto shared_done = std::make_shared<registry::registration_done>(std::move(done));
+  try {
+    send(
+        link->remote()->ice_invocationTimeout(static_cast<int>(options_.forward_timeout.count())),
+        [shared_done] { (*shared_done)({}); },
+        [shared_done](const std::exception_ptr& exception) { (*shared_done)(to_outcome(exception)); });
+  } catch (const Ice::LocalException&) {
+    (*shared_done)(to_outcome(std::current_exception()));
+  }
+}
+
+void replica_transport::shut_down(replication::peer_id slave) {
+  const auto link = find(slave);
+  if (!link) return;
+  try {
+    link->remote()->ice_oneway()->shutdownAsync(nullptr, [](const std::exception_ptr&) {});
+  } catch (const Ice::LocalException&) {
+    // The connection to the slave is closed already.
+  }
+}
+
+// --- Incoming messages ---
+
+std::shared_ptr<replica_link> replica_transport::find(replication::peer_id peer) const {
+  const std::lock_guard lock{mutex_};
+  const auto found = links_.find(peer.value());
+  return found == links_.end() ? nullptr : found->second;
+}
+
+std::shared_ptr<replica_link> replica_transport::link_of(const Ice::ConnectionPtr& connection) {
+  std::shared_ptr<replica_link> link;
+  {
+    const std::lock_guard lock{mutex_};
+    if (is_closed_) return nullptr;
+    if (const auto found = peer_by_connection_.find(connection.get()); found != peer_by_connection_.end()) {
+      return links_.at(found->second);
+    }
+    try {
+      link = std::make_shared<replica_link>(replication::peer_id{++last_peer_id_}, connection, identity(),
+                                            options_.in_flight_bytes_max);
+      connection->setAdapter(bidirectional_adapter_);
+    } catch (const Ice::LocalException&) {
+      return nullptr;  // The connection was closed meanwhile.
+    }
+    links_.emplace(link->id().value(), link);
+    peer_by_connection_.emplace(connection.get(), link->id().value());
+  }
+  // If the connection is closed already, Ice runs the callback immediately, on another thread.
+  connection->setCloseCallback([weak = weak_from_this()](const Ice::ConnectionPtr& closed) {
+    if (const auto self = weak.lock()) self->handle_closed(closed);
+  });
+  return link;
+}
+
+void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
+  pending_question unanswered;
+  replication::peer_id peer;
+  {
+    const std::lock_guard lock{mutex_};
+    const auto found = peer_by_connection_.find(connection.get());
+    if (found == peer_by_connection_.end()) return;
+    peer = replication::peer_id{found->second};
+    peer_by_connection_.erase(found);
+    links_.erase(peer.value());
+    if (const auto pending = pending_questions_.find(peer.value()); pending != pending_questions_.end()) {
+      unanswered = std::move(pending->second);
+      pending_questions_.erase(pending);
+    }
+  }
+  service_->handle_peer_gone(peer);
+  if (unanswered.retry_target) repeat_question(unanswered);
+}
+
+std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
+                                                                  const replication::self_description& sender) const {
+  if (!options_.requires_certificate_name) {
+    // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but the property applies to all
+    // endpoints of the process. Replicas must still have a certificate, so check that here.
+    if (!verifies_peers_ || !is_anonymous(connection)) return std::nullopt;
+    return "the peer has sent no certificate; over TLS, replicas accept only peers that have one";
+  }
+  const auto name = peer_common_name(connection);
+  if (!name) {
+    return fmt::format(
+        "{}; IceGrid.Registry.RequireReplicaCertCN requires the replica's name as the CN of its certificate",
+        name.error().message);
+  }
+  if (*name != sender.name) {
+    return fmt::format(
+        "the peer calls itself '{}', but its certificate is for '{}'; IceGrid.Registry.RequireReplicaCertCN requires "
+        "them to be the same",
+        sender.name, *name);
+  }
+  if (sender.role == replication::role::master && sender.name != config::master_replica_name) {
+    return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
+                       config::master_replica_name);
+  }
+  return std::nullopt;
+}
+
+bool replica_transport::accepts_sender(replica_link& link, const replication::message& message) {
+  const auto* sender = claimed_sender(message);
+  if (sender == nullptr) return true;
+  if (is_closed(link.connection())) return false;
+  const auto problem = certificate_problem(link.connection(), *sender);
+  if (!problem) return true;
+  const auto& reason = *problem;
+  log_.write(
+      event{severity::error, "replica_certificate_refused"}.with("replica", sender->name).with("message", reason));
+  // Answer with a refusal, so that the peer logs the reason too. To fill in the refusal's `from`, copy the peer's
+  // description and put in this replica's name and role.
+  replication::refused refusal{.attempt = 0,
+                               .reason = replication::refusal::session_unwanted,
+                               .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
+                               .from = *sender};
+  refusal.from.name = options_.replica_name;
+  refusal.from.role =
+      options_.replica_name == config::master_replica_name ? replication::role::master : replication::role::slave;
+  if (const auto* request = std::get_if<replication::open>(&message)) {
+    refusal.attempt = request->attempt;
+  } else if (!std::holds_alternative<replication::describe>(message)) {
+    return false;
+  }
+  link.send(std::move(refusal), replication::handshake_version);
+  return false;
+}
+
+// Logs that a peer refused to answer a `describe` message. The replication core ignores such a refusal, because it
+// belongs to no session.
+void replica_transport::log_refused_question(const replica_link& link, const replication::refused& refusal) {
+  {
+    const std::lock_guard lock{mutex_};
+    if (!pending_questions_.contains(link.id().value())) return;
+    if (std::exchange(logged_refusal_, refusal.message) == refusal.message) return;
+  }
+  log_.write(
+      event{severity::error, "question_refused"}.with("replica", refusal.from.name).with("message", refusal.message));
+}
+
+void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_view frame) {
+  const auto link = link_of(connection);
+  if (!link) return;
+  auto message = link->receive(frame);
+  if (!message) {
+    log_.write(event{severity::warning, "replica_message_unreadable"}
+                   .with("peer", connection->toString())
+                   .with("message", message.error().message));
+    link->close();
+    return;
+  }
+  if (!*message) return;
+  if (!accepts_sender(*link, **message)) {
+    link->close();
+    return;
+  }
+  if (const auto* refusal = std::get_if<replication::refused>(&**message)) log_refused_question(*link, *refusal);
+  pending_question answered;  // outlives the lock, because `~discovery_round` takes the same mutex
+  const bool is_answer = std::holds_alternative<replication::description>(**message);
+  service_->handle_message(link->id(), std::move(**message));
+  if (!is_answer) return;
+  const std::lock_guard lock{mutex_};
+  if (const auto pending = pending_questions_.find(link->id().value()); pending != pending_questions_.end()) {
+    answered = std::move(pending->second);
+    pending_questions_.erase(pending);
+  }
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,124 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <unordered_map>
+
+#include <Ice/Ice.h>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/ice/replicas/replica_link.hpp"
+#include "muster/grid/registry/service.hpp"
+#include "muster/grid/registry/transport.hpp"
+
+namespace muster::ice {
+
+struct replica_transport_options {
+  std::string instance_name;
+  std::string replica_name;
+  /// Whether the default locator comes from the discovery plug-in. Normally `discover` looks for a replica at each
+  /// endpoint of the default locator. The plug-in's locator has no endpoints, so `discover` first gets the replicas'
+  /// endpoints from the registry's `Query` object.
+  bool locator_is_discovered{false};
+  std::chrono::milliseconds discovery_timeout{2000};
+  std::chrono::milliseconds forward_timeout{5000};
+  std::size_t in_flight_bytes_max{std::size_t{64} * 1024 * 1024};
+  /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
+  bool requires_certificate_name{false};
+};
+
+/// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.
+///
+/// Each connection gets its own `peer_id` and carries requests in both directions, whichever side opened it. No
+/// function blocks: outgoing requests are asynchronous, and incoming messages are passed to `registry::service`.
+class replica_transport final : public registry::transport, public std::enable_shared_from_this<replica_transport> {
+ public:
+  [[nodiscard]] static std::shared_ptr<replica_transport> make(Ice::CommunicatorPtr communicator,
+                                                               replica_transport_options options, event_log& log);
+  ~replica_transport() override;
+
+  /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
+  void attach(registry::service& service);
+  /// Sets this replica's internal endpoints, so that `discover` skips this replica.
+  void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
+  /// The servant of `<instance>/MusterReplica`. The caller adds it to the replica's internal object adapter.
+  [[nodiscard]] std::shared_ptr<Ice::Object> servant();
+  [[nodiscard]] Ice::Identity identity() const { return {"MusterReplica", options_.instance_name}; }
+  /// Closes all connections and drops all later messages.
+  void close();
+
+  void send(replication::outgoing message) override;
+  void discover(replication::discover request) override;
+  void forward(replication::peer_id master, registry::adapter_registration registration,
+               registry::registration_done done) override;
+  void forward(replication::peer_id master, registry::process_registration registration,
+               registry::registration_done done) override;
+  void shut_down(replication::peer_id slave) override;
+  void inspect(replication::peer_id slave, const node_protocol::inspection& request,
+               const node_protocol::inspection_done& done) override;
+
+  // `replica_servant` calls the following functions.
+  /// Returns the connection's link, and makes the link if there is none yet. Null after `close`.
+  [[nodiscard]] std::shared_ptr<replica_link> link_of(const Ice::ConnectionPtr& connection);
+  void handle_frame(const Ice::ConnectionPtr& connection, byte_view frame);
+  [[nodiscard]] registry::service& service() const noexcept { return *service_; }
+  [[nodiscard]] const replica_transport_options& options() const noexcept { return options_; }
+
+ private:
+  /// The work of one call of `discover`. Each pending request holds a reference to the round. So the destructor runs
+  /// when all requests are answered or have failed, and it tells the service that the round is complete.
+  class discovery_round;
+  friend class discovery_round;
+  struct pending_question;
+
+  replica_transport(Ice::CommunicatorPtr communicator, replica_transport_options options, event_log& log);
+  void make_bidirectional_adapter();
+  [[nodiscard]] std::shared_ptr<replica_link> find(replication::peer_id peer) const;
+  /// `send` starts the request. It gets the master's proxy and the callbacks for success and failure.
+  template <typename Send>
+  void forward(replication::peer_id master, registry::registration_done done, const Send& send);
+  void handle_closed(const Ice::ConnectionPtr& connection);
+  /// Sends `describe` once more, because its connection ended before the answer came. For example, the connection may
+  /// have ended unnoticed while this process was suspended, so that the first `describe` never arrived.
+  static void repeat_question(const pending_question& unanswered);
+  [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
+  /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
+  [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
+                                                               const replication::self_description& sender) const;
+  /// Logs that the peer has refused to answer this replica's `describe` message. Does nothing if no `describe` is
+  /// pending on `link`.
+  void log_refused_question(const replica_link& link, const replication::refused& refusal);
+
+  const Ice::CommunicatorPtr communicator_;
+  const replica_transport_options options_;
+  const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
+  event_log& log_;
+  registry::service* service_{nullptr};
+  /// Has no endpoints; takes requests on the connections that this replica opened.
+  Ice::ObjectAdapterPtr bidirectional_adapter_;
+  std::shared_ptr<Ice::ObjectPrx> own_proxy_;
+
+  mutable std::mutex mutex_;  // never held while the service or a proxy is called
+  std::unordered_map<std::uint64_t, std::shared_ptr<replica_link>> links_;
+  std::unordered_map<const Ice::Connection*, std::uint64_t> peer_by_connection_;
+  std::uint64_t last_peer_id_{0};
+  /// A `describe` message that waits for its answer.
+  struct pending_question {
+    std::shared_ptr<discovery_round> round;
+    /// The replica to ask again if the connection ends; null if this is already the second try.
+    std::shared_ptr<Ice::ObjectPrx> retry_target;
+  };
+  std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
+  std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures
+  std::string logged_refusal_;  ///< the message of the refusal that was logged last, to avoid repeats
+  bool is_closed_{false};
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,135 @@
+#include "muster/grid/locator/balancing.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "muster/grid/locator/key_order.hpp"
+
+namespace muster::locator {
+namespace {
+
+using descriptor::load_balancing;
+
+struct candidate {
+  const descriptor::adapter_entry* adapter{};
+  catalog::proxy_view proxy{};  // null unless the adapter is active
+  bool is_startable{false};
+  float load{0};
+  std::uint64_t tie_breaker{0};  // random; decides between equal loads
+};
+
+using candidates = boost::container::small_vector<candidate, 8>;
+
+struct usable_members {
+  candidates preferred;
+  candidates last_resort;
+};
+
+usable_members usable_members_of(const catalog::replica_group& group, const activity& activity, encoding requested) {
+  usable_members members;
+  for (const auto& member : group.deployed_members) {
+    const auto& adapter = member.entry;
+    if (const auto* active = activity.adapters.find(adapter.id)) {
+      const auto proxy = catalog::trusted_view(active->proxy());
+      if (proxy.is_null() || !supports_encoding(proxy, requested)) continue;
+      const auto* node = activity.nodes.find(adapter.node);
+      const bool is_silent = node != nullptr && node->presence == node_presence::silent;
+      (is_silent ? members.last_resort : members.preferred).push_back({&adapter, proxy});
+    } else if (const auto start = activity.startability_of(adapter); start == startability::last_resort) {
+      members.last_resort.push_back({&adapter});
+    } else if (start != startability::none) {
+      members.preferred.push_back({.adapter = &adapter, .is_startable = start == startability::startable});
+    }
+  }
+  return members;
+}
+
+// An adapter's descriptor may name a replica group that no application defines yet. Such a group gets default settings
+// with `n_replicas = 0`, which means that a reply contains all members.
+const descriptor::replica_group_entry& settings_of(const catalog::replica_group& group) {
+  static const auto undeployed_settings = [] {
+    descriptor::replica_group_entry settings;
+    settings.n_replicas = 0;
+    return settings;
+  }();
+  return group.is_deployed() ? group.deployment->entry : undeployed_settings;
+}
+
+std::size_t load_index_of(std::string_view minutes) noexcept {
+  if (minutes == "15") return 2;
+  return minutes == "5" ? 1 : 0;
+}
+
+bool has_lower_id(const candidate& left, const candidate& right) {
+  return key_less(std::string_view{left.adapter->id}, std::string_view{right.adapter->id});
+}
+
+bool has_precedence(const candidate& left, const candidate& right) {
+  if (left.adapter->priority == right.adapter->priority) return has_lower_id(left, right);
+  return left.adapter->priority < right.adapter->priority;
+}
+
+void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& activity,
+                     std::uint64_t rotation, prng& random) {
+  if (list.size() < 2) return;
+  switch (settings.policy) {
+    case load_balancing::random:
+      for (std::size_t remaining = list.size(); remaining > 1; --remaining) {
+        std::swap(list[remaining - 1], list[random.below(remaining)]);
+      }
+      return;
+    case load_balancing::adaptive:
+      for (auto& member : list) {
+        member.load = activity.load_of(*member.adapter, load_index_of(settings.load_sample));
+        member.tie_breaker = random();
+      }
+      std::sort(list.begin(), list.end(), [](const candidate& left, const candidate& right) {
+        return std::tie(left.load, left.tie_breaker) < std::tie(right.load, right.tie_breaker);
+      });
+      return;
+    case load_balancing::round_robin:
+      // The rotation is over the usable members only. If it were over all members, the member after a dead one would
+      // get twice its share of requests.
+      std::sort(list.begin(), list.end(), has_lower_id);
+      std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(rotation % list.size()), list.end());
+      return;
+    case load_balancing::ordered: std::sort(list.begin(), list.end(), has_precedence); return;
+  }
+}
+
+}  // namespace
+
+selection select_members(const catalog::replica_group& group, const activity& activity, encoding requested,
+                         round_robin_counters* counters, prng& random) {
+  const auto& settings = settings_of(group);
+  const auto wanted_count = settings.n_replicas == 0 ? group.deployed_members.size()
+                                                     : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
+  auto members = usable_members_of(group, activity, requested);
+  selection selected;
+  if (members.preferred.empty() && members.last_resort.empty()) return selected;
+  const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
+  const std::uint64_t rotation = uses_counter ? counters->next(group.id()) : random();
+
+  for (auto* list : {&members.preferred, &members.last_resort}) {
+    if (!selected.proxies.empty()) break;
+    order_by_policy(*list, settings, activity, rotation, random);
+    for (const auto& member : *list) {
+      if (!member.proxy.is_null() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
+    }
+  }
+
+  auto& to_activate = selected.to_activate;
+  to_activate.concurrency = wanted_count;
+  if (selected.proxies.empty()) {
+    for (const auto& member : members.preferred) to_activate.adapters.push_back(member.adapter->id);
+    for (const auto& member : members.last_resort) to_activate.adapters.push_back(member.adapter->id);
+    return selected;
+  }
+  for (std::size_t i = 0; i < std::min(wanted_count, members.preferred.size()); ++i) {
+    if (members.preferred[i].is_startable) to_activate.adapters.push_back(members.preferred[i].adapter->id);
+  }
+  return selected;
+}
+
+}  // namespace muster::locator

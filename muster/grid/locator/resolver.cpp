@@ -1,0 +1,147 @@
+#include "muster/grid/locator/resolver.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include <boost/container/small_vector.hpp>
+
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/locator/balancing.hpp"
+#include "muster/grid/locator/ice_encoding.hpp"
+#include "muster/grid/locator/key_order.hpp"
+
+namespace muster::locator {
+
+namespace {
+
+using catalog::proxy_view;
+
+locate_result unknown() noexcept { return {}; }
+locate_result unavailable() noexcept { return {locate_result::status_code::unavailable, null_proxy}; }
+locate_result found(byte_view proxy) noexcept { return {locate_result::status_code::found, proxy}; }
+
+// The bytes that precede the endpoints in a dynamic group's proxy: identity "dummy", default facet, twoway, not secure,
+// protocol 1.0, encoding 1.1. The identity does not matter, because clients take only the endpoints from this proxy.
+constexpr std::uint8_t dummy_header[]{5, 'd', 'u', 'm', 'm', 'y', 0, 0, 0, 0, 1, 0, 1, 1};
+constexpr std::size_t dummy_identity_bytes = 7;
+
+// Combines the endpoints of several proxies in one proxy.
+class endpoint_merger {
+ public:
+  explicit endpoint_merger(bytes& out) noexcept : out_{out} {}
+
+  void add(const proxy_view& proxy) { proxies_.push_back(proxy); }
+
+  [[nodiscard]] locate_result finish() {
+    std::size_t endpoint_count = 0;
+    for (const auto& proxy : proxies_) endpoint_count += proxy.endpoint_count;
+    if (endpoint_count == 0) return unavailable();
+    out_.clear();
+    append(out_, dummy_header);
+    append_size(out_, endpoint_count);
+    for (const auto& proxy : proxies_) append(out_, proxy.endpoints);
+    return found(out_);
+  }
+
+ private:
+  bytes& out_;
+  boost::container::small_vector<proxy_view, 8> proxies_;
+};
+
+// Copies `proxy` with all its options, but with the identity "dummy". This is the answer for a deployed adapter.
+// It is also the answer for a deployed replica group if only one member is selected.
+locate_result found_with_dummy_identity(const proxy_view& proxy, bytes& out) {
+  out.clear();
+  append(out, byte_view{dummy_header}.first(dummy_identity_bytes));
+  ice_reader in{proxy.encoded};
+  (void)in.string();  // name
+  (void)in.string();  // category
+  append(out, in.rest());
+  return found(out);
+}
+
+locate_result merge_dynamic_members(const catalog::replica_group& group, encoding requested, bytes& buffer) {
+  boost::container::small_vector<const catalog::adapter*, 32> members;
+  for (const auto& member : group.members) members.push_back(&member);
+  std::sort(members.begin(), members.end(),
+            [](const auto* left, const auto* right) { return key_less(left->id(), right->id()); });
+  endpoint_merger merger{buffer};
+  for (const auto* member : members) {
+    const proxy_view proxy = catalog::trusted_view(member->proxy());
+    if (supports_encoding(proxy, requested)) merger.add(proxy);
+  }
+  return merger.finish();
+}
+
+// Members may publish the same endpoint, such as that of a load balancer. The answer lists it only once.
+locate_result merge_deployed_members(std::span<const proxy_view> members, bytes& buffer) {
+  if (members.size() == 1) return found_with_dummy_identity(members.front(), buffer);
+  if (std::ranges::none_of(members, &proxy_view::has_endpoints)) return unavailable();
+  static const auto dummy = catalog::encoded_proxy::indirect({"dummy", ""}, "");
+  static const auto dummy_view = dummy.view();
+  buffer.clear();
+  catalog::append_merged(buffer, dummy_view, members);
+  return found(buffer);
+}
+
+locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
+                         round_robin_counters* counters, prng& random, bytes& buffer) {
+  // An application's adapter may name a group that no application defines. Such a group is treated as deployed.
+  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic_members(group, requested, buffer);
+  auto selected = select_members(group, current.activity, requested, counters, random);
+  auto answer = merge_deployed_members({selected.proxies.data(), selected.proxies.size()}, buffer);
+  answer.to_activate = std::move(selected.to_activate);
+  return answer;
+}
+
+locate_result find_deployed(const view& current, const descriptor::adapter_entry& adapter, encoding requested,
+                            bytes& buffer) {
+  if (const auto* active = current.activity.adapters.find(adapter.id)) {
+    const proxy_view proxy = catalog::trusted_view(active->proxy());
+    return !proxy.is_null() && supports_encoding(proxy, requested) ? found_with_dummy_identity(proxy, buffer)
+                                                                   : unavailable();
+  }
+  auto answer = unavailable();
+  if (current.activity.startability_of(adapter) != startability::none) {
+    answer.to_activate.adapters.push_back(adapter.id);
+  }
+  return answer;
+}
+
+locate_result find_adapter_or_group(const view& current, std::string_view id, encoding requested,
+                                    round_robin_counters* counters, prng& random, bytes& buffer) {
+  // A dynamic adapter's proxy is returned exactly as its server registered it, even if it does not support the
+  // `requested` encoding.
+  if (const auto* adapter = current.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
+
+  if (const auto* group = current.state.find_replica_group(id); group != nullptr) {
+    locate_result answer = find_group(current, *group, requested, counters, random, buffer);
+    answer.is_group = true;
+    return answer;
+  }
+
+  const auto* deployed = current.state.find_deployed_adapter(id);
+  return deployed != nullptr ? find_deployed(current, deployed->entry, requested, buffer) : unknown();
+}
+
+}  // namespace
+
+locate_result resolver::find_object(const view& current, catalog::identity_view id) noexcept {
+  if (const builtin_object* builtin = current.builtins->find(id); builtin != nullptr) {
+    return found(builtin->proxy.content());
+  }
+  if (const catalog::object* object = current.state.find_object(id); object != nullptr) return found(object->proxy());
+  return unknown();
+}
+
+locate_result resolver::find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
+                                     bytes& buffer) {
+  return find_adapter_or_group(current, id, requested, &counters_, random, buffer);
+}
+
+locate_result resolver::find_adapter_after_waiting(const view& current, std::string_view id, encoding requested,
+                                                   prng& random, bytes& buffer) {
+  return find_adapter_or_group(current, id, requested, /*counters=*/nullptr, random, buffer);
+}
+
+}  // namespace muster::locator

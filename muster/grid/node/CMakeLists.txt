@@ -1,0 +1,1 @@
+muster_folder(grid_node SEQUENTIAL TOGETHER DEPENDS grid/node_protocol)

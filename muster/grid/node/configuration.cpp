@@ -1,0 +1,98 @@
+#include "muster/grid/node/configuration.hpp"
+
+#include <algorithm>
+
+namespace muster::grid_node {
+namespace {
+
+constexpr std::int32_t first_version_with_escapes = 30300;
+
+void add_unless_set(descriptor::communicator_plan& communicator, const std::string& name, const std::string& value) {
+  if (!value.empty() && property_value(communicator, name).empty()) communicator.properties.push_back({name, value});
+}
+
+std::string on_one_line(std::string text) {
+  std::ranges::replace_if(
+      text, [](char c) { return c == '\n' || c == '\r'; }, ' ');
+  return text;
+}
+
+/// Escapes the `reserved` characters and the spaces at both ends. As in IceGrid 3.7, a backslash is doubled only before
+/// another backslash or an escaped character, so `C:\dir` stays as it is.
+std::string escape(std::string_view text, std::string_view reserved) {
+  const std::size_t first = text.find_first_not_of(' ');
+  const std::size_t last = text.find_last_not_of(' ');
+  const auto is_special = [&](std::size_t i) {
+    return i < first || i > last || reserved.find(text[i]) != std::string_view::npos;
+  };
+  std::string out;
+  out.reserve(text.size());
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const bool is_doubled = text[i] == '\\' && i + 1 < text.size() && (text[i + 1] == '\\' || is_special(i + 1));
+    if (is_doubled || is_special(i)) out += '\\';
+    out += text[i];
+  }
+  return out;
+}
+
+/// Also doubles a backslash at the end of the name, which would otherwise escape the `=` in `name=value`.
+std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
+
+}  // namespace
+
+descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings) {
+  for (descriptor::communicator_plan& communicator : plan.communicators) {
+    if (communicator.service.empty() && !node_settings.output_directory.empty()) {
+      const std::string stem = node_settings.output_directory + "/" + plan.id;
+      add_unless_set(communicator, "Ice.StdErr", stem + (node_settings.redirects_error_to_output ? ".out" : ".err"));
+      add_unless_set(communicator, "Ice.StdOut", stem + ".out");
+    }
+    if (property_value(communicator, "Ice.Default.Locator").empty()) {
+      add_unless_set(communicator, "Ice.Default.Locator", node_settings.default_locator);
+      for (const auto& [name, value] : node_settings.discovery) add_unless_set(communicator, name, value);
+    }
+    if (!node_settings.overrides.empty()) communicator.properties.push_back({"# IceGrid.Node.PropertiesOverride", ""});
+    for (const auto& [name, value] : node_settings.overrides) communicator.properties.push_back({name, value});
+  }
+  return plan;
+}
+
+std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name) {
+  const auto& properties = communicator.properties;
+  const auto found =
+      std::find_if(properties.rbegin(), properties.rend(), [&](const auto& entry) { return entry.name == name; });
+  return found == properties.rend() ? std::string_view{} : std::string_view{found->value};
+}
+
+std::string escaped_value(std::string_view value) { return escape(value, "#"); }
+
+std::string configuration_text(const descriptor::communicator_plan& communicator, std::int32_t ice_version) {
+  const bool has_escapes = ice_version == 0 || ice_version >= first_version_with_escapes;
+  std::string out = "# The node writes this file. Make changes in the application's descriptor.\n\n";
+  for (const descriptor::property& entry : communicator.properties) {
+    const std::string name = on_one_line(entry.name);
+    const std::string value = on_one_line(entry.value);
+    if (name.starts_with('#') && value.empty()) {  // a comment line
+      out += name;
+    } else {
+      out += has_escapes ? escaped_name(name) : name;
+      out += '=';
+      out += has_escapes ? escaped_value(value) : value;
+    }
+    out += '\n';
+  }
+  return out;
+}
+
+std::string configuration_text(const descriptor::database_plan& database) {
+  std::string out;
+  for (const descriptor::property& entry : database.properties) {
+    if (entry.name.empty()) continue;
+    out += on_one_line(entry.name);
+    if (!entry.value.empty()) out.append(" ").append(on_one_line(entry.value));
+    out += '\n';
+  }
+  return out;
+}
+
+}  // namespace muster::grid_node

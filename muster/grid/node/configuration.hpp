@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "muster/grid/descriptor/server_plan.hpp"
+
+namespace muster::grid_node {
+
+/// The properties that a node adds to those of its servers.
+struct configuration {
+  using property_map = std::map<std::string, std::string, std::less<>>;
+
+  std::string default_locator{};   ///< for communicators without an Ice.Default.Locator of their own
+  property_map discovery{};        ///< IceLocatorDiscovery's settings, for communicators without their own locator
+  property_map overrides{};        ///< for all communicators; an override replaces the descriptor's value
+  std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
+  bool redirects_error_to_output{false};
+};
+
+/// Appends the node's properties to those of each communicator of the server that `plan` describes.
+[[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings);
+
+/// The value that the communicator will see; empty if the property is not set.
+[[nodiscard]] std::string_view property_value(const descriptor::communicator_plan& communicator, std::string_view name);
+
+/// Escapes a value for a configuration file or an argument `--Name=value`.
+[[nodiscard]] std::string escaped_value(std::string_view value);
+
+/// The content of a communicator's configuration file. Ice before 3.3 does not support escapes, so its files have none.
+/// An `ice_version` of 30300 means 3.3.0, and 0 means the node's Ice version. The format cannot express a line break
+/// within a property; each line break becomes a space.
+[[nodiscard]] std::string configuration_text(const descriptor::communicator_plan& communicator,
+                                             std::int32_t ice_version);
+
+/// The content of a database's file DB_CONFIG.
+[[nodiscard]] std::string configuration_text(const descriptor::database_plan& database);
+
+}  // namespace muster::grid_node

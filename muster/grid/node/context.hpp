@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "muster/base/prng.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/node/options.hpp"
+#include "muster/grid/node/ready.hpp"
+
+namespace muster::grid_node {
+
+/// A replica's request that is not answered yet.
+struct caller {
+  link_id link;
+  std::uint64_t request{0};
+};
+
+/// The state that the parts of one node share. `node` owns it, and sets `now` with each input.
+struct context {
+  const options settings;
+  prng& random;
+  instant now{};
+  bool is_stopping{false};
+  ready effects{};
+  /// Answers to replicas. `node::poll_ready` first reports the changed servers, and then sends these answers.
+  std::vector<outgoing> answers{};
+  std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
+
+  void answer(const caller& requester, const result<void>& outcome) {
+    node_protocol::reply reply{requester.request};
+    if (!outcome) reply.failure = outcome.error();
+    answers.push_back({requester.link, std::move(reply)});
+  }
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+
+#include "muster/base/error.hpp"
+#include "muster/grid/descriptor/server_plan.hpp"
+
+/// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
+/// node requests and the events that the host reports. For each server, the host performs the actions in order and
+/// reports the events in order.
+namespace muster::grid_node {
+
+using shared_plan = std::shared_ptr<const descriptor::server_plan>;
+
+/// Makes the server's directories and writes its configuration files. Deletes no data.
+struct install_server {
+  shared_plan plan;
+};
+
+/// Deletes the server's directory, or the data of one IceBox service.
+struct erase_data {
+  std::string service;  ///< empty: the whole server
+};
+
+/// Stores durably whether an administrator has disabled the server.
+struct store_enabled {
+  bool is_enabled{true};
+};
+
+/// Starts the server's process.
+struct spawn_process {
+  shared_plan plan;
+};
+
+/// Sends a signal to the server's process, if it has one. Fails with `invalid_argument` for an unknown signal.
+struct signal_process {
+  std::string signal;  ///< "SIGTERM", "TERM" or "15"
+};
+
+/// The host answers each action with one `action_done`.
+struct host_action {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process> content;
+};
+
+struct action_done {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::optional<error> failure{};
+  std::int32_t pid{0};  ///< the result of `spawn_process`
+};
+
+/// The host reports a process's end only after the `action_done` for its start.
+struct process_ended {
+  std::string server;
+  bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
+  std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
+};
+
+/// A server's directory, as the node finds it when the node starts.
+struct found_server {
+  std::string id;
+  bool is_enabled{true};
+  /// The server's process, if it has survived a restart of the node; otherwise 0. The host also reports its end.
+  std::int32_t pid{0};
+  /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
+  std::int32_t deactivation_timeout_s{0};
+};
+
+}  // namespace muster::grid_node

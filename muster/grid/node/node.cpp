@@ -1,0 +1,273 @@
+#include "muster/grid/node/node.hpp"
+
+#include <algorithm>
+
+namespace muster::grid_node {
+
+node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
+    : shared_{std::move(settings), random, now}, sessions_{shared_} {
+  for (const auto& directory : directories) {
+    servers_.try_emplace(directory.id, directory, shared_);
+    found_on_disk_.insert(directory.id);
+    advance(directory.id);
+  }
+}
+
+// --- Replicas ---
+
+void node::handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now) {
+  shared_.now = now;
+  sessions_.handle_replica_found(internal_proxy);
+}
+
+void node::handle_connected(link_id link, instant now) {
+  shared_.now = now;
+  if (!sessions_.has_link(link)) return;
+  const auto& settings = shared_.settings;
+  shared_.effects.messages.push_back(
+      {link, node_protocol::hello{.incarnation = settings.incarnation, .facts = settings.facts, .load = load_}});
+}
+
+void node::handle_closed(link_id link, const std::string& reason, instant now) {
+  shared_.now = now;
+  sessions_.handle_closed(link, reason);
+}
+
+void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
+  shared_.now = now;
+  if (!sessions_.has_link(link)) return;
+  // `welcome` must come first, and only once. A `refusal` may come at any time.
+  const bool is_welcome = std::holds_alternative<node_protocol::welcome>(message);
+  if (is_welcome == sessions_.is_open(link) && !std::holds_alternative<node_protocol::refusal>(message)) {
+    return sessions_.handle_closed(link, "it sent a message out of order");
+  }
+  sessions_.handle_traffic(link);
+  std::visit([&](auto& content) { receive(link, content); }, message);
+}
+
+void node::receive(link_id link, const node_protocol::refusal& message) {
+  sessions_.handle(link, message);
+  // `already_exists` means that another node has the same name. If this node has already been assigned its servers, it
+  // keeps running, because the other node may be the misconfigured one.
+  if (message.reason.code != errc::already_exists || sessions_.has_assignment()) return;
+  failure_ = message.reason.message;
+  handle_stop(shared_.now);
+}
+
+void node::receive(link_id link, const node_protocol::welcome& message) { sessions_.handle(link, message); }
+
+void node::receive(link_id link, const node_protocol::replica_status& message) { sessions_.handle(link, message); }
+
+void node::receive(link_id link, const node_protocol::ping& message) {
+  sessions_.handle(link, message);
+  shared_.effects.messages.push_back({link, node_protocol::pong{load_}});
+}
+
+void node::receive(link_id link, const node_protocol::removal_notice& message) {
+  if (sessions_.may_remove(link)) announced_removals_ = {message.servers.begin(), message.servers.end()};
+}
+
+void node::receive(link_id link, node_protocol::assignment& message) {
+  auto announced = std::exchange(announced_removals_, {});
+  if (!sessions_.accept(link, message)) return;
+  std::set<std::string> changed;
+  const auto modify_server = [&](const std::string& id) -> server& {
+    changed.insert(id);
+    return servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
+  };
+
+  // A *dropped* server is stopped, but keeps its data. A *removed* server is stopped and also loses its data.
+  auto dropped = std::exchange(found_on_disk_, {});
+  dropped.insert(message.dropped.begin(), message.dropped.end());
+  if (message.is_complete) {
+    dropped.merge(undecided_removals_);
+    for (const auto& [id, record] : servers_) {
+      if (record.life_cycle.is_assigned()) dropped.insert(id);
+    }
+  }
+  if (!sessions_.may_remove(link)) message.removed.clear();
+  for (const auto& [id, service] : message.removed) {
+    modify_server(id).remove_data(service);
+    if (!service.empty()) continue;  // Only this IceBox service is removed, not the whole server.
+    modify_server(id).assign(nullptr);
+    dropped.erase(id);
+  }
+  for (auto& plan : message.servers) {
+    auto configured_plan =
+        std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
+    dropped.erase(configured_plan->id);
+    modify_server(configured_plan->id).assign(configured_plan);
+  }
+  for (const auto& id : dropped) {
+    modify_server(id).assign(nullptr);
+    if (announced.contains(id)) continue;
+    shared_.effects.events.push_back(
+        event{severity::warning, "server_data_kept"}
+            .with("server", id)
+            .with("message",
+                  "the registry does not assign this server to this node; delete its directory if it is not needed"));
+  }
+  for (const auto& id : changed) {
+    undecided_removals_.erase(id);
+    advance(id);
+  }
+  undecided_removals_.merge(announced);
+  assignments_.push_back({link, {message.number}, std::move(changed)});
+}
+
+template <typename Command>
+void node::execute(const Command& command, const caller& requester) {
+  const auto found = servers_.find(command.server);
+  if (found == servers_.end() || !found->second.life_cycle.is_assigned()) {
+    return shared_.answer(
+        requester, fail(errc::not_found, "node '{}' has no server '{}'", shared_.settings.facts.name, command.server));
+  }
+  found->second.life_cycle.handle(command, requester);
+  advance(command.server);
+}
+
+void node::execute(const node_protocol::register_adapter& command, const caller& requester) {
+  if (!command.server.empty()) return execute<node_protocol::register_adapter>(command, requester);
+  for (const auto& [id, record] : servers_) {
+    if (!record.life_cycle.runs_with_adapter(command.adapter)) continue;
+    return execute<node_protocol::register_adapter>({id, command.adapter, command.proxy}, requester);
+  }
+  shared_.answer(requester, fail(errc::not_found, "no running server has adapter '{}'", command.adapter));
+}
+
+void node::execute(const node_protocol::inspect& command, const caller& requester) {
+  if (!command.server.empty()) return execute<node_protocol::inspect>(command, requester);
+  shared_.effects.inspections.push_back({requester.link, requester.request, command.content});
+}
+
+void node::handle_inspected(outgoing reply, instant now) {
+  shared_.now = now;
+  shared_.answers.push_back(std::move(reply));
+}
+
+void node::execute(const node_protocol::ping_node& /*command*/, const caller& requester) {
+  shared_.effects.messages.push_back({requester.link, node_protocol::pong{load_}});
+  shared_.answer(requester, {});
+}
+
+void node::execute(const node_protocol::shut_down_node& /*command*/, const caller& requester) {
+  shared_.answer(requester, {});
+  handle_stop(shared_.now);
+}
+
+void node::receive(link_id link, const node_protocol::request& message) {
+  std::visit([&](const auto& command) { execute(command, caller{link, message.id}); }, message.content);
+}
+
+// --- Servers ---
+
+template <typename Input>
+void node::pass_to_server(const Input& input, instant now) {
+  shared_.now = now;
+  const auto found = servers_.find(input.server);
+  if (found == servers_.end()) return;
+  found->second.life_cycle.handle(input);
+  advance(input.server);
+}
+
+void node::handle_action_done(const action_done& done, instant now) { pass_to_server(done, now); }
+void node::handle_call_done(const call_done& done, instant now) { pass_to_server(done, now); }
+void node::handle_process_ended(const process_ended& ended, instant now) { pass_to_server(ended, now); }
+
+void node::handle_stop(instant now) {
+  shared_.now = now;
+  shared_.is_stopping = true;
+  for (const auto& [id, record] : servers_) advance(id);
+}
+
+void node::advance(const std::string& id) {
+  auto& record = servers_.at(id);
+  record.life_cycle.advance();
+  dirty_servers_.insert(id);
+  deadlines_.erase({record.deadline, id});
+  record.deadline = record.life_cycle.next_deadline();
+  if (record.deadline != instant_never) deadlines_.emplace(record.deadline, id);
+}
+
+// --- Effects and state ---
+
+ready node::poll_ready(instant now) {
+  if (has_stopped_) return {};
+  shared_.now = now;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
+  sessions_.advance();
+  settle_assignments();
+  send_reports();
+  for (auto& answer : std::exchange(shared_.answers, {})) {
+    if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
+  }
+  const auto is_idle = [](const auto& item) { return item.second.life_cycle.is_idle(); };
+  if (shared_.is_stopping && std::ranges::all_of(servers_, is_idle)) {
+    has_stopped_ = true;
+    sessions_.close_all();
+    shared_.effects.new_links.clear();
+  }
+  return std::exchange(shared_.effects, {});
+}
+
+/// Answers an assignment once all its servers have carried it out. The answer lists the installations that failed.
+void node::settle_assignments() {
+  for (auto& [link, answer, unsettled_servers] : assignments_) {
+    for (const auto& id : dirty_servers_) {
+      const auto& life_cycle = servers_.at(id).life_cycle;
+      if (!life_cycle.is_settled() || unsettled_servers.erase(id) == 0 || life_cycle.install_failure().empty()) {
+        continue;
+      }
+      answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
+    }
+  }
+  std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has_link(assignment.link); });
+  // Assignments are answered in order, so an answer also confirms all earlier assignments.
+  while (!assignments_.empty() && assignments_.front().unsettled_servers.empty()) {
+    shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});
+    assignments_.erase(assignments_.begin());
+    has_applied_assignment_ = true;
+  }
+}
+
+void node::send_reports() {
+  node_protocol::report changes;
+  for (const auto& id : std::exchange(dirty_servers_, {})) {
+    auto& record = servers_.at(id);
+    const auto status = record.life_cycle.status();
+    if (record.last_reported ? *record.last_reported != status : record.life_cycle.is_assigned()) {
+      changes.servers.push_back(status);
+      record.last_reported = status;
+    }
+    if (status.state != node_protocol::server_state::destroyed) continue;
+    record.last_reported.reset();
+    // Forget a destroyed server, but keep a disabled one, so that it is still disabled if it is assigned again.
+    if (status.is_enabled && record.life_cycle.is_settled()) servers_.erase(id);
+  }
+  // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
+  if (!sessions_.has_assignment()) return;
+  auto links = sessions_.open_links();
+  for (const auto link : links) {
+    if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
+      shared_.effects.messages.push_back({link, node_protocol::report{statuses()}});
+    } else if (!changes.servers.empty()) {
+      shared_.effects.messages.push_back({link, changes});
+    }
+  }
+  reported_links_ = std::move(links);
+}
+
+instant node::next_deadline() const noexcept {
+  if (has_stopped_) return instant_never;
+  return std::min(sessions_.next_deadline(), deadlines_.empty() ? instant_never : deadlines_.begin()->first);
+}
+
+std::vector<node_protocol::server_status> node::statuses() const {
+  std::vector<node_protocol::server_status> out;
+  for (const auto& [id, record] : servers_) {
+    if (record.last_reported) out.push_back(*record.last_reported);
+  }
+  return out;
+}
+
+}  // namespace muster::grid_node

@@ -1,0 +1,109 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/grid/node/context.hpp"
+#include "muster/grid/node/replica_sessions.hpp"
+#include "muster/grid/node/server.hpp"
+
+namespace muster::grid_node {
+
+/// The core of a node: it runs the servers that a replica assigns to it, and reports their state to all replicas.
+/// Sans-IO, and owned by one strand. The driver passes inputs to `handle_*`, and calls `poll_ready` after them and at
+/// `next_deadline`.
+class node {
+ public:
+  node(options settings, const std::vector<found_server>& directories, prng& random, instant now);
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+
+  /// The driver has found a replica; see `ready::wants_search`.
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now);
+  void handle_connected(link_id link, instant now);
+  void handle_message(link_id link, node_protocol::to_node message, instant now);
+  /// The link has closed, or could not be opened.
+  void handle_closed(link_id link, const std::string& reason, instant now);
+  /// Sets the load that the next `hello` and `pong` report.
+  void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
+
+  void handle_action_done(const action_done& done, instant now);
+  void handle_call_done(const call_done& done, instant now);
+  void handle_process_ended(const process_ended& ended, instant now);
+  /// The driver has finished an `inspection_job`.
+  void handle_inspected(outgoing reply, instant now);
+
+  /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
+  void handle_stop(instant now);
+
+  [[nodiscard]] ready poll_ready(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  /// The node has carried out its first `assignment`, the message in which a replica lists the servers to run.
+  [[nodiscard]] bool has_applied_assignment() const noexcept { return has_applied_assignment_; }
+  /// The node's process may end once the driver has performed the last effects.
+  [[nodiscard]] bool has_stopped() const noexcept { return has_stopped_; }
+  /// Empty unless an error makes the node stop by itself.
+  [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
+  /// All servers, as the last `poll_ready` has reported them.
+  [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
+
+ private:
+  struct entry {
+    entry(const found_server& directory, context& shared) : life_cycle{directory, shared} {}
+
+    server life_cycle;
+    instant deadline{instant_never};  ///< the time under which `deadlines_` lists this server
+    std::optional<node_protocol::server_status> last_reported;
+  };
+
+  struct unfinished_assignment {
+    link_id link;
+    node_protocol::applied answer;
+    std::set<std::string> unsettled_servers;  ///< still carrying out the assignment
+  };
+
+  void receive(link_id link, const node_protocol::refusal& message);
+  void receive(link_id link, const node_protocol::welcome& message);
+  void receive(link_id link, const node_protocol::replica_status& message);
+  void receive(link_id link, const node_protocol::ping& message);
+  void receive(link_id link, node_protocol::assignment& message);
+  void receive(link_id link, const node_protocol::request& message);
+  void receive(link_id link, const node_protocol::removal_notice& message);
+
+  template <typename Command>
+  void execute(const Command& command, const caller& requester);
+  void execute(const node_protocol::register_adapter& command, const caller& requester);
+  void execute(const node_protocol::inspect& command, const caller& requester);
+  void execute(const node_protocol::ping_node& command, const caller& requester);
+  void execute(const node_protocol::shut_down_node& command, const caller& requester);
+
+  template <typename Input>
+  void pass_to_server(const Input& input, instant now);
+  void advance(const std::string& id);
+  void settle_assignments();
+  void send_reports();
+
+  context shared_;
+  replica_sessions sessions_;
+  node_protocol::load_averages load_{};
+
+  std::map<std::string, entry> servers_;
+  std::set<std::pair<instant, std::string>> deadlines_;
+  std::set<std::string> dirty_servers_;  ///< the servers that may have changed since the last `poll_ready`
+  std::vector<unfinished_assignment> assignments_;
+  std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
+  std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
+  std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
+  std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report
+
+  bool has_applied_assignment_{false};
+  bool has_stopped_{false};
+  std::string failure_;
+};
+
+}  // namespace muster::grid_node

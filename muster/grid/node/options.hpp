@@ -1,0 +1,27 @@
+#pragma once
+
+#include <chrono>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/node/configuration.hpp"
+
+namespace muster::grid_node {
+
+struct options {
+  descriptor::node_facts facts{};        ///< the values of `${node.*}` in descriptors
+  uuid incarnation{};                    ///< random, and new at each start of the node
+  configuration server_configuration{};  ///< the node adds this to the configuration of each server
+  /// The activation and deactivation timeout of servers that have none of their own.
+  duration wait_time{std::chrono::seconds{60}};
+  /// How long a failed server stays disabled. Zero: it is not disabled. Negative: until an administrator enables it.
+  duration disable_on_failure{};
+  bool allows_endpoints_override{false};  ///< an active server's adapter may be registered again with other endpoints
+  bool maps_users{false};                 ///< map a server's user to a system account before installing the server
+  bool traces_servers{false};             ///< log each change of a server's state
+  bool traces_adapters{false};            ///< log each registration of an adapter
+  bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "muster/grid/descriptor/server_plan.hpp"
+
+namespace muster::grid_node {
+
+/// Properties, grouped by the admin facet through which they are set in the server.
+using properties_by_facet = std::map<std::string, std::map<std::string, std::string>>;
+
+/// The properties to set in a running server to bring it from plan `before` to `after`. A removed property has an empty
+/// value. Facets without a change are left out.
+[[nodiscard]] properties_by_facet property_changes(const descriptor::server_plan& before,
+                                                   const descriptor::server_plan& after);
+
+}  // namespace muster::grid_node

@@ -1,0 +1,89 @@
+#pragma once
+
+// The effects of a node. The *driver* is the code that calls `node::poll_ready` and carries them out.
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/node/host.hpp"
+#include "muster/grid/node_protocol/messages.hpp"
+
+namespace muster::grid_node {
+
+using node_protocol::link_id;
+
+/// Calls `Ice::Process::shutdown` on the *process object*, the admin object that the server has registered.
+struct shut_down_process {
+  catalog::encoded_proxy process;
+  duration timeout{};
+};
+
+/// Calls `Ice::PropertiesAdmin::setProperties` on a facet of the process object.
+struct set_properties {
+  catalog::encoded_proxy process;
+  std::string facet;
+  std::map<std::string, std::string> changes;  ///< an empty value removes the property
+};
+
+/// Maps the `user` of a server descriptor to an operating system account. The user may be empty.
+struct map_user {
+  std::string user;
+};
+
+/// The driver answers each call with one `call_done`, within a bounded time.
+struct remote_call {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::variant<shut_down_process, set_properties, map_user> content;
+};
+
+struct call_done {
+  std::string server;
+  std::uint64_t ticket{0};
+  std::optional<error> failure{};
+  std::string account{};  ///< the result of `map_user`
+};
+
+/// A request to call an admin facet or to read a file. The driver carries it out, and passes the reply to
+/// `node::handle_inspected`.
+struct inspection_job {
+  link_id link;
+  std::uint64_t request{0};
+  node_protocol::inspection content;
+  shared_plan server{};              ///< null to inspect the node itself
+  catalog::encoded_proxy process{};  ///< the process object, for a call to a server's facet
+};
+
+/// Connects to a replica. The driver answers with `node::handle_connected` or `node::handle_closed`.
+struct new_link {
+  link_id link;
+  catalog::encoded_proxy replica;
+};
+
+struct outgoing {
+  link_id link;
+  node_protocol::to_replica message;
+};
+
+/// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
+struct ready {
+  std::vector<event> events;
+  std::vector<host_action> actions;
+  std::vector<outgoing> messages;
+  /// Calls come after the messages, so that replicas stop giving out a server's endpoints before the server is asked to
+  /// stop.
+  std::vector<remote_call> calls;
+  std::vector<inspection_job> inspections;
+  std::vector<link_id> closed_links;  ///< close each link after sending its `messages`
+  std::vector<new_link> new_links;
+  /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
+  /// `node::handle_replica_found`.
+  bool wants_search{false};
+};
+
+}  // namespace muster::grid_node

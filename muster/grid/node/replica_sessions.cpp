@@ -1,0 +1,274 @@
+#include "muster/grid/node/replica_sessions.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+namespace muster::grid_node {
+namespace {
+
+constexpr duration retry_delay_first = std::chrono::milliseconds{40};
+/// For its first 5 s, a replica holds back requests for nodes that have not reconnected yet. `retry_delay_max` must be
+/// shorter, so that this node reconnects in time.
+constexpr duration retry_delay_max = std::chrono::seconds{1};
+/// A master tells the node about each active replica. So a node that is connected to a master rarely needs to search
+/// for replicas: a search adds only the slaves that cannot reach the master.
+constexpr duration search_delay_with_master = std::chrono::seconds{15};
+constexpr duration retry_delay_after_refusal = std::chrono::seconds{5};
+constexpr duration handshake_timeout = std::chrono::seconds{5};
+/// How long a starting node waits for the master before it takes its list of servers from a slave. The slave's list may
+/// be out of date.
+constexpr duration master_wait_timeout = std::chrono::milliseconds{500};
+constexpr duration no_session_warning_delay = std::chrono::seconds{2};
+constexpr std::size_t replicas_max = 1024;
+
+std::string endpoints_of(const catalog::encoded_proxy& proxy) { return catalog::endpoints_text(proxy.view()); }
+
+}  // namespace
+
+replica_sessions::replica_sessions(context& shared)
+    : shared_{shared},
+      search_backoff_{retry_delay_first},
+      search_at_{shared.now},
+      warn_at_{shared.now + no_session_warning_delay} {}
+
+// --- Inputs ---
+
+void replica_sessions::handle_replica_found(const catalog::encoded_proxy& internal_proxy) {
+  if (auto* peer = find_or_add(internal_proxy)) peer->is_found = true;
+}
+
+void replica_sessions::handle_closed(link_id link, const std::string& reason) {
+  if (has_link(link)) close(replica_of(link), reason);
+}
+
+void replica_sessions::handle_traffic(link_id link) {
+  auto& peer = replica_of(link);
+  if (!peer.is_open) return;
+  peer.deadline = peer.session_timeout == duration{} ? instant_never : shared_.now + peer.session_timeout;
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::refusal& message) {
+  auto& peer = replica_of(link);
+  close(peer, message.reason.message);
+  if (message.reason.code != errc::unavailable) peer.deadline = shared_.now + retry_delay_after_refusal;
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::welcome& message) {
+  auto& peer = replica_of(link);
+  if (message.version < node_protocol::version_oldest || message.version > node_protocol::version_newest) {
+    return close(peer,
+                 fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
+  }
+  peer.is_open = true;
+  peer.name = message.replica;
+  peer.session_timeout = message.session_timeout;
+  peer.retry_backoff.reset();
+  peer.logged_failure.clear();
+  warn_at_.reset();
+  if (!master_wait_deadline_) master_wait_deadline_ = shared_.now + master_wait_timeout;
+  shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
+  handle_traffic(link);
+  handle(link, message.status);
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::replica_status& message) {
+  const auto old_status = std::exchange(replica_of(link).status, message);
+  for (const auto& address : message.replicas) {
+    if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
+    // The listed replica has just become active, so earlier failures to connect to it no longer matter.
+    if (auto* peer = find_or_add(address.internal); peer != nullptr && !peer->link) {
+      peer->retry_backoff.reset();
+      peer->deadline = shared_.now;
+      // Also search, to learn the endpoints of this replica's locator. If the replica later restarts with other
+      // internal endpoints, the node can ask that locator for them.
+      search_soon();
+    }
+  }
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
+  replica_of(link).status.log_position = message.log_position;
+}
+
+bool replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
+  auto& peer = replica_of(link);
+  peer.status.log_position = message.log_position;
+  if (link != source_) return false;
+  if (!may_be_source(peer)) {
+    shared_.effects.messages.push_back({link, node_protocol::subscription{/*is_wanted=*/false}});
+    source_.reset();
+    return false;
+  }
+  if (awaits_complete_assignment_ && !message.is_complete) return false;
+  awaits_complete_assignment_ = false;
+  if (applied_position_ && applied_position_->database != message.log_position.database) latest_term_ = 0;
+  latest_term_ = std::max(latest_term_, message.log_position.term);
+  applied_position_ = message.log_position;
+  if (shared_.settings.traces_replicas) {
+    shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
+                                         .with("replica", peer.name)
+                                         .with("serial", message.log_position.serial)
+                                         .with("servers", message.servers.size()));
+  }
+  return true;
+}
+
+bool replica_sessions::may_remove(link_id link) const {
+  const auto& status = find(link)->status;
+  return status.is_master && status.log_position.term >= latest_term_;
+}
+
+// --- Links ---
+
+void replica_sessions::advance() {
+  for (auto next = replicas_.begin(); next != replicas_.end();) {
+    const auto it = next++;
+    auto& [endpoints, peer] = *it;
+    if (shared_.now < peer.deadline) continue;
+    if (peer.link) {
+      close(peer,
+            peer.is_open ? "it has stopped responding" : "it does not answer, or its version does not support nodes");
+    } else if (is_worth_trying(endpoints, peer)) {
+      peer.is_found = peer.is_just_lost = false;
+      peer.link = link_id{++last_link_};
+      peer.deadline = shared_.now + handshake_timeout;
+      shared_.effects.new_links.push_back({*peer.link, peer.internal_proxy});
+    } else {
+      replicas_.erase(it);
+    }
+  }
+  search_if_due();
+  choose_source();
+}
+
+void replica_sessions::close(replica& peer, const std::string& reason) {
+  if (peer.is_open) {
+    shared_.effects.events.push_back(
+        event{severity::warning, "session_lost"}.with("replica", peer.name).with("message", reason));
+    peer.is_just_lost = true;
+    search_soon();
+  } else if (std::exchange(peer.logged_failure, reason) != reason) {
+    shared_.effects.events.push_back(event{severity::warning, "session_failed"}
+                                         .with("endpoints", endpoints_of(peer.internal_proxy))
+                                         .with("message", reason));
+  }
+  if (source_ == peer.link) source_.reset();
+  shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
+  peer.is_open = false;
+  peer.status = {};
+  peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);
+}
+
+void replica_sessions::close_all() {
+  for (const auto& [endpoints, peer] : std::exchange(replicas_, {})) {
+    if (peer.link) shared_.effects.closed_links.push_back(*peer.link);
+  }
+}
+
+void replica_sessions::search_soon() {
+  search_backoff_.reset();
+  search_at_ = std::min(search_at_, shared_.now + retry_delay_first);
+}
+
+void replica_sessions::search_if_due() {
+  if (shared_.now < search_at_) return;
+  const bool has_master = source_ && replica_of(*source_).status.is_master;
+  shared_.effects.wants_search = true;
+  search_at_ =
+      shared_.now + search_backoff_.next(has_master ? search_delay_with_master : retry_delay_max, shared_.random);
+  if (!warn_at_ || shared_.now < *warn_at_) return;
+  warn_at_.reset();
+  shared_.effects.events.push_back(event{severity::warning, "no_replica"}.with(
+      "message",
+      "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry is running"));
+}
+
+// --- The source: the replica that tells this node which servers to run ---
+
+bool replica_sessions::may_be_source(const replica& peer) const {
+  if (!peer.is_open) return false;
+  const auto& position = peer.status.log_position;
+  if (peer.status.is_master) {
+    // Accept a master even if it is behind the node's last assignment: its database may be new, or from a backup. But
+    // if another replica reports a later term of the same database, this master has been deposed.
+    return std::ranges::none_of(replicas_, [&](const auto& entry) {
+      const auto& other_position = entry.second.status.log_position;
+      return other_position.database == position.database && other_position.term > position.term;
+    });
+  }
+  if (applied_position_) {
+    return position.database == applied_position_->database &&
+           std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
+  }
+  // A starting node waits briefly for links that are still opening, because one may lead to the master.
+  const auto is_connecting = [](const auto& entry) { return entry.second.link && !entry.second.is_open; };
+  return peer.link == source_ || shared_.now >= master_wait_deadline_ || std::ranges::none_of(replicas_, is_connecting);
+}
+
+void replica_sessions::choose_source() {
+  const auto rank = [&](const replica& peer) {
+    const auto& position = peer.status.log_position;
+    const bool has_same_database = applied_position_ && position.database == applied_position_->database;
+    return std::tuple{peer.status.is_master, has_same_database, position.term, position.serial, peer.link == source_};
+  };
+  const replica* best = nullptr;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (may_be_source(peer) && (best == nullptr || rank(peer) > rank(*best))) best = &peer;
+  }
+  const auto new_source = best != nullptr ? best->link : std::nullopt;
+  if (new_source == source_) return;
+  if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/false}});
+  if (new_source) shared_.effects.messages.push_back({*new_source, node_protocol::subscription{/*is_wanted=*/true}});
+  source_ = new_source;
+  awaits_complete_assignment_ = true;
+}
+
+// --- State ---
+
+instant replica_sessions::next_deadline() const noexcept {
+  auto next = search_at_;
+  if (master_wait_deadline_ > shared_.now) next = std::min(next, *master_wait_deadline_);
+  for (const auto& [endpoints, peer] : replicas_) next = std::min(next, peer.deadline);
+  return next;
+}
+
+std::vector<link_id> replica_sessions::open_links() const {
+  std::vector<link_id> links;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (peer.is_open) links.push_back(*peer.link);
+  }
+  return links;
+}
+
+const replica_sessions::replica* replica_sessions::find(link_id link) const {
+  const auto found = std::ranges::find_if(replicas_, [&](const auto& entry) { return entry.second.link == link; });
+  return found == replicas_.end() ? nullptr : &found->second;
+}
+
+replica_sessions::replica& replica_sessions::replica_of(link_id link) { return *const_cast<replica*>(find(link)); }
+
+replica_sessions::replica* replica_sessions::find_or_add(const catalog::encoded_proxy& internal_proxy) {
+  const auto endpoints = endpoints_of(internal_proxy);
+  if (const auto found = replicas_.find(endpoints); found != replicas_.end()) return &found->second;
+  if (!internal_proxy.has_endpoints() || replicas_.size() >= replicas_max) return nullptr;
+  return &replicas_.emplace(endpoints, replica{internal_proxy, backoff{retry_delay_first}}).first->second;
+}
+
+bool replica_sessions::is_worth_trying(const std::string& endpoints, const replica& peer) const {
+  // Reconnect after a lost session, because the replica may still be running. The exception is a replica that the node
+  // already reaches at other endpoints. A replica keeps only one link per node, so two links to it would evict each
+  // other forever.
+  const auto has_same_name = [&](const auto& entry) { return entry.second.is_open && entry.second.name == peer.name; };
+  return peer.is_found || is_listed_by_a_replica(endpoints) ||
+         (peer.is_just_lost && std::ranges::none_of(replicas_, has_same_name));
+}
+
+bool replica_sessions::is_listed_by_a_replica(const std::string& endpoints) const {
+  return std::ranges::any_of(replicas_, [&](const auto& entry) {
+    return std::ranges::any_of(entry.second.status.replicas,
+                               [&](const auto& address) { return endpoints_of(address.internal) == endpoints; });
+  });
+}
+
+}  // namespace muster::grid_node

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/node/backoff.hpp"
+#include "muster/grid/node/context.hpp"
+
+namespace muster::grid_node {
+
+/// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
+/// *source*: the replica that tells the node which servers to run. docs/protocols/nodes.md has the rules.
+class replica_sessions {
+ public:
+  explicit replica_sessions(context& shared);
+
+  /// The driver has found a replica; see `ready::wants_search`.
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy);
+  void handle_closed(link_id link, const std::string& reason);
+
+  [[nodiscard]] bool has_link(link_id link) const { return find(link) != nullptr; }
+  // The functions below take only links for which `has_link` is true.
+  /// Each message restarts the session timeout.
+  void handle_traffic(link_id link);
+  void handle(link_id link, const node_protocol::refusal& message);
+  void handle(link_id link, const node_protocol::welcome& message);
+  void handle(link_id link, const node_protocol::replica_status& message);
+  void handle(link_id link, const node_protocol::ping& message);
+  /// Returns whether the node must carry out this assignment. If so, records the assignment's log position.
+  [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
+  /// Whether the replica may make the node delete the data of removed servers. Only a master may, and only if its term
+  /// is at least `latest_term_`: a later master might have deployed those servers again. `accept` is less strict. It
+  /// also takes assignments from a master with an earlier term, such as one that was restored from a backup.
+  [[nodiscard]] bool may_remove(link_id link) const;
+  /// The replica has sent `welcome`.
+  [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
+
+  /// Opens and closes links, searches for replicas, and subscribes to the source's assignments. Call it after each
+  /// batch of inputs.
+  void advance();
+  [[nodiscard]] instant next_deadline() const noexcept;
+  void close_all();
+
+  [[nodiscard]] std::vector<link_id> open_links() const;
+  [[nodiscard]] bool has_assignment() const noexcept { return applied_position_.has_value(); }
+
+ private:
+  struct replica {
+    catalog::encoded_proxy internal_proxy;
+    backoff retry_backoff;
+    bool is_found{false};      ///< a search has found it since the last attempt to connect
+    bool is_just_lost{false};  ///< a session with it has ended since the last attempt to connect
+    std::optional<link_id> link{};
+    /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
+    instant deadline{};
+    bool is_open{false};
+    std::string name{};
+    duration session_timeout{};
+    node_protocol::replica_status status{};
+    std::string logged_failure{};  ///< the same failure is logged only once
+  };
+
+  [[nodiscard]] const replica* find(link_id link) const;
+  [[nodiscard]] replica& replica_of(link_id link);
+  /// Null if the proxy has no endpoints, or if the node knows too many replicas.
+  replica* find_or_add(const catalog::encoded_proxy& internal_proxy);
+  [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
+  [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
+  void close(replica& peer, const std::string& reason);
+  void search_soon();
+  void search_if_due();
+  [[nodiscard]] bool may_be_source(const replica& peer) const;
+  void choose_source();
+
+  context& shared_;
+  std::map<std::string, replica> replicas_;  ///< by the text of their internal endpoints
+  std::uint64_t last_link_{0};
+  backoff search_backoff_;
+  instant search_at_;
+  std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
+
+  std::optional<link_id> source_;
+  /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
+  /// arrive before that one belong to an earlier subscription, and are ignored.
+  bool awaits_complete_assignment_{false};
+  std::optional<node_protocol::position> applied_position_;
+  std::uint64_t latest_term_{0};  ///< the highest term of any assignment accepted from the current database
+  /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may
+  /// lead to the master.
+  std::optional<instant> master_wait_deadline_;
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,111 @@
+#include <gtest/gtest.h>
+
+#include "muster/grid/node/test_node.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+using namespace std::chrono_literals;
+using namespace node_protocol;
+
+TEST(sessions, a_listed_replica_is_tried_until_it_leaves_the_list) {
+  test_node node;
+  node.connect(/*port=*/1, {.is_master = true, .replicas = {{"Master", proxy_at(1)}, {"slave", proxy_at(2)}}});
+  for (std::size_t attempts = 2; attempts != 10; ++attempts) {
+    ASSERT_EQ(node.new_links.size(), attempts);
+    EXPECT_EQ(node.new_links.back().replica, proxy_at(2));
+    node.core.handle_closed(node.new_links.back().link, "refused", node.now);
+    node.advance_time(1s);
+  }
+  node.receive(replica_status{.is_master = true});
+  node.advance_time(60s);
+  EXPECT_EQ(node.new_links.size(), 10U);
+}
+
+TEST(sessions, a_silent_replica_gets_a_new_link) {
+  test_node node;
+  const auto first = node.connect(/*port=*/1, /*status=*/{}, /*session_timeout=*/30s);
+  node.advance_time(29s);
+  node.receive(ping{});
+  node.advance_time(29s);
+  EXPECT_TRUE(node.closed_links.empty());
+  node.advance_time(2s);
+  EXPECT_EQ(node.closed_links, std::vector{first});
+  EXPECT_EQ(node.new_links.size(), 2U);
+}
+
+TEST(sessions, a_node_does_not_reopen_its_old_link_to_a_replica_that_it_reaches_at_another_address) {
+  test_node node;
+  const auto old_link = node.connect(/*port=*/1);
+  node.connect(/*port=*/2, {.is_master = true, .replicas = {{"Master", proxy_at(2)}}});
+  node.core.handle_closed(old_link, "the node has connected again", node.now);
+  node.advance_time(60s);
+  EXPECT_EQ(node.new_links.size(), 2U);
+}
+
+TEST(sessions, a_new_session_gets_the_state_of_all_servers) {
+  test_node node;
+  node.run_server(test_plan());
+  node.connect(/*port=*/2, /*status=*/{});
+  EXPECT_EQ(node.reported().state, server_state::active);
+}
+
+TEST(sessions, a_node_whose_name_is_taken_stops_only_if_it_has_no_servers_yet) {
+  const refusal name_taken{{errc::already_exists, "the name is taken"}};
+  test_node starting_node;
+  starting_node.connect(/*port=*/1);
+  starting_node.receive(name_taken);
+  EXPECT_TRUE(starting_node.core.has_stopped());
+  EXPECT_EQ(starting_node.core.failure(), "the name is taken");
+  test_node running_node;
+  running_node.run_server(test_plan());
+  running_node.receive(name_taken);
+  EXPECT_EQ(running_node.take_steps(), "") << "the node must not begin to stop its server";
+}
+
+// The *source* is the replica that tells the node which servers to run.
+
+TEST(source, a_slave_that_is_behind_or_has_another_database_does_not_replace_a_lost_master) {
+  test_node node;
+  const auto master = node.connect(/*port=*/1);
+  node.receive(assignment{.log_position = {.serial = 5}, .is_complete = true});
+  const auto foreign_slave =
+      node.connect(/*port=*/2, {.log_position = {.database = uuid::random(node.random), .serial = 9}});
+  const auto lagging_slave = node.connect(/*port=*/3, {.log_position = {.serial = 4}});
+  node.core.handle_closed(master, "killed", node.now);
+  node.advance_time(1s);
+  EXPECT_FALSE(node.subscribes_to(foreign_slave));
+  EXPECT_FALSE(node.subscribes_to(lagging_slave));
+  node.receive(ping{{.serial = 5}});
+  EXPECT_TRUE(node.subscribes_to(lagging_slave));
+}
+
+TEST(source, a_master_of_an_earlier_term_is_not_obeyed) {
+  test_node node;
+  const auto slave = node.connect(/*port=*/1, {.log_position = {.term = 2}});
+  node.connect(/*port=*/2, {.is_master = true, .log_position = {.term = 1}});
+  node.assign(test_plan());
+  EXPECT_TRUE(node.subscribes_to(slave));
+  EXPECT_EQ(node.take_steps(), "");
+}
+
+TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replica_is_reachable) {
+  test_node node;
+  const auto successor = node.connect(/*port=*/1, {.is_master = true, .log_position = {.term = 2}});
+  node.receive(assignment{.log_position = {.term = 2}, .is_complete = true, .servers = {test_plan()}});
+  node.core.handle_closed(successor, "partition", node.now);
+  node.connect(/*port=*/2, {.is_master = true, .log_position = {.term = 1}});
+  node.receive(assignment{.log_position = {.term = 1}, .is_complete = true, .removed = {{"s"}}});
+  EXPECT_EQ(node.take_steps(), "install");
+}
+
+TEST(source, a_starting_node_waits_briefly_for_the_master_that_a_slave_names) {
+  test_node node;
+  const auto slave = node.connect(/*port=*/2, {.replicas = {{"Master", proxy_at(1)}}});
+  EXPECT_FALSE(node.subscribes_to(slave));
+  node.advance_time(500ms);
+  EXPECT_TRUE(node.subscribes_to(slave));
+}
+
+}  // namespace
+}  // namespace muster::grid_node

@@ -1,0 +1,164 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/node/backoff.hpp"
+#include "muster/grid/node/context.hpp"
+
+namespace muster::grid_node {
+
+/// The life cycle of one server. The inputs update the desired state and the actual state. `advance` then takes the
+/// next step towards the desired state. One step runs at a time, in this order:
+///
+///     stop the process -> erase removed data -> map the user -> install -> start, or set changed properties
+///
+/// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
+/// operating system account for the `user` in the server's descriptor. server.cpp implements the steps, and
+/// server_commands.cpp handles the requests of replicas.
+class server {
+ public:
+  /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. Stops
+  /// the server's process if an earlier node process has left it running.
+  server(const found_server& directory, context& shared);
+
+  /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
+  /// data stays.
+  void assign(shared_plan plan);
+  /// Erases the data of an IceBox service. An empty name erases all data of the server.
+  void remove_data(std::string service);
+
+  // Call these only for an assigned server. Each caller gets one answer.
+  void handle(const node_protocol::activate_adapter& command, const caller& requester);
+  void handle(const node_protocol::start_server& command, const caller& requester);
+  void handle(const node_protocol::stop_server& command, const caller& requester);
+  void handle(const node_protocol::signal_server& command, const caller& requester);
+  void handle(const node_protocol::inspect& command, const caller& requester);
+  void handle(const node_protocol::enable_server& command, const caller& requester);
+  void handle(const node_protocol::register_adapter& command, const caller& requester);
+  void handle(const node_protocol::register_process& command, const caller& requester);
+
+  void handle(const action_done& done);
+  void handle(const call_done& done);
+  void handle(const process_ended& ended);
+
+  /// Call it after each input, and at `next_deadline`.
+  void advance();
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  [[nodiscard]] node_protocol::server_status status() const;
+  [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
+  [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
+    return is_assigned() && is_running() && find_adapter(id) != nullptr;
+  }
+  /// The last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
+  [[nodiscard]] bool is_settled() const noexcept;
+  [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
+  /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
+  [[nodiscard]] bool is_idle() const noexcept;
+
+ private:
+  using state = node_protocol::server_state;
+  enum class step : std::uint8_t { none, erasing, erasing_all, mapping, installing, spawning };
+
+  struct start_waiter {
+    caller requester;
+    std::string adapter;  ///< empty: waits until the server is active
+  };
+
+  /// A request that is answered when its `host_action` is done. Each action and each remote call has a *ticket*, a
+  /// number that comes back with its result.
+  struct host_waiter {
+    caller requester;
+    std::optional<bool> new_is_enabled{};  ///< the value that a `store_enabled` action stores
+  };
+
+  void handle_deadlines();
+  void stop_if_due();
+  void take_next_step();
+  void install(const std::string& account);
+  void fail_install(const error& cause);
+  void spawn();
+  void finish_spawn(const action_done& done);
+  void check_activation();
+  void deliver_properties();
+  void begin_deactivation();
+  void ask_process_to_end();
+  void become_inactive();
+  void fail_start(const error& cause);
+  void disable_after_failure();
+  void delay_restart();
+  void set_enabled(bool is_enabled);
+  void set_state(state next);
+
+  void wait_for_start(start_waiter waiter);
+  [[nodiscard]] result<void> may_start() const;
+  [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
+  [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
+
+  [[nodiscard]] bool is_enabled() const noexcept { return !is_disabled_ && !disabled_until_; }
+  [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
+  [[nodiscard]] bool starts_on_demand() const noexcept;
+  [[nodiscard]] bool wants_start() const noexcept;
+  /// The server's process is starting or running, and has not begun to stop.
+  [[nodiscard]] bool is_running() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
+  [[nodiscard]] duration timeout_or_default(std::int32_t seconds) const noexcept;
+
+  std::uint64_t send_to_host(decltype(host_action::content) action);
+  std::uint64_t call_remote(decltype(remote_call::content) content);
+  event& log(severity level, std::string_view name);
+
+  const std::string id_;
+  context& shared_;
+
+  // The desired state.
+  shared_plan desired_plan_;
+  std::set<std::string> data_to_erase_;    ///< service names; an empty name means the whole server
+  bool is_disabled_{false};                ///< by an administrator
+  std::optional<instant> disabled_until_;  ///< after a failure
+  bool is_start_requested_{false};
+  std::vector<start_waiter> start_waiters_;
+  std::vector<caller> stop_waiters_;
+  std::map<std::uint64_t, host_waiter> host_waiters_;  ///< by ticket
+
+  // The files.
+  step step_{step::none};
+  std::uint64_t step_ticket_{0};
+  shared_plan installed_plan_;  ///< the plan of the last installation that has begun
+  shared_plan mapped_plan_;     ///< `installed_plan_`, with the user replaced by its system account
+  std::string install_failure_;
+
+  // The process.
+  state state_{state::inactive};  ///< never `destroying` or `destroyed`
+  shared_plan running_plan_;      ///< null if the process was started before the node restarted
+  bool is_outdated_{false};       ///< the process must stop: the plan has changed, or its data is to be erased
+  /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
+  /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
+  bool is_stopping_itself_{false};
+  std::int32_t pid_{0};
+  catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
+  std::map<std::string, catalog::encoded_proxy> adapters_;
+  std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
+  /// An adapter's registration may arrive after its process has ended. So until this time, an inactive server refuses
+  /// to register an adapter that is not in `ever_registered_adapters_`.
+  instant late_registrations_until_{};
+  /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
+  /// deregisters its adapters. So the node ignores deregistrations until this time.
+  instant rival_exit_deadline_{};
+  std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties` calls
+  std::uint64_t shutdown_ticket_{0};
+  duration deactivation_timeout_{};
+  instant start_time_{};
+  instant deadline_{instant_never};       ///< when the activation or the deactivation times out
+  instant ask_to_end_at_{instant_never};  ///< when to send SIGTERM if no process object has registered
+
+  backoff restart_backoff_;
+  std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
+};
+
+}  // namespace muster::grid_node

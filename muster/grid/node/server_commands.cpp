@@ -1,0 +1,185 @@
+#include <algorithm>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/node/server.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+/// A *rival* is a second process of an active server. The node refuses its registration, and expects it to exit within
+/// this time.
+constexpr duration rival_exit_max = std::chrono::seconds{10};
+
+}  // namespace
+
+void server::handle(const node_protocol::activate_adapter& command, const caller& requester) {
+  if (find_adapter(command.adapter) == nullptr) {
+    shared_.answer(requester, fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter));
+  } else if (const auto allowed = may_start(); !allowed || adapters_.contains(command.adapter)) {
+    shared_.answer(requester, allowed);
+  } else if (state_ == state::active) {
+    shared_.answer(requester, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
+  } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
+    shared_.answer(requester, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
+  } else {
+    wait_for_start({requester, command.adapter});
+  }
+}
+
+void server::handle(const node_protocol::start_server& /*command*/, const caller& requester) {
+  // A failure may have disabled the server temporarily. An administrator's start request enables it again.
+  if (disabled_until_ != instant_never) disabled_until_.reset();
+  if (const auto allowed = may_start(); !allowed) return shared_.answer(requester, allowed);
+  if (state_ == state::active) return shared_.answer(requester, fail(errc::conflict, "the server is already active"));
+  wait_for_start({requester, {}});
+}
+
+void server::wait_for_start(start_waiter waiter) {
+  if (state_ == state::activation_timed_out) {
+    return shared_.answer(waiter.requester,
+                          fail(errc::timed_out, "the server's activation timed out; stop it to try again"));
+  }
+  if (!is_running()) is_start_requested_ = true;
+  start_waiters_.push_back(std::move(waiter));
+}
+
+result<void> server::may_start() const {
+  if (!desired_plan_) {
+    return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
+  }
+  if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
+  if (disabled_until_ == instant_never) {
+    return fail(errc::unavailable, "the server is disabled after a failure, until an administrator enables it");
+  }
+  if (disabled_until_) {
+    return fail(errc::unavailable, "the server is disabled after a failure, and is enabled again in {}",
+                to_duration_text(std::chrono::ceil<std::chrono::seconds>(*disabled_until_ - shared_.now)));
+  }
+  if (shared_.is_stopping) return fail(errc::unavailable, "node '{}' is shutting down", shared_.settings.facts.name);
+  if (has_mode(descriptor::activation_mode::session) && desired_plan_->allocation == 0) {
+    return fail(errc::unavailable, "no session owns the server");
+  }
+  return {};
+}
+
+void server::handle(const node_protocol::stop_server& /*command*/, const caller& requester) {
+  const bool was_start_requested = is_start_requested_;
+  fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
+  if (state_ != state::inactive) return stop_waiters_.push_back(requester);
+  adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
+  shared_.answer(requester,
+                 was_start_requested ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
+}
+
+void server::handle(const node_protocol::signal_server& command, const caller& requester) {
+  host_waiters_[send_to_host(signal_process{command.signal})] = {requester};
+}
+
+void server::handle(const node_protocol::inspect& command, const caller& requester) {
+  const bool is_facet_call = std::holds_alternative<node_protocol::facet_call>(command.content);
+  // The node reads a server's files with the rights of the server's system account. If user names are mapped to
+  // accounts, no file may be read until the mapping and the installation have succeeded.
+  const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
+  if (!mapped_plan_ || (lacks_account && !is_facet_call)) {
+    return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", id_));
+  }
+  if (is_facet_call && process_.is_null()) {
+    return shared_.answer(requester, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
+  }
+  shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process_});
+}
+
+void server::handle(const node_protocol::enable_server& command, const caller& requester) {
+  host_waiters_[send_to_host(store_enabled{command.is_enabled})] = {requester, command.is_enabled};
+}
+
+void server::set_enabled(bool is_enabled) {
+  is_disabled_ = !is_enabled;
+  disabled_until_.reset();
+  restart_at_.reset();
+  restart_backoff_.reset();
+  log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
+}
+
+void server::handle(const node_protocol::register_adapter& command, const caller& requester) {
+  const auto outcome = set_adapter(command);
+  if (outcome && shared_.settings.traces_adapters) {
+    log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
+        .with("adapter", command.adapter)
+        .with("endpoints", catalog::endpoints_text(command.proxy.view()));
+  }
+  shared_.answer(requester, outcome);
+}
+
+result<void> server::set_adapter(const node_protocol::register_adapter& command) {
+  const auto* adapter = find_adapter(command.adapter);
+  if (adapter != nullptr && state_ != state::inactive) ever_registered_adapters_.insert(adapter->id);
+  if (state_ == state::deactivating || is_outdated_) return {};  // Clients get no endpoints that are about to close.
+  if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
+
+  if (command.proxy.is_null()) {
+    // A null proxy deregisters the adapter. A refused rival deregisters all adapters as it exits, and the node cannot
+    // tell which process is the sender. So the node ignores deregistrations for a while after refusing a rival. If the
+    // real server deregisters an adapter in that time, the endpoints stay until its process ends.
+    if (shared_.now < rival_exit_deadline_) return {};
+    // A server that deregisters an adapter with `has_server_lifetime` is shutting itself down, for example after
+    // Ice.ServerIdleTime.
+    if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
+      fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
+      begin_deactivation();
+      is_stopping_itself_ = true;
+    }
+    return {};
+  }
+  // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
+  // start and cannot watch. If the node accepted such endpoints, they could go stale unnoticed. Stale endpoints would
+  // prevent a start on demand, because the node starts a server only for an adapter without endpoints.
+  if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
+    return fail(errc::not_found,
+                "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
+                "it or make its activation manual",
+                adapter->id, id_);
+  }
+  // Refuse a registration that may be a delayed one from the process that has just ended. If that process's
+  // registration of this adapter has already arrived, the node assumes that this second one comes from a new process.
+  if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
+      !ever_registered_adapters_.contains(adapter->id)) {
+    return fail(errc::not_found,
+                "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
+                "hand, wait {}",
+                adapter->id, id_,
+                to_duration_text(std::chrono::ceil<std::chrono::seconds>(late_registrations_until_ - shared_.now)));
+  }
+  auto& registered_proxy = adapters_[adapter->id];
+  if (state_ == state::active && !registered_proxy.is_null() && registered_proxy != command.proxy &&
+      !shared_.settings.allows_endpoints_override) {
+    rival_exit_deadline_ = shared_.now + rival_exit_max;
+    return fail(errc::already_exists, "process {} has already registered adapter '{}'", pid_, adapter->id);
+  }
+  registered_proxy = command.proxy;
+  std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
+    if (waiter.adapter == adapter->id) shared_.answer(waiter.requester, {});
+    return waiter.adapter == adapter->id;
+  });
+  check_activation();
+  return {};
+}
+
+void server::handle(const node_protocol::register_process& command, const caller& requester) {
+  // An active server keeps its `Ice::Process` proxy, so that a rival cannot replace it.
+  if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
+  if (state_ == state::deactivating && process_.is_null()) {
+    process_ = command.proxy;
+    ask_process_to_end();
+  }
+  check_activation();
+  shared_.answer(requester, {});
+}
+
+const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {
+  const auto found = std::ranges::find(desired_plan_->adapters, id, &descriptor::adapter_plan::id);
+  return found == desired_plan_->adapters.end() ? nullptr : &*found;
+}
+
+}  // namespace muster::grid_node

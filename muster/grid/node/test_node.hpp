@@ -1,0 +1,163 @@
+#pragma once
+
+#include <array>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/grid/node/node.hpp"
+
+namespace muster::grid_node {
+
+/// Returns the proxy "x:tcp -h h -p `port`".
+inline catalog::encoded_proxy proxy_at(std::uint8_t port) {
+  const bytes encoded{1, 'x', 0, 0, 0, 0, 1, 0, 1, 1, 1, 1, 0, 17, 0, 0, 0, 1, 1, 1, 'h', port, 0, 0, 0, 1, 0, 0, 0, 0};
+  return catalog::encoded_proxy::read(encoded).value();
+}
+
+/// Describes how to run server "s", which has one adapter, "a".
+inline descriptor::server_plan test_plan(descriptor::activation_mode mode = descriptor::activation_mode::on_demand) {
+  return {.id = "s",
+          .executable = "server",
+          .activation = mode,
+          .activation_timeout_s = 10,
+          .deactivation_timeout_s = 20,
+          .adapters = {{"a", "A"}},
+          .communicators = {{"", {{"Color", "red"}}}}};
+}
+
+/// A grid node in virtual time. Its actions on the machine, such as spawning a process, are simulated and finish
+/// immediately. The test acts as the replicas and the server "s".
+class test_node {
+ public:
+  explicit test_node(options settings = {}, const std::vector<found_server>& directories = {})
+      : core{std::move(settings), directories, random, now} {}
+
+  /// Opens a session with the replica at `port`, which is the master by default. Sets `link` to the new connection.
+  link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
+                  duration session_timeout = {}) {
+    core.handle_replica_found(proxy_at(port), now);
+    turn();
+    link = new_links.back().link;
+    core.handle_connected(link, now);
+    receive(node_protocol::welcome{.session_timeout = session_timeout, .status = std::move(status)});
+    return link;
+  }
+  void receive(node_protocol::to_node message) {
+    core.handle_message(link, std::move(message), now);
+    turn();
+  }
+  void assign(descriptor::server_plan plan) {
+    if (new_links.empty()) connect(/*port=*/1);
+    receive(node_protocol::assignment{.is_complete = true, .servers = {std::move(plan)}});
+  }
+  /// Sends the node a request, and returns the request's id.
+  std::uint64_t ask(node_protocol::command command) {
+    receive(node_protocol::request{++last_request_, std::move(command)});
+    return last_request_;
+  }
+  void register_server() {
+    ask(node_protocol::register_process{"s", proxy_at(100)});
+    ask(node_protocol::register_adapter{"s", "a", proxy_at(101)});
+  }
+  void run_server(descriptor::server_plan plan) {
+    assign(std::move(plan));
+    ask(node_protocol::start_server{"s"});
+    register_server();
+    steps_.clear();
+  }
+  void end_process(int exit_code = 0) {
+    core.handle_process_ended({"s", exit_code != 0, fmt::format("exit code {}", exit_code)}, now);
+    turn();
+  }
+  /// Completes the node's latest remote call. For a `map_user` call, `account` is the answer: the operating system
+  /// account that runs the server.
+  void finish_call(std::optional<error> failure = {}, std::string account = {}) {
+    core.handle_call_done({"s", calls.back().ticket, std::move(failure), std::move(account)}, now);
+    turn();
+  }
+  void advance_time(duration time) {
+    const auto end_time = now + time;
+    while (core.next_deadline() <= end_time) {
+      now = core.next_deadline();
+      turn();
+    }
+    now = end_time;
+  }
+
+  /// Polls the node, records its output and simulates its actions. Repeats until the node asks for no more actions.
+  void turn() {
+    auto effects = core.poll_ready(now);
+    for (auto& message : effects.messages) messages_.push_back(std::move(message));
+    for (auto& entry : effects.new_links) new_links.push_back(std::move(entry));
+    for (const auto closed_link : effects.closed_links) closed_links.push_back(closed_link);
+    for (const auto& entry : effects.events) events.emplace_back(entry.name);
+    for (auto& call : effects.calls) {
+      // The names stand for `shut_down_process`, `set_properties` and `map_user`.
+      steps_.emplace_back(std::array{"shutdown", "properties", "map"}[call.content.index()]);
+      calls.push_back(std::move(call));
+    }
+    for (const auto& action : effects.actions) perform(action);
+    if (!effects.actions.empty()) turn();
+  }
+
+  /// The node's actions and remote calls since the last `take_steps`, for example "install spawn".
+  std::string take_steps() { return fmt::format("{}", fmt::join(std::exchange(steps_, {}), " ")); }
+  /// The node's answer to a request: "done", the error message, or "waits" if there is no answer yet.
+  [[nodiscard]] std::string outcome(std::uint64_t request) const {
+    for (const auto& reply : sent<node_protocol::reply>(link)) {
+      if (reply.request == request) return reply.failure ? reply.failure->message : "done";
+    }
+    return "waits";
+  }
+  template <typename Message>
+  [[nodiscard]] std::vector<Message> sent(link_id to) const {
+    std::vector<Message> out;
+    for (const auto& outbound : messages_) {
+      if (outbound.link == to && std::holds_alternative<Message>(outbound.message)) {
+        out.push_back(std::get<Message>(outbound.message));
+      }
+    }
+    return out;
+  }
+  [[nodiscard]] node_protocol::server_status reported() const {
+    return sent<node_protocol::report>(link).back().servers.at(0);
+  }
+  [[nodiscard]] bool subscribes_to(link_id replica) const {
+    const auto subscriptions = sent<node_protocol::subscription>(replica);
+    return !subscriptions.empty() && subscriptions.back().is_wanted;
+  }
+
+  prng random{1};
+  instant now{};
+  node core;
+  link_id link;              ///< the connection that `receive`, `ask`, `outcome` and `reported` use
+  std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
+  std::vector<remote_call> calls;
+  std::vector<new_link> new_links;
+  std::vector<link_id> closed_links;
+  std::vector<std::string> events;  ///< the names of all logged events
+
+ private:
+  void perform(const host_action& action) {
+    std::string step = std::array{"install", "erase", "store", "spawn", ""}[action.content.index()];
+    action_done done{.server = action.server, .ticket = action.ticket, .pid = 4711};
+    if (const auto* signal = std::get_if<signal_process>(&action.content)) step = signal->signal;
+    if (const auto* erase = std::get_if<erase_data>(&action.content)) step += ":" + erase->service;
+    if (const auto* spawn = std::get_if<spawn_process>(&action.content); spawn && !spawn->plan->user.empty()) {
+      step += ":" + spawn->plan->user;
+    }
+    if (step == failing_step) done.failure = error{errc::io_error, "cannot " + step};
+    steps_.push_back(step);
+    core.handle_action_done(done, now);
+  }
+
+  std::vector<outgoing> messages_;
+  std::vector<std::string> steps_;
+  std::uint64_t last_request_{0};
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,252 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/error.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/strong.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/node_protocol/inspection.hpp"
+
+/// The messages between a node and a replica; see docs/protocols/nodes.md. The order of the struct members and variant
+/// alternatives in this file defines the wire format.
+namespace muster::node_protocol {
+
+inline constexpr std::uint32_t version_oldest = 1;
+inline constexpr std::uint32_t version_newest = 2;
+
+/// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
+/// messages in order until it closes. Each side numbers its own links and never uses a number again.
+using link_id = strong<struct link_tag, std::uint64_t>;
+
+/// How up to date a replica's copy of the database is. A term is a numbered period with one master, and `serial`
+/// numbers the changes.
+struct position {
+  uuid database{};
+  std::uint64_t term{0};
+  std::uint64_t serial{0};
+
+  friend bool operator==(const position&, const position&) = default;
+};
+
+struct replica_address {
+  std::string name{};
+  catalog::encoded_proxy internal{};  ///< carries the replica's internal endpoints; the rest of the proxy is unused
+
+  friend bool operator==(const replica_address&, const replica_address&) = default;
+};
+
+/// In the order of `IceGrid::ServerState`.
+enum class server_state : std::uint8_t {
+  inactive,
+  activating,
+  activation_timed_out,
+  active,
+  deactivating,
+  destroying,
+  destroyed,
+};
+
+struct active_adapter {
+  std::string id{};
+  catalog::encoded_proxy proxy{};
+
+  friend bool operator==(const active_adapter&, const active_adapter&) = default;
+};
+
+struct server_status {
+  std::string id{};
+  server_state state{server_state::inactive};  ///< `destroyed`: the node has forgotten the server
+  std::int32_t pid{0};
+  bool is_enabled{true};
+  bool starts_on_demand{false};            ///< the server's activation mode lets a locate request start it
+  duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
+  duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
+  std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
+
+  friend bool operator==(const server_status&, const server_status&) = default;
+};
+
+/// The load averages of 1, 5 and 15 minutes, not divided by the number of processors.
+using load_averages = std::array<float, 3>;
+
+// --- From a node to a replica ---
+
+/// The first message on a link. The replica answers with `welcome` or `refusal`.
+struct hello {
+  std::uint32_t oldest_version{version_oldest};
+  std::uint32_t newest_version{version_newest};
+  uuid incarnation{};  ///< a random id that the node picks at each start
+  descriptor::node_facts facts{};
+  load_averages load{};
+};
+
+/// The servers whose status has changed. The first report of a session lists all servers. After that first report, the
+/// replica treats the node as active.
+struct report {
+  std::vector<server_status> servers{};
+};
+
+/// The answer to `ping`.
+struct pong {
+  load_averages load{};
+};
+
+/// Asks the replica which servers the node should run. The replica answers with a complete `assignment`, and then sends
+/// a further `assignment` for each change.
+struct subscription {
+  bool is_wanted{true};  ///< false cancels the subscription
+};
+
+/// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
+/// new and changed servers.
+struct applied {
+  std::uint64_t number{0};              ///< `assignment::number`
+  std::vector<std::string> failures{};  ///< a message for each server that could not be installed
+};
+
+/// The answer to a `request`. If the request has changed a server's status, the node sends a `report` before the reply.
+struct reply {
+  std::uint64_t request{0};        ///< `request::id`
+  std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
+  inspection_result content{};     ///< the result of `inspect`
+};
+
+[[nodiscard]] inline reply make_reply(std::uint64_t request_id, const result<inspection_result>& outcome) {
+  return outcome ? reply{request_id, std::nullopt, *outcome} : reply{request_id, outcome.error()};
+}
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply>;
+
+// --- From a replica to a node ---
+
+/// Rejects a `hello`. The replica then closes the link.
+struct refusal {
+  /// `already_exists` means that another live node has the same name. `unavailable` means that the node should try
+  /// again. Other codes include `incompatible` and `permission_denied`.
+  error reason{};
+};
+
+/// A replica sends this when its role, its term or the set of active replicas changes. The node does not answer.
+struct replica_status {
+  bool is_master{false};
+  position log_position{};
+  std::vector<replica_address> replicas{};  ///< the active replicas
+};
+
+struct welcome {
+  std::uint32_t version{version_newest};
+  std::string replica{};
+  duration session_timeout{};  ///< each side closes the link after a silence of this length; zero: never
+  replica_status status{};
+};
+
+/// Sent at least three times per session timeout, and at least every 5 s.
+struct ping {
+  position log_position{};
+};
+
+/// A server, or one service of it, that an administrator has removed from the node.
+struct removal {
+  std::string server{};
+  std::string service{};  ///< empty: the whole server
+};
+
+/// The servers that the node should have.
+struct assignment {
+  std::uint64_t number{0};  ///< counts up within a session
+  position log_position{};
+  bool is_complete{false};                         ///< true: any server missing from `servers` counts as `dropped`
+  std::vector<descriptor::server_plan> servers{};  ///< the new and changed servers
+  std::vector<std::string> dropped{};              ///< the node stops and forgets these, but keeps their data
+  /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
+  /// it has committed itself.
+  std::vector<removal> removed{};
+};
+
+/// Announces that an administrator is removing these servers. The next assignment lists them as `dropped`. A node
+/// normally warns that it keeps the data of a dropped server; this notice suppresses that warning. Usually a later
+/// assignment lists the servers as `removed`, and the node deletes their data. If the master decides that the data must
+/// stay, it lists them as `dropped` a second time, without a notice, so that the node does warn.
+struct removal_notice {
+  static constexpr std::uint32_t since_version = 2;
+
+  std::vector<std::string> servers{};
+};
+
+/// Starts the server if its activation mode allows that. Answered when the adapter has registered. Fails with
+/// `unavailable` or `timed_out`.
+struct activate_adapter {
+  std::string server{};
+  std::string adapter{};
+};
+
+/// Answered when the server is active. Fails with `conflict` if it is already active, with `unavailable` if it cannot
+/// start, or with `timed_out`.
+struct start_server {
+  std::string server{};
+};
+
+/// Answered when the process has ended. Fails with `conflict` if the server does not run.
+struct stop_server {
+  std::string server{};
+};
+
+/// Fails with `invalid_argument` if no signal has this name or number.
+struct signal_server {
+  std::string server{};
+  std::string signal{};
+};
+
+/// Answered when the node has stored the setting.
+struct enable_server {
+  std::string server{};
+  bool is_enabled{true};
+};
+
+/// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
+/// adapter with other endpoints. IceGrid.Node.AllowEndpointsOverride turns that check off.
+struct register_adapter {
+  std::string server{};  ///< if empty, the node looks for a running server that has this adapter
+  std::string adapter{};
+  catalog::encoded_proxy proxy{};
+};
+
+/// Gives the node the server's `Ice::Process` proxy.
+struct register_process {
+  std::string server{};
+  catalog::encoded_proxy proxy{};
+};
+
+/// The node immediately sends a `pong` with its current load, and then the `reply`.
+struct ping_node {};
+
+/// Answered immediately, without waiting for the node's servers to stop.
+struct shut_down_node {};
+
+/// Reads a file or calls an admin facet; the reply has an `inspection_result`. This command never starts a server.
+struct inspect {
+  std::string server{};  ///< empty: the node itself
+  inspection content{};
+};
+
+using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
+                             register_adapter, register_process, ping_node, shut_down_node, inspect>;
+
+/// The node answers each request with one `reply`.
+struct request {
+  std::uint64_t id{0};
+  command content{};
+};
+
+using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice>;
+
+}  // namespace muster::node_protocol

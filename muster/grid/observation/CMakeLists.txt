@@ -1,0 +1,1 @@
+muster_folder(observation SEQUENTIAL TOGETHER DEPENDS grid/deployment)

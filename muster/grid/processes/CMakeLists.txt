@@ -1,0 +1,1 @@
+muster_folder(os_processes TOGETHER DEPENDS os grid/node)

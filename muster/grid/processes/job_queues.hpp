@@ -1,0 +1,71 @@
+#pragma once
+
+#include <condition_variable>
+#include <cstddef>
+#include <deque>
+#include <list>
+#include <map>
+#include <mutex>
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+#include "muster/os/thread_group.hpp"
+
+namespace muster::os {
+
+/// Runs jobs that may block. Jobs of one *queue* run one at a time, in the order of posting. Each job also names a
+/// *lane*: the resource that the job may wait for, such as a directory. At most `lane_width` jobs of one lane run at a
+/// time, so a slow resource cannot occupy all threads. Threads are added on demand, and end when they are idle. Any
+/// thread may post.
+class job_queues {
+ public:
+  static constexpr std::size_t lane_width = 4;
+  static constexpr std::size_t threads_max = 32;
+
+  job_queues() = default;
+  job_queues(const job_queues&) = delete;
+  job_queues& operator=(const job_queues&) = delete;
+  ~job_queues() { stop(); }
+
+  /// Starts one permanent thread, so that jobs run even when the process cannot create more threads.
+  [[nodiscard]] result<void> start();
+  void post(const std::string& queue, std::string lane, task work);
+  /// Waits for the posted jobs, and drops jobs that are posted later. A job must not call `stop`.
+  void stop();
+
+ private:
+  struct job {
+    std::string lane;
+    task work;
+  };
+  /// A job stays at the front of its queue while it runs.
+  using queue_map = std::map<std::string, std::list<job>>;
+  struct lane_state {
+    std::size_t admitted{0};  ///< jobs that are runnable or running
+    /// The queues whose first job waits for room in this lane.
+    std::list<queue_map::iterator> waiting;
+  };
+
+  void run_jobs();
+  // The caller of the following functions must hold the mutex.
+  bool add_thread();
+  void enter_lane(queue_map::iterator queue);
+  void make_runnable(queue_map::iterator queue);
+  void finish_first_job(queue_map::iterator queue);
+  /// Returns false if the calling thread should end.
+  bool wait_for_job(std::unique_lock<std::mutex>& lock);
+
+  std::mutex mutex_;
+  std::condition_variable wake_up_;
+  queue_map queues_;
+  std::map<std::string, lane_state> lanes_;
+  std::deque<queue_map::iterator> runnable_;
+  std::size_t thread_count_{0};
+  std::size_t threads_min_{0};
+  std::size_t busy_thread_count_{0};
+  bool is_stopping_{false};
+  thread_group threads_{"server-jobs"};
+};
+
+}  // namespace muster::os

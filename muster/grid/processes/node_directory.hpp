@@ -1,0 +1,27 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "muster/grid/processes/directory.hpp"
+
+namespace muster::os {
+
+/// A node daemon's data directory (IceGrid.Node.Data), open and locked. The daemon keeps its own state in the
+/// subdirectory `muster/`, where servers that run under other accounts cannot change it.
+struct node_directory {
+  std::filesystem::path path;  ///< absolute
+  file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
+  directory servers;           ///< `servers/`
+  directory disabled;          ///< `muster/disabled/`: an empty file for each disabled server
+  directory processes;         ///< `muster/processes/`: a record for each running server
+  directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
+
+  /// Fails with `locked` if another node uses the directory.
+  [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
+
+  /// Stores whether the server is enabled. Returns after the change is synced to disk.
+  [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,218 @@
+#include "muster/grid/processes/server_host.hpp"
+
+#include <sys/wait.h>
+
+#include <csignal>
+#include <map>
+
+#include "muster/base/invariant.hpp"
+#include "muster/grid/processes/job_queues.hpp"
+#include "muster/grid/processes/node_directory.hpp"
+#include "muster/grid/processes/process_records.hpp"
+#include "muster/grid/processes/process_table.hpp"
+#include "muster/grid/processes/server_files.hpp"
+#include "muster/grid/processes/server_launcher.hpp"
+#include "muster/grid/processes/signal_names.hpp"
+
+namespace muster::os {
+namespace {
+
+/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. `lane_of` chooses the lane of
+/// each action. The quick lane is for jobs that never block.
+constexpr const char* quick_lane = "quick";
+
+std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
+std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
+std::string lane_of(const grid_node::erase_data&) { return "erase"; }
+std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
+std::string lane_of(const grid_node::signal_process&) { return quick_lane; }
+
+tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
+                                     const error& cause) {
+  return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
+}
+
+}  // namespace
+
+/// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
+/// the events of each server in order.
+class server_host::parts {
+ public:
+  parts(node_directory node, const std::string& output, bool allows_root, callbacks handlers)
+      : node_{std::move(node)},
+        output_dir_{output},
+        allows_root_{allows_root},
+        handlers_{std::move(handlers)},
+        launcher_{output} {}
+  ~parts() { stop(); }
+
+  const std::filesystem::path& data_directory() const { return node_.path; }
+  const std::filesystem::path& output_directory() const { return output_dir_; }
+  const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
+
+  result<void> start() {
+    if (auto started = jobs_.start(); !started) return started;
+    auto watching = processes_.start(
+        [this](const std::string& server) { jobs_.post(server, quick_lane, [this, id = server] { report_end(id); }); });
+    if (!watching) return watching;
+    empty_trash();
+    return find_servers();
+  }
+
+  void stop() {
+    files_.cancel_emptying();
+    processes_.stop();
+    jobs_.stop();
+  }
+
+  void perform(grid_node::host_action action) {
+    const std::string server = action.server;
+    std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
+    jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
+  }
+
+ private:
+  result<void> find_servers() {
+    const auto installed = node_.servers.names();
+    if (!installed) return fail(installed.error());
+    const auto disabled = node_.disabled.names();
+    if (!disabled) return fail(disabled.error());
+    auto survivors = records_.survivors();
+    if (!survivors) return fail(survivors.error());
+
+    std::map<std::string, grid_node::found_server> by_id;
+    for (const std::string& id : *installed) {
+      if (node_.servers.open_child(id)) by_id.try_emplace(id);
+    }
+    for (const std::string& id : *disabled) by_id[id].is_enabled = false;
+    for (surviving_process& survivor : *survivors) {
+      by_id[survivor.server].pid = survivor.process.pid();
+      by_id[survivor.server].deactivation_timeout_s = survivor.deactivation_timeout_s;
+      if (auto added = processes_.add(survivor.server, std::move(survivor.process), /*failure_hint=*/""); !added) {
+        return added;
+      }
+    }
+    for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
+    return {};
+  }
+
+  grid_node::action_done execute(const grid_node::host_action& action) {
+    auto outcome = check_file_name(action.server);
+    if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
+    grid_node::action_done done{.server = action.server, .ticket = action.ticket};
+    if (!outcome) {
+      done.failure = outcome.error();
+    } else if (std::holds_alternative<grid_node::spawn_process>(action.content)) {
+      done.pid = processes_.find(action.server)->pid();
+    }
+    return done;
+  }
+
+  result<void> run(const std::string& server, const grid_node::install_server& action) const {
+    MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
+    // Install the server even if its account is unusable, because an operator may still create the account before the
+    // server is started.
+    return files_.install(*action.plan, account_for(action.plan->user, allows_root_).value_or(std::nullopt));
+  }
+
+  result<void> run(const std::string& server, const grid_node::erase_data& action) {
+    if (auto erased = files_.erase(server, action.service); !erased) return erased;
+    empty_trash();
+    // Erasing the whole server also removes the file that marks it as disabled.
+    return action.service.empty() ? node_.store_enabled(server, /*is_enabled=*/true) : result<void>{};
+  }
+
+  result<void> run(const std::string& server, const grid_node::store_enabled& action) const {
+    return node_.store_enabled(server, action.is_enabled);
+  }
+
+  result<void> run(const std::string& server, const grid_node::signal_process& action) {
+    const auto number = signal_number(action.signal);
+    if (!number) return fail(number.error());
+    return processes_.signal(server, *number);
+  }
+
+  result<void> run(const std::string& server, const grid_node::spawn_process& action) {
+    const descriptor::server_plan& plan = *action.plan;
+    MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
+    if (const process* running = processes_.find(server)) {
+      return fail(errc::conflict, "the server's process {} is still running", running->pid());
+    }
+    if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
+    const auto user = account_for(plan.user, allows_root_);
+    if (!user) return fail(user.error());
+    if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
+    auto record = records_.create(server, plan.deactivation_timeout_s);
+    if (!record) return fail(record.error());
+
+    const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), *std::move(record));
+    auto outcome = child ? watch_or_kill(server, *child) : fail(child.error());
+    if (!outcome) records_.remove(server);
+    return outcome;
+  }
+
+  result<void> watch_or_kill(const std::string& server, const spawned_process& child) {
+    std::string hint;  // appended to the reported cause if the process later fails
+    const std::string configuration = files_.configuration_path(server);
+    if (!child.can_read_configuration) {
+      hint = fmt::format(" (its user cannot read '{}')", configuration);
+    } else if (configuration.find_first_of(",\"'") != std::string::npos) {
+      hint = fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
+    }
+    auto running = process::open(child.pid);
+    auto outcome = running ? processes_.add(server, *std::move(running), std::move(hint)) : fail(running.error());
+    if (!outcome && ::kill(child.pid, SIGKILL) == 0) ::waitpid(child.pid, nullptr, 0);
+    return outcome;
+  }
+
+  void report_end(const std::string& server) {
+    auto exit_status = processes_.reap(server);
+    if (!exit_status) return;  // Another process in the server's process group still runs.
+    records_.remove(server);
+    handlers_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
+  }
+
+  void empty_trash() {
+    // The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
+    jobs_.post(/*queue=*/"/trash", /*lane=*/"trash", [this] {
+      const auto emptied = files_.empty_trash();
+      if (!emptied && handlers_.trash_failed) handlers_.trash_failed(emptied.error());
+    });
+  }
+
+  const node_directory node_;
+  const std::filesystem::path output_dir_;
+  const bool allows_root_;
+  const callbacks handlers_;
+  const server_launcher launcher_;
+  const process_records records_{node_.processes};
+  server_files files_{node_};
+  std::vector<grid_node::found_server> found_servers_;
+  process_table processes_;
+  job_queues jobs_;
+};
+
+result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks handlers) {
+  auto node = node_directory::open(settings.data_directory);
+  if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
+  std::string output;
+  if (!settings.output_directory.empty()) {
+    const auto logs = directory::open_or_make(settings.output_directory);
+    if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
+    output = logs->path();
+  }
+  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(handlers));
+  if (auto started = state->start(); !started) return fail(started.error());
+  return std::unique_ptr<server_host>{new server_host{std::move(state)}};
+}
+
+server_host::server_host(std::unique_ptr<parts> state) : parts_{std::move(state)} {}
+server_host::~server_host() = default;
+
+const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }
+const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
+const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
+void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
+void server_host::stop() { parts_->stop(); }
+
+}  // namespace muster::os

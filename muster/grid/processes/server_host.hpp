@@ -1,0 +1,64 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <memory>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/node/host.hpp"
+
+namespace muster::os {
+
+/// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
+/// data directory and the processes of its servers. An idle host has two threads. Any thread may call the host.
+class server_host {
+ public:
+  struct options {
+    std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
+    std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
+    bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
+  };
+
+  /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
+  /// callback must not block.
+  struct callbacks {
+    std::function<void(grid_node::action_done)> done;
+    /// For a server in `found_servers`, this may be called before `open` returns.
+    std::function<void(grid_node::process_ended)> ended;
+    /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
+    /// next `erase_data` action, and after a restart.
+    std::function<void(const error&)> trash_failed{};
+  };
+
+  /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
+  /// Raises this process's soft limit of open files, because each running server needs a file descriptor. The servers
+  /// themselves get the original limit.
+  [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& settings, callbacks handlers);
+
+  server_host(const server_host&) = delete;
+  server_host& operator=(const server_host&) = delete;
+  ~server_host();
+
+  /// Returns an absolute path.
+  [[nodiscard]] const std::filesystem::path& data_directory() const;
+  /// Returns an absolute path, or an empty one if no output directory is configured.
+  [[nodiscard]] const std::filesystem::path& output_directory() const;
+  /// The servers as `open` found them, sorted by id.
+  [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
+
+  /// Queues the action and returns immediately.
+  void perform(grid_node::host_action action);
+
+  /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
+  /// running, and the next `open` finds them. The destructor calls `stop`, too. Never call `stop` from a callback.
+  void stop();
+
+ private:
+  class parts;
+  explicit server_host(std::unique_ptr<parts> state);
+
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace muster::os

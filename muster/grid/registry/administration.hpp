@@ -1,0 +1,173 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/grid/registry/admin_result.hpp"
+#include "muster/grid/registry/change_queue.hpp"
+#include "muster/grid/registry/requester.hpp"
+#include "muster/grid/registry/service.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
+
+namespace muster::registry {
+
+/// Whether a change of an application may stop servers (restart_check.hpp).
+enum class restarts : std::uint8_t { allowed, refused };
+
+struct node_description {
+  descriptor::node_facts facts;
+  node_protocol::load_averages load;
+};
+
+enum class process_kind : std::uint8_t { server, node, replica };
+
+struct process_name {
+  process_kind kind{};
+  std::string name;
+};
+
+/// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
+using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
+
+/// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
+/// through. Create one instance for each `registry::service`, in a `shared_ptr`.
+///
+/// Any thread may call it. Each `answer` callback runs once, within a bounded time, and must not block. It runs either
+/// before the call returns, or on the *strand*, the thread that owns the replica's mutable state.
+class administration : public std::enable_shared_from_this<administration> {
+ public:
+  struct ports {
+    registry::service& service;
+    event_log& log;
+    std::function<std::int64_t()> wall_clock_ms;
+    std::function<std::string()> make_uuid;
+    template_reader read_templates;  ///< needed only if the settings name default templates
+  };
+
+  using done = admin_answer<void>;
+
+  /// The settings must outlive this object.
+  administration(const config::registry_settings& settings, ports dependencies);
+
+  /// Fails with `not_master` unless this replica accepts changes. On a slave, the error message names the master. Each
+  /// function that changes objects, adapters or applications calls this first.
+  [[nodiscard]] result<void> may_change() const;
+
+  // --- Objects and adapters ---
+
+  /// Runs only the checks of `add_object`. A caller uses it before making a remote call to learn the object's type.
+  [[nodiscard]] result<void> may_add_object(const catalog::encoded_proxy& proxy) const;
+  /// The next three functions refuse an identity in the same category as the registry's own objects.
+  void add_object(const requester& caller, catalog::encoded_proxy proxy, std::string type, done answer);
+  void update_object(const requester& caller, catalog::encoded_proxy proxy, done answer);
+  void remove_object(const requester& caller, const Ice::Identity& id, done answer);
+  void remove_adapter(const requester& caller, const std::string& id, done answer);
+
+  // --- Applications ---
+
+  /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
+  /// that were accepted earlier are visible. Then answers with the serial number that observers get with the
+  /// latest application change.
+  void start_update(const requester& caller, admin_answer<std::int32_t> answer);
+  void finish_update(const requester& caller, done answer);
+
+  /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
+  /// disconnected or does not answer. If a node cannot install a server, the change stays stored, and the answer is an
+  /// error that says so.
+  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer);
+  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application, restarts policy,
+                        done answer);
+  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
+                          done answer);
+  void remove_application(const requester& caller, const std::string& name, done answer);
+  void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
+                          IceGrid::ServerInstanceDescriptor instance, done answer);
+
+  /// On success, the pointer is never null.
+  [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
+      const std::string& name) const;
+  /// Blocks while it reads the file that the property `IceGrid.Registry.DefaultTemplates` names.
+  [[nodiscard]] admin_result<IceGrid::ApplicationDescriptor> default_templates() const;
+  /// Muster does not distribute files (IcePatch2), so these two succeed only if there are none to distribute.
+  [[nodiscard]] admin_result<void> patch_application(const std::string& name) const;
+  [[nodiscard]] admin_result<void> patch_server(const std::string& id) const;
+
+  // --- Servers and nodes. These work on every replica, also without a master. ---
+
+  /// If the server's node is connected, the `${node.*}` variables in the descriptor are replaced with that node's
+  /// values.
+  [[nodiscard]] admin_result<IceGrid::ServerInfo> server_info(const std::string& id) const;
+  /// The node's last report of the server.
+  void server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const;
+  /// Answers when the server is active.
+  void start_server(const requester& caller, const std::string& id, done answer) const;
+  /// Answers when the process has ended.
+  void stop_server(const requester& caller, const std::string& id, done answer) const;
+  /// `signal` is a name or a number.
+  void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
+  void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
+
+  /// The connected nodes and the nodes that occur in an application, sorted.
+  [[nodiscard]] std::vector<std::string> node_names() const;
+  /// If the node is connected, answers with its last report. Otherwise calls `query_node_load`, which waits for a node
+  /// that is expected to connect soon, and fails for any other.
+  void describe_node(const std::string& name, admin_answer<node_description> answer) const;
+  /// Asks the node for its current load.
+  void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
+  void ping_node(const std::string& name, done answer) const;
+  void shut_down_node(const requester& caller, const std::string& name, done answer) const;
+
+  // --- Facets and files. On a slave, these work for all servers and nodes, but not for other replicas. ---
+
+  /// For a server, the name of its node. For a node or a replica, its own name. Fails if the process is unknown.
+  [[nodiscard]] admin_result<std::string> host_of(const process_name& process) const;
+  /// These two may answer on any thread.
+  void call_facet(const requester& caller, const process_name& process, node_protocol::facet_call call,
+                  admin_answer<node_protocol::facet_reply> answer) const;
+  void read_file(const process_name& process, node_protocol::file_read request,
+                 admin_answer<node_protocol::file_chunk> answer) const;
+
+ private:
+  struct application_request {
+    requester caller;
+    std::string application;
+    change_queue::kind kind;
+    std::function<result<catalog::change>(const published_state&)> make_change;
+    done answer;
+  };
+
+  /// Proposes a change, records it in the `audit_trail`, and logs it if tracing is on for that kind of change.
+  void propose(const requester& caller, catalog::change change, service::change_done answer);
+
+  /// `verb` is for the error message: "adding", "updating" or "removing".
+  [[nodiscard]] result<void> may_change_object(const Ice::Identity& id, std::string_view verb) const;
+  [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
+
+  [[nodiscard]] catalog::edit_stamp make_edit_stamp(const requester& caller) const;
+  void change_application(const requester& caller, const std::string& name, catalog::change change, restarts policy,
+                          done answer);
+  void enqueue(application_request request);
+  // These two run on the strand.
+  void begin_change(const application_request& request);
+  void await_rollout(const std::string& application, replication::serial serial, done answer);
+
+  /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
+  [[nodiscard]] done with_audit(audit_record record, done answer) const;
+  void command_server(const std::string& id, node_protocol::command command, admin_failure failure_if_refused,
+                      done answer) const;
+  void command_node(const std::string& name, node_protocol::command command, done answer) const;
+  void inspect(const process_name& process, node_protocol::inspection request,
+               admin_answer<node_protocol::inspection_result> answer) const;
+
+  const config::registry_settings& settings_;
+  const ports ports_;
+  change_queue queue_;  ///< belongs to the strand
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,220 @@
+#include <utility>
+
+#include "muster/grid/descriptor/expand_server.hpp"
+#include "muster/grid/descriptor/update.hpp"
+#include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/restart_check.hpp"
+
+// Requests about applications, and the update lock, which lets one session keep others from changing applications.
+namespace muster::registry {
+namespace {
+
+tl::unexpected<admin_error> refuse_access(const session::access_denied& denied) {
+  return refuse(denied.as_error(), admin_failure::locked, denied.holder);
+}
+
+tl::unexpected<admin_error> refuse_application(const std::string& application, const error& cause) {
+  return cause.code == errc::not_found ? refuse(cause, admin_failure::application_unknown, application) : refuse(cause);
+}
+
+template <typename T>
+std::shared_ptr<const T> share(T value) {
+  return std::make_shared<const T>(std::move(value));
+}
+
+result<const catalog::application*> find_application(const published_state& state, const std::string& name) {
+  if (const auto* application = state.view.state.find_application(name)) return application;
+  return fail(errc::not_found, "no application is named `{}'", name);
+}
+
+/// Whether the application has files for IcePatch2 to distribute. Variables are substituted first, because an
+/// `icepatch` attribute that expands to an empty string turns distribution off.
+bool has_distribution(const IceGrid::ApplicationDescriptor& application) {
+  if (application.distrib.icepatch.empty()) return false;
+  descriptor::expansion_state expansion;
+  return !descriptor::expand_distribution({application, expansion}, application.distrib).icepatch.empty();
+}
+
+admin_result<void> check_no_distribution(const std::string& application, bool application_has_files,
+                                         const IceGrid::ServerDescriptor& server) {
+  if (server.distrib.icepatch.empty() && !(application_has_files && server.applicationDistrib)) return {};
+  return refuse({errc::unsupported, fmt::format("server `{}' of application `{}' has a distribution, but files are not "
+                                                "distributed (IcePatch2): install them on the node by other means",
+                                                server.id, application)},
+                admin_failure::not_patched);
+}
+
+}  // namespace
+
+// --- The update lock ---
+
+void administration::start_update(const requester& caller, admin_answer<std::int32_t> answer) {
+  auto& replica = ports_.service;
+  replica.sessions().acquire_lock(caller.id, [&replica, answer = std::move(answer)](const auto& outcome) {
+    if (!outcome) return answer(refuse_access(outcome.error()));
+    // The session will read, modify and write back applications, so it must first see the changes that other
+    // sessions have already proposed. `barrier` waits until those changes are visible.
+    replica.barrier([&replica, answer] { answer(replica.observers().feed().application_serial()); });
+  });
+}
+
+void administration::finish_update(const requester& caller, done answer) {
+  ports_.service.sessions().release_lock(caller.id, [answer = std::move(answer)](const auto& outcome) {
+    outcome ? answer({}) : answer(refuse_access(outcome.error()));
+  });
+}
+
+// --- Changes ---
+
+catalog::edit_stamp administration::make_edit_stamp(const requester& caller) const {
+  return {ports_.wall_clock_ms(), caller.user};
+}
+
+void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer) {
+  const catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
+  change_application(caller, change.descriptor->name, change, restarts::allowed, std::move(answer));
+}
+
+void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
+                                      restarts policy, done answer) {
+  const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
+  change_application(caller, change.descriptor->name, change, policy, std::move(answer));
+}
+
+void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
+                                        restarts policy, done answer) {
+  const catalog::update_application change{make_edit_stamp(caller), share(std::move(update))};
+  change_application(caller, change.update->name, change, policy, std::move(answer));
+}
+
+void administration::remove_application(const requester& caller, const std::string& name, done answer) {
+  change_application(caller, name, catalog::remove_application{name}, restarts::allowed, std::move(answer));
+}
+
+void administration::instantiate_server(const requester& caller, const std::string& application,
+                                        const std::string& node, IceGrid::ServerInstanceDescriptor instance,
+                                        done answer) {
+  auto make_change = [stamp = make_edit_stamp(caller), application, node,
+                      instance = std::move(instance)](const published_state& state) -> result<catalog::change> {
+    const auto found = find_application(state, application);
+    if (!found) return fail(found.error());
+    auto update = descriptor::make_instance_update((*found)->info->descriptor, node, instance);
+    if (!update) return fail(update.error());
+    return catalog::update_application{stamp, share(*std::move(update))};
+  };
+  enqueue({caller, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
+}
+
+void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
+                                        restarts policy, done answer) {
+  auto make_change = [name, change = std::move(change),
+                      policy](const published_state& state) -> result<catalog::change> {
+    if (policy == restarts::allowed) return change;
+    return check_no_restart(state, name, change).map([&] { return change; });
+  };
+  const auto kind = policy == restarts::allowed ? change_queue::kind::independent : change_queue::kind::reads_state;
+  enqueue({caller, name, kind, std::move(make_change), std::move(answer)});
+}
+
+void administration::enqueue(application_request request) {
+  if (const auto allowed = may_change(); !allowed) return request.answer(refuse(allowed.error()));
+  const auto shared_request = share(std::move(request));
+  auto push = [self = shared_from_this(), shared_request] {
+    // This object owns the queue, so a queued task must not own this object: that would be a reference cycle.
+    const auto queued = self->queue_.push(shared_request->kind,
+                                          [&owner = *self, shared_request] { owner.begin_change(*shared_request); });
+    if (!queued) shared_request->answer(refuse(queued.error()));
+  };
+  auto deny = [shared_request](const session::access_denied& denial) { shared_request->answer(refuse_access(denial)); };
+  ports_.service.sessions().when_not_locked(shared_request->caller.id, std::move(push), std::move(deny));
+}
+
+void administration::begin_change(const application_request& request) {
+  // Another session may have taken the lock while this change was waiting.
+  if (const auto allowed = ports_.service.sessions().check_lock(request.caller.id); !allowed) {
+    request.answer(refuse_access(allowed.error()));
+    return queue_.finish();
+  }
+  auto on_decided = [self = shared_from_this(), name = request.application,
+                     answer = request.answer](const result<replication::serial>& outcome) {
+    outcome ? self->await_rollout(name, *outcome, answer) : answer(refuse_application(name, outcome.error()));
+    self->queue_.finish();
+  };
+  auto change = request.make_change(*ports_.service.current());
+  if (!change) return on_decided(fail(change.error()));
+  propose(request.caller, *std::move(change), std::move(on_decided));
+}
+
+void administration::await_rollout(const std::string& application, replication::serial serial, done answer) {
+  const auto state = ports_.service.current();
+  if (const auto* stored = state->view.state.find_application(application)) {
+    // `owned` is the expanded application, without the entries whose names were already taken.
+    for (const auto& warning : stored->owned->warnings) {
+      ports_.log.write(
+          event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
+    }
+  }
+  auto on_applied = [&log = ports_.log, application,
+                     answer = std::move(answer)](const deployment::rollout_outcome& outcome) {
+    for (const auto& node : outcome.unconfirmed) {
+      log.write(event{severity::warning, "change_unconfirmed"}
+                    .with("application", application)
+                    .with("node", node)
+                    .with("message", "the node has not confirmed the change; it applies it when it answers again"));
+    }
+    if (outcome.failures.empty()) return answer({});
+    // The change is not undone: removing the servers that it added would delete any data that they already have.
+    auto reason =
+        fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
+                    application, join_truncated(outcome.failures, "\n"));
+    if (outcome.has_kept_data) {
+      reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
+    }
+    answer(refuse({errc::conflict, std::move(reason)}));
+  };
+  ports_.service.nodes().await_applied(serial, std::move(on_applied));
+}
+
+// --- Requests that change nothing ---
+
+admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> administration::application_info(
+    const std::string& name) const {
+  const auto state = ports_.service.current();
+  const auto application = find_application(*state, name);
+  if (!application) return refuse_application(name, application.error());
+  return (*application)->info;
+}
+
+admin_result<IceGrid::ApplicationDescriptor> administration::default_templates() const {
+  if (settings_.default_templates.empty()) {
+    return refuse(
+        {errc::not_found, "no default templates configured: set IceGrid.Registry.DefaultTemplates to their file"});
+  }
+  auto templates = ports_.read_templates(settings_.default_templates);
+  if (!templates) {
+    return refuse({templates.error().code, "IceGrid.Registry.DefaultTemplates: " + templates.error().message});
+  }
+  return *std::move(templates);
+}
+
+admin_result<void> administration::patch_application(const std::string& name) const {
+  const auto state = ports_.service.current();
+  const auto application = find_application(*state, name);
+  if (!application) return refuse_application(name, application.error());
+  const bool has_files = has_distribution((*application)->info->descriptor);
+  for (const auto& entry : (*application)->owned->servers) {
+    if (auto checked = check_no_distribution(name, has_files, *entry.server); !checked) return checked;
+  }
+  return {};
+}
+
+admin_result<void> administration::patch_server(const std::string& id) const {
+  const auto server = server_info(id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto application = application_info(server->application);
+  // The application may have been removed since the call of `server_info`.
+  if (!application) return refuse(application.error().cause, admin_failure::server_unknown, id);
+  return check_no_distribution(server->application, has_distribution((*application)->descriptor), *server->descriptor);
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,178 @@
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/registry/administration.hpp"
+
+// Requests about nodes and their servers. A slave can answer all of them without the master.
+namespace muster::registry {
+namespace {
+
+admin_result<const catalog::deployed_server*> find_server(const published_state& state, const std::string& id) {
+  if (const auto* server = state.view.state.find_server(id)) return server;
+  return refuse({errc::not_found, fmt::format("no application has a server `{}'", id)}, admin_failure::server_unknown,
+                id);
+}
+
+/// The name of the server's node. Fails if the server's application is invalid. An earlier version of Muster may have
+/// accepted and stored such an application.
+admin_result<std::string> node_of(const published_state& state, const std::string& id) {
+  const auto server = find_server(state, id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto& entry = (*server)->entry;
+  if (!entry.problem.empty()) return refuse({errc::invalid_argument, entry.problem});
+  return entry.node;
+}
+
+tl::unexpected<admin_error> not_installed(const std::string& id, const std::string& node) {
+  return refuse({errc::unavailable, fmt::format("node `{}' does not have server `{}': a change of its application is "
+                                                "in progress, or the log says why it failed",
+                                                node, id)});
+}
+
+/// Whether the node is active, or is *awaited* (this replica expects its first report within seconds), or is named by
+/// an application. An application's `owned` holds those of its entries that are in effect.
+bool is_known_node(const published_state& state, const std::string& name) {
+  if (state.nodes.nodes.find(name) != nullptr || state.nodes.is_awaited(name)) return true;
+  for (const auto& application : state.view.state.applications()) {
+    const auto& nodes = application.owned->nodes;
+    if (std::ranges::find(nodes, name) != nodes.end()) return true;
+  }
+  return false;
+}
+
+admin_result<node_description> describe_active(const published_state& state, const std::string& name) {
+  if (const auto* node = state.nodes.nodes.find(name)) return node_description{node->facts, node->load};
+  return refuse({errc::unavailable, fmt::format("node '{}' is not active", name)}, admin_failure::node_unreachable,
+                name);
+}
+
+}  // namespace
+
+admin_result<std::string> administration::host_of(const process_name& process) const {
+  const auto state = ports_.service.current();
+  const auto& name = process.name;
+  if (process.kind == process_kind::server) return node_of(*state, name);
+  if (process.kind == process_kind::node) {
+    if (is_known_node(*state, name)) return name;
+    return refuse({errc::not_found, fmt::format("no node `{}' is connected or named by an application", name)},
+                  admin_failure::node_unknown, name);
+  }
+  if (name == settings_.replica_name || state->replicas->find(name) != nullptr) return name;
+  return refuse({errc::not_found, fmt::format("no active replica is named '{}'", name)}, admin_failure::replica_unknown,
+                name);
+}
+
+// --- Servers ---
+
+admin_result<IceGrid::ServerInfo> administration::server_info(const std::string& id) const {
+  const auto state = ports_.service.current();
+  const auto server = find_server(*state, id);
+  if (!server) return tl::unexpected{server.error()};
+  const auto& entry = (*server)->entry;
+  const auto& application = *state->view.state.find_application((*server)->application->text())->info;
+  const auto* node = state->nodes.nodes.find(entry.node);
+  IceGrid::ServerInfo info;
+  info.application = application.descriptor.name;
+  info.uuid = application.uuid;
+  info.revision = application.revision;
+  info.node = entry.node;
+  if (descriptor::has_session_activation(entry)) info.sessionId = state->nodes.owner_of(id).session;
+  info.descriptor = node != nullptr
+                        ? descriptor::resolved_descriptor(entry, node->facts, info.sessionId).value_or(entry.server)
+                        : entry.server;
+  return info;
+}
+
+void administration::server_status(const std::string& id, admin_answer<node_protocol::server_status> answer) const {
+  auto& replica = ports_.service;
+  const auto state = replica.current();
+  const auto node = node_of(*state, id);
+  if (!node) return answer(tl::unexpected{node.error()});
+  if (const auto* server = state->nodes.servers.find(id)) return answer(server->status);
+  // The node's report about this server may be on its way. Ping the node and look again: such a report arrives before
+  // the answer to the ping.
+  ping_node(*node, [&replica, id, name = *node, answer = std::move(answer)](const admin_result<void>& outcome) {
+    if (!outcome) return answer(tl::unexpected{outcome.error()});
+    const auto new_state = replica.current();
+    const auto* server = new_state->nodes.servers.find(id);
+    server != nullptr ? answer(server->status) : answer(not_installed(id, name));
+  });
+}
+
+void administration::start_server(const requester& caller, const std::string& id, done answer) const {
+  command_server(id, node_protocol::start_server{id}, admin_failure::server_not_started,
+                 with_audit({caller, "start_server", id}, std::move(answer)));
+}
+
+void administration::stop_server(const requester& caller, const std::string& id, done answer) const {
+  command_server(id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
+                 with_audit({caller, "stop_server", id}, std::move(answer)));
+}
+
+void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,
+                                   done answer) const {
+  command_server(id, node_protocol::signal_server{id, signal}, admin_failure::server_not_signalled,
+                 with_audit({caller, "signal_server", id, signal}, std::move(answer)));
+}
+
+void administration::enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const {
+  command_server(id, node_protocol::enable_server{id, is_enabled}, admin_failure::refused,
+                 with_audit({caller, is_enabled ? "enable_server" : "disable_server", id}, std::move(answer)));
+}
+
+void administration::command_server(const std::string& id, node_protocol::command command,
+                                    admin_failure failure_if_refused, done answer) const {
+  const auto node = node_of(*ports_.service.current(), id);
+  if (!node) return answer(tl::unexpected{node.error()});
+  auto on_reply = [id, name = *node, failure_if_refused,
+                   answer = std::move(answer)](const deployment::request_outcome& outcome) {
+    if (outcome) return answer({});
+    const auto& [origin, cause] = outcome.error();
+    if (origin != deployment::failure_origin::node) return answer(refuse(cause, admin_failure::node_unreachable, name));
+    answer(cause.code == errc::not_found ? not_installed(id, name) : refuse(cause, failure_if_refused, id));
+  };
+  ports_.service.nodes().send(*node, std::move(command), std::move(on_reply));
+}
+
+// --- Nodes ---
+
+std::vector<std::string> administration::node_names() const {
+  const auto state = ports_.service.current();
+  std::set<std::string> names;
+  for (const auto& node : state->nodes.nodes) names.emplace(node.id());
+  for (const auto& application : state->view.state.applications()) {
+    names.insert(application.owned->nodes.begin(), application.owned->nodes.end());
+  }
+  return {names.begin(), names.end()};
+}
+
+void administration::describe_node(const std::string& name, admin_answer<node_description> answer) const {
+  const auto description = describe_active(*ports_.service.current(), name);
+  description ? answer(description) : query_node_load(name, std::move(answer));
+}
+
+void administration::query_node_load(const std::string& name, admin_answer<node_description> answer) const {
+  // The node reports its load before it answers a ping.
+  ping_node(name, [&replica = ports_.service, name, answer = std::move(answer)](const admin_result<void>& outcome) {
+    answer(outcome ? describe_active(*replica.current(), name) : tl::unexpected{outcome.error()});
+  });
+}
+
+void administration::ping_node(const std::string& name, done answer) const {
+  command_node(name, node_protocol::ping_node{}, std::move(answer));
+}
+
+void administration::shut_down_node(const requester& caller, const std::string& name, done answer) const {
+  command_node(name, node_protocol::shut_down_node{}, with_audit({caller, "shut_down_node", name}, std::move(answer)));
+}
+
+void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {
+  if (const auto host = host_of({process_kind::node, name}); !host) return answer(tl::unexpected{host.error()});
+  ports_.service.nodes().send(name, std::move(command), [name, answer = std::move(answer)](const auto& outcome) {
+    outcome ? answer({}) : answer(refuse(outcome.error().cause, admin_failure::node_unreachable, name));
+  });
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/session_registry.hpp"
+#include "muster/grid/session/allocation_table.hpp"
+#include "muster/grid/session/router_filter.hpp"
+
+namespace muster::registry {
+
+/// Allocates objects to the master's client sessions, and tells nodes to start and stop the allocated servers that have
+/// `activation="session"`. Allocations live only in memory, like the sessions that hold them.
+///
+/// Each callback runs exactly once and must not block. It runs on `ports::strand`. If the strand is overloaded or has
+/// shut down, the callback runs in the caller's thread, with an error that says so. Other errors come from
+/// `session::allocation_table`.
+class allocations {
+ public:
+  struct ports {
+    executor& strand;
+    const publisher& states;
+    session_registry& sessions;
+    node_registry& nodes;
+    metrics::registry_metrics& metrics;
+  };
+  using allocate_done = std::function<void(const result<bytes>& proxy)>;
+  using release_done = std::function<void(const result<void>&)>;
+
+  allocations(ports dependencies, std::uint64_t seed)
+      : ports_{dependencies}, table_{seed}, last_allocation_{seed / 2} {}
+
+  /// Waits for a free object, without a time limit if `timeout` is negative. If the object's server has
+  /// `activation="session"`, `done` runs after the server has started or has failed to start. Any thread may call it.
+  void allocate(session::session_id caller, session::allocation_target target, duration timeout, allocate_done done);
+  /// If this frees a server with `activation="session"`, `done` runs after the server has stopped. Any thread may call
+  /// it.
+  void release(session::session_id holder, Ice::Identity id, release_done done);
+  /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
+  void stop();
+
+  // The rest is for callers on the strand.
+
+  /// Adds a client session. `on_change`, if set, runs whenever the result of `allowed_entries_of` may have changed.
+  void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
+  void handle_ended(session::session_id id);
+  /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
+  /// the servers that it holds exclusively.
+  [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
+
+  /// Updates the allocatable objects from the registry's current state, and fails the requests that have timed out.
+  /// Call it each time the strand has handled a batch of inputs.
+  void turn();
+  [[nodiscard]] instant next_deadline() const noexcept { return table_.next_deadline(); }
+
+ private:
+  struct client {
+    std::string user;
+    std::function<void()> on_change;
+  };
+
+  void end_all_sessions(const std::string& reason);
+  void refresh_table();
+  [[nodiscard]] result<void> check_session_and_refresh(session::session_id id);
+  void perform_effects();
+  void start_server(session::session_id caller, const Ice::Identity& id, allocate_done done);
+  [[nodiscard]] result<bytes> finish_start(session::session_id caller, const Ice::Identity& id,
+                                           const deployment::request_outcome& outcome);
+  [[nodiscard]] bytes proxy_of(const Ice::Identity& id) const;
+  void release_now(session::session_id holder, const Ice::Identity& id, const release_done& done);
+
+  const ports ports_;
+  session::allocation_table table_;
+  /// The registry state from which `table_` got its *offer*, the allocatable objects. Null until a session allocates.
+  std::shared_ptr<const published_state> offered_state_;
+  std::map<session::session_id, client> clients_;
+  std::map<session::allocation_ticket, allocate_done> requests_;
+  /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's
+  /// allocations from those of the previous master.
+  std::uint64_t last_allocation_;
+};
+
+}  // namespace muster::registry

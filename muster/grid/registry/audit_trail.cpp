@@ -1,0 +1,86 @@
+#include "muster/grid/registry/audit_trail.hpp"
+
+#include <variant>
+
+#include <IceGrid/Descriptor.h>
+
+namespace muster::registry {
+namespace {
+
+constexpr duration audit_write_interval = std::chrono::milliseconds{50};
+
+std::string location_of(const catalog::proxy_view& proxy) {
+  return proxy.adapter_id.empty() ? catalog::endpoints_text(proxy) : fmt::format("@ {}", proxy.adapter_id);
+}
+
+audit_record record_of_object(std::string_view action, const catalog::proxy_view& proxy) {
+  return {.action = action, .subject = catalog::to_text(proxy.identity), .detail = location_of(proxy)};
+}
+
+struct change_recorder {
+  audit_record operator()(const catalog::add_object& change) const {
+    return record_of_object("add_object", change.proxy.view());
+  }
+  audit_record operator()(const catalog::update_object& change) const {
+    return record_of_object("update_object", change.proxy.view());
+  }
+  audit_record operator()(const catalog::remove_object& change) const {
+    return {.action = "remove_object", .subject = catalog::to_text(catalog::view_of(change.id))};
+  }
+  audit_record operator()(const catalog::set_adapter& change) const {
+    return {.action = "register_adapter", .subject = change.id, .detail = location_of(change.proxy.view())};
+  }
+  audit_record operator()(const catalog::unset_adapter& change) const {
+    return {.action = "deregister_adapter", .subject = change.id};
+  }
+  audit_record operator()(const catalog::remove_adapter& change) const {
+    return {.action = "remove_adapter", .subject = change.id};
+  }
+  audit_record operator()(const catalog::add_application& change) const {
+    return {.action = "add_application", .subject = change.descriptor->name};
+  }
+  audit_record operator()(const catalog::sync_application& change) const {
+    return {.action = "sync_application", .subject = change.descriptor->name};
+  }
+  audit_record operator()(const catalog::update_application& change) const {
+    return {.action = "update_application", .subject = change.update->name};
+  }
+  audit_record operator()(const catalog::remove_application& change) const {
+    return {.action = "remove_application", .subject = change.name};
+  }
+};
+
+}  // namespace
+
+audit_record audit_record_of(requester caller, const catalog::change& change) {
+  auto record = std::visit(change_recorder{}, change);
+  record.caller = std::move(caller);
+  return record;
+}
+
+void audit_trail::add(audit_record record) {
+  if (!sink_) return;
+  record.time = strand_.now();
+  records_.push_back(std::move(record));
+}
+
+void audit_trail::add(audit_record record, const result<replication::serial>& outcome) {
+  if (!outcome && outcome.error().code != errc::outcome_unknown) return;
+  record.serial = outcome.value_or(replication::serial{});
+  record.is_confirmed = outcome.has_value();
+  add(std::move(record));
+}
+
+void audit_trail::tick(instant now) {
+  if (now < next_deadline()) return;
+  flush();
+  next_write_ = now + audit_write_interval;
+}
+
+void audit_trail::flush() {
+  if (records_.empty()) return;
+  sink_(records_);
+  records_.clear();
+}
+
+}  // namespace muster::registry

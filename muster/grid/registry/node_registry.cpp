@@ -1,0 +1,147 @@
+#include "muster/grid/registry/node_registry.hpp"
+
+#include <utility>
+
+#include "muster/grid/deployment/node_tracker.hpp"
+
+namespace muster::registry {
+namespace {
+
+deployment::replica_state to_replica_state(const published_state& state, const replication::history& history) {
+  deployment::replica_state replica{
+      .catalog = state.view.state, .is_serving = state.is_serving, .accepts_changes = state.accepts_changes};
+  replica.status.is_master = state.role == replication::role::master && !state.master_name.empty();
+  replica.status.log_position = {history.database, history.terms.current().number, history.last.value()};
+  for (const auto& endpoints : state.replicas->replicas) {
+    replica.status.replicas.push_back({endpoints.published.name, endpoints.published.internal});
+  }
+  return replica;
+}
+
+template <typename Callbacks, typename Outcome>
+void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outcome) {
+  const auto done = std::move(callbacks.at(ticket.value()));
+  callbacks.erase(ticket.value());
+  done(std::move(outcome));
+}
+
+}  // namespace
+
+node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
+                             deployment::options options, grid_state_observer publish)
+    : strand_{strand},
+      log_{log},
+      metrics_{metrics},
+      publish_{std::move(publish)},
+      tracker_{std::make_unique<deployment::node_tracker>(std::move(options))} {}
+
+node_registry::~node_registry() = default;
+
+// --- Calls from any thread ---
+
+void node_registry::handle_message(node_protocol::link_id link, std::string address,
+                                   node_protocol::to_replica message) {
+  strand_.post([this, link, address = std::move(address), message = std::move(message)]() mutable {
+    tracker_->handle_message(link, std::move(address), std::move(message), strand_.now());
+    if (publishes_steps_) perform(tracker_->poll_ready(strand_.now()));
+  });
+}
+
+void node_registry::handle_closed(node_protocol::link_id link) {
+  strand_.post([this, link] { tracker_->handle_closed(link, strand_.now()); });
+}
+
+template <typename Start>
+void node_registry::post_request(request_done done, Start start) {
+  auto shared_done = std::make_shared<request_done>(std::move(done));
+  auto posted = strand_.try_post([this, shared_done, start = std::move(start)]() mutable {
+    requests_.emplace(++last_ticket_, std::move(*shared_done));
+    start(deployment::ticket{last_ticket_});
+  });
+  if (posted) return;
+  (*shared_done)(
+      tl::unexpected{deployment::request_failure{deployment::failure_origin::replica, std::move(posted).error()}});
+}
+
+void node_registry::send(std::string node, node_protocol::command command, request_done done) {
+  post_request(std::move(done),
+               [this, node = std::move(node), command = std::move(command)](deployment::ticket ticket) mutable {
+                 tracker_->handle_request(ticket, node, std::move(command), strand_.now());
+               });
+}
+
+void node_registry::set_owner(std::string server, descriptor::server_owner owner) {
+  strand_.post([this, server = std::move(server), owner = std::move(owner)] {
+    tracker_->handle_owner_changed(server, owner, strand_.now());
+  });
+}
+
+void node_registry::await_active(std::string id, locator::activation_candidates candidates, request_done done) {
+  post_request(std::move(done),
+               [this, id = std::move(id), candidates = std::move(candidates)](deployment::ticket ticket) mutable {
+                 tracker_->handle_locate(ticket, id, std::move(candidates), strand_.now());
+               });
+}
+
+void node_registry::activate(std::vector<std::string> adapters) {
+  // If the strand is too busy, drop the activation. A later locate request asks for it again.
+  (void)strand_.try_post([this, adapters = std::move(adapters)] {
+    for (const auto& adapter : adapters) tracker_->handle_activate(adapter, strand_.now());
+  });
+}
+
+void node_registry::await_applied(replication::serial serial, rollout_done done) {
+  auto shared_done = std::make_shared<rollout_done>(std::move(done));
+  const bool posted = strand_.post([this, serial, shared_done] {
+    rollouts_.emplace(++last_ticket_, std::move(*shared_done));
+    tracker_->handle_await_applied(deployment::ticket{last_ticket_}, serial.value(), strand_.now());
+  });
+  if (!posted) (*shared_done)({});
+}
+
+// --- Calls on the strand ---
+
+void node_registry::turn(const std::shared_ptr<const published_state>& state, const replication::history& history) {
+  if (state != last_state_) {
+    last_state_ = state;
+    tracker_->handle_replica_state(to_replica_state(*state, history), strand_.now());
+  }
+  perform(tracker_->poll_ready(strand_.now()));
+}
+
+instant node_registry::next_deadline() const noexcept { return tracker_->next_deadline(); }
+
+void node_registry::close() {
+  tracker_->handle_stop(strand_.now());
+  perform(tracker_->poll_ready(strand_.now()));
+}
+
+void node_registry::perform(deployment::ready effects) {
+  update_metrics(effects);
+  if (effects.grid_state) publish_(*effects.grid_state);
+  for (const auto& message : effects.messages) transport_->send(message.link, message.content);
+  for (const auto link : effects.links_to_close) transport_->close(link);
+  for (const auto& line : effects.events) log_.write(line);
+  for (auto& [ticket, outcome] : effects.answers) run_callback(requests_, ticket, std::move(outcome));
+  for (auto& [ticket, outcome] : effects.rollouts) run_callback(rollouts_, ticket, std::move(outcome));
+}
+
+void node_registry::update_metrics(const deployment::ready& effects) {
+  if (effects.grid_state) {
+    metrics_.active_nodes.set_count(effects.grid_state->nodes.size());
+    metrics_.active_adapters.set_count(effects.grid_state->activity.adapters.size());
+    metrics_.disabled_servers.set_count(effects.grid_state->activity.disabled_servers);
+  }
+  metrics_.locates_waiting.set_count(tracker_->waiting_locates());
+  metrics_.node_sessions_ended.add(effects.sessions_ended);
+  metrics_.nodes_refused.add(effects.nodes_refused);
+  for (const auto& activation : effects.activations) {
+    if (activation.has_succeeded) {
+      metrics_.activation_latency.observe(activation.elapsed);
+    } else {
+      metrics_.activations_failed.add();
+    }
+  }
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/grid/deployment/grid_state.hpp"
+#include "muster/grid/locator/view.hpp"
+#include "muster/grid/registry/replica_endpoints.hpp"
+#include "muster/grid/replication/messages.hpp"
+
+namespace muster::registry {
+
+/// The replicas that serve clients now. This replica is listed even if it does not serve yet. The master comes first if
+/// there is one.
+struct replica_list {
+  std::vector<replica_endpoints> replicas;
+
+  [[nodiscard]] const replica_endpoints* find(std::string_view name) const noexcept {
+    for (const auto& replica : replicas) {
+      if (replica.published.name == name) return &replica;
+    }
+    return nullptr;
+  }
+};
+
+/// The state of this replica at one instant, for the threads that read it. It is immutable: each commit and each change
+/// of the role or of the replicas makes a new one. A reader keeps its `shared_ptr` to the state while it reads.
+struct published_state {
+  locator::view view;
+  deployment::grid_state nodes;
+  std::shared_ptr<const replica_list> replicas;  ///< never null
+  replication::role role{replication::role::slave};
+  /// True once this replica has a copy of the data and has finished starting up. Until then it must not answer locate
+  /// requests: its checks at start-up may still end the process, and `--initdb-from-replica` may still replace the
+  /// data.
+  bool is_serving{false};
+  /// This replica is a master and accepts changes.
+  bool accepts_changes{false};
+  /// On a slave, the name of the master that it follows. On a master, its own name. Empty if there is no master.
+  std::string master_name;
+  /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts. Error
+  /// messages name it, so that a caller knows where to send changes. Empty on a replica that has never known a master.
+  std::string last_master_name;
+  replication::phase phase{replication::phase::asking};
+  replication::term term;
+  replication::serial serial;
+  /// A message for the operator: what is wrong and what to do. Empty while all is well.
+  std::string trouble;
+};
+
+}  // namespace muster::registry

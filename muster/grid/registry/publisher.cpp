@@ -1,0 +1,123 @@
+#include "muster/grid/registry/publisher.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+#include "muster/grid/settings/registry_settings.hpp"
+
+namespace muster::registry {
+
+publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
+                     event_log& log)
+    : instance_name_{std::move(instance_name)},
+      name_{endpoints.published.name},
+      own_endpoints_{std::move(endpoints)},
+      driver_{driver},
+      log_{log},
+      builtins_{std::make_shared<const locator::well_known>()},
+      replicas_{std::make_shared<const replica_list>()} {}
+
+void publisher::start(observer on_published) {
+  on_published_ = std::move(on_published);
+  const auto& known_replicas = driver_.replica().known_replicas();
+  // Every master has the same name, so a replica that has ever met a master knows the name of the last one.
+  if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
+      known_replicas.end()) {
+    last_master_name_ = config::master_replica_name;
+  }
+  republish();
+}
+
+void publisher::republish() {
+  const auto& replica = driver_.replica();
+  auto state = std::make_shared<published_state>();
+  state->view.state = driver_.machine().published();
+  state->view.builtins = builtins_;
+  state->view.activity = nodes_.activity;
+  state->nodes = nodes_;
+  state->replicas = replicas_;
+  state->role = replica.own_role();
+  state->is_serving = driver_.is_serving();
+  state->accepts_changes = replica.accepts_changes();
+  if (state->role == replication::role::master) {
+    // A read-only master counts as the master. A master that has stepped down does not.
+    const auto phase = replica.current_phase();
+    if (phase == replication::phase::serving || phase == replication::phase::read_only) state->master_name = name_;
+  } else if (const auto master = replica.current_master()) {
+    state->master_name = master->name;
+  }
+  if (!state->master_name.empty()) last_master_name_ = state->master_name;
+  state->last_master_name = last_master_name_;
+  state->phase = replica.current_phase();
+  state->term = replica.history().terms.current();
+  state->serial = replica.history().last;
+  state->trouble = trouble_ = replica.trouble();
+  problems_.log_new(state->view.state, log_);
+  on_published_(*state);
+  current_.store(std::move(state), std::memory_order_release);
+}
+
+void publisher::republish_if_trouble_changed() {
+  if (driver_.replica().trouble() != trouble_) republish();
+}
+
+void publisher::set_endpoints(replica_endpoints endpoints) {
+  own_endpoints_ = std::move(endpoints);
+  set_replicas(replica_set_);
+}
+
+void publisher::set_nodes(const deployment::grid_state& nodes) {
+  nodes_ = nodes;
+  republish();
+}
+
+void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
+  replica_set_ = std::move(replicas);
+  auto list = std::make_shared<replica_list>();
+  std::vector<locator::active_replica> active_replicas;
+  for (std::size_t index = 0; replica_set_ && index < replica_set_->replicas.size(); ++index) {
+    const auto& info = replica_set_->replicas[index];
+    auto endpoints = decode_replica_endpoints(info.endpoints);
+    if (!endpoints) {
+      // The "card" in the event's name is `info.endpoints`, the replica's encoded list of endpoints.
+      log_.write(event{severity::warning, "replica_card_unreadable"}
+                     .with("replica", info.name)
+                     .with("message", endpoints.error().message));
+      continue;
+    }
+    endpoints->published.name = info.name;
+    endpoints->published.is_master = index == 0 && replica_set_->master_first;
+    active_replicas.push_back(endpoints->published);
+    list->replicas.push_back(std::move(*endpoints));
+  }
+  // `replica_set_` may lack this replica or show its old endpoints. That happens before this replica meets a master,
+  // before the master has sent a list with the new endpoints, and after this replica has stepped down as a master. So
+  // this replica's entry always comes from `own_endpoints_`.
+  const auto own_entry =
+      std::ranges::find(active_replicas, own_endpoints_.published.name, &locator::active_replica::name);
+  auto own_copy = own_endpoints_;
+  own_copy.published.is_master = driver_.replica().own_role() == replication::role::master;
+  if (own_entry == active_replicas.end()) {
+    active_replicas.push_back(own_copy.published);
+    list->replicas.push_back(std::move(own_copy));
+  } else {
+    *own_entry = own_copy.published;
+    list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(own_copy);
+  }
+  replicas_ = std::move(list);
+  const auto last_master = endpoints_of_last_master();
+  builtins_ = locator::well_known::make(instance_name_, name_, active_replicas,
+                                        last_master ? &last_master->published : nullptr);
+  republish();
+}
+
+std::optional<replica_endpoints> publisher::endpoints_of_last_master() const {
+  const auto& known_replicas = driver_.replica().known_replicas();
+  const auto found = std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name);
+  if (found == known_replicas.end()) return std::nullopt;
+  auto endpoints = decode_replica_endpoints(found->endpoints);
+  return endpoints ? std::optional{*std::move(endpoints)} : std::nullopt;
+}
+
+}  // namespace muster::registry

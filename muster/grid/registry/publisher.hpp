@@ -1,0 +1,66 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/registry/application_problems.hpp"
+#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/registry/replication_driver.hpp"
+
+namespace muster::registry {
+
+/// Builds the `published_state` from the replication core, the catalog and the list of replicas. Any thread may call
+/// `current`; the other functions must be called on the registry's strand.
+class publisher {
+ public:
+  using observer = std::function<void(const published_state&)>;
+
+  /// `endpoints.published.name` is this replica's name.
+  publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log);
+
+  /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
+  void start(observer on_published);
+
+  /// Never null after `start`.
+  [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept {
+    return current_.load(std::memory_order_acquire);
+  }
+
+  void republish();
+  /// Call this whenever the replication core has handled input. The core does not report changes of its `trouble` text,
+  /// which tells the operator what is wrong.
+  void republish_if_trouble_changed();
+  /// Publishes a new list of the active replicas.
+  void set_replicas(std::shared_ptr<const replication::replica_set> replicas);
+  /// Publishes new endpoints of this replica.
+  void set_endpoints(replica_endpoints endpoints);
+  /// Publishes a new state of the grid's nodes and their servers.
+  void set_nodes(const deployment::grid_state& nodes);
+
+ private:
+  /// Returns nothing if this replica has never met a master.
+  [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
+
+  std::string instance_name_;
+  std::string name_;
+  replica_endpoints own_endpoints_;
+  const replication_driver& driver_;
+  event_log& log_;
+  observer on_published_;
+
+  /// Null until the replication core has reported its first replica set.
+  std::shared_ptr<const replication::replica_set> replica_set_;
+  std::shared_ptr<const locator::well_known> builtins_;  ///< the registry's own objects, such as its locator
+  std::shared_ptr<const replica_list> replicas_;
+  deployment::grid_state nodes_;
+  application_problems problems_;
+  std::string trouble_;           ///< `published_state::trouble`
+  std::string last_master_name_;  ///< `published_state::last_master_name`
+  std::atomic<std::shared_ptr<const published_state>> current_;
+};
+
+}  // namespace muster::registry

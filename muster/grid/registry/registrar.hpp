@@ -1,0 +1,71 @@
+#pragma once
+
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/registration.hpp"
+#include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/registry/transport.hpp"
+
+namespace muster::registry {
+
+/// Handles servers' requests to register an adapter or an `Ice::Process` object. If the server is part of a deployed
+/// application, the replica (master or slave) passes the registration to the server's node. The master handles all
+/// other registrations, so a slave forwards them to it.
+///
+/// Any thread may call it. Each callback runs exactly once.
+class registrar {
+ public:
+  struct options {
+    std::string replica_name;
+    bool dynamic_registration{false};
+  };
+
+  struct ports {
+    executor& strand;
+    replication_driver& driver;
+    const registry::publisher& publisher;
+    node_registry& nodes;
+    transport& peers;
+    event_log& log;
+    audit_trail& audit;
+  };
+
+  registrar(options settings, ports dependencies);
+
+  void register_adapter(adapter_registration registration, registration_done done);
+  void register_process(process_registration registration, registration_done done);
+
+  /// Handles a registration that a slave has forwarded. It is refused unless `from` is an active slave of this master.
+  void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
+  void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
+
+ private:
+  /// Succeeds if a slave may forward this registration; otherwise returns the refusal. An adapter that is not part of
+  /// an application needs `IceGrid.Registry.DynamicRegistration` on the slave as well as on the master.
+  [[nodiscard]] registration_outcome may_forward(const adapter_registration& registration) const;
+  [[nodiscard]] static registration_outcome may_forward(const process_registration& /*registration*/) { return {}; }
+  /// Returns false, and does not use `done`, if the adapter or server is not part of a deployed application.
+  [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
+  [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
+  void register_on_master(adapter_registration registration, registration_done done);
+  static void register_on_master(const process_registration& registration, const registration_done& done);
+  template <typename Registration>
+  void register_or_forward(Registration registration, registration_done done);
+  void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);
+
+  options options_;
+  executor& strand_;
+  replication_driver& driver_;
+  const publisher& publisher_;
+  node_registry& nodes_;
+  transport& peers_;
+  event_log& log_;
+  audit_trail& audit_;
+};
+
+}  // namespace muster::registry

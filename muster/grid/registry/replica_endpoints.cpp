@@ -1,0 +1,48 @@
+#include "muster/grid/registry/replica_endpoints.hpp"
+
+#include <cstdint>
+#include <utility>
+
+#include "muster/base/codec.hpp"
+
+namespace muster::registry {
+namespace {
+
+constexpr std::uint8_t endpoints_version = 1;
+
+}  // namespace
+
+bytes encode(const replica_endpoints& endpoints) {
+  byte_writer out;
+  out.u8(endpoints_version);
+  out.string(endpoints.published.name);
+  out.string(endpoints.host);
+  for (const auto* proxy : {&endpoints.published.client, &endpoints.published.server, &endpoints.published.internal,
+                            &endpoints.published.session_manager, &endpoints.published.admin_session_manager}) {
+    out.blob(proxy->content());
+  }
+  out.u8(endpoints.published.has_user_account_mapper ? 1 : 0);
+  return std::move(out).take();
+}
+
+result<replica_endpoints> decode_replica_endpoints(byte_view input) {
+  byte_reader in{input};
+  replica_endpoints endpoints;
+  if (const auto version = in.u8(); version < endpoints_version) {
+    return fail(errc::corrupt, "the encoded endpoints of a replica have no version");
+  }
+  endpoints.published.name = in.string();
+  endpoints.host = in.string();
+  for (auto* proxy : {&endpoints.published.client, &endpoints.published.server, &endpoints.published.internal,
+                      &endpoints.published.session_manager, &endpoints.published.admin_session_manager}) {
+    auto decoded = catalog::encoded_proxy::read(in.blob());
+    if (in.failed()) break;
+    if (!decoded) return fail(std::move(decoded).error());
+    *proxy = std::move(*decoded);
+  }
+  endpoints.published.has_user_account_mapper = in.u8() != 0;
+  if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
+  return endpoints;
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,25 @@
+#pragma once
+
+#include <string>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/locator/well_known.hpp"
+
+namespace muster::registry {
+
+/// How clients, servers and other replicas reach one replica. Its encoded form travels as
+/// `replication::replica_info::endpoints`, which is opaque to the replication core.
+struct replica_endpoints {
+  /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
+  /// sets it from the list of serving replicas (`replication::replica_set`).
+  locator::active_replica published;
+  std::string host;  ///< the machine's name, for `IceGrid::RegistryInfo`
+};
+
+/// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.
+[[nodiscard]] bytes encode(const replica_endpoints& endpoints);
+/// Fails with `corrupt` for bytes that no version of `encode` writes.
+[[nodiscard]] result<replica_endpoints> decode_replica_endpoints(byte_view input);
+
+}  // namespace muster::registry

@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstddef>
+
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/replication/replica.hpp"
+
+namespace muster::registry {
+
+/// Keeps the metrics of replication and of the catalog up to date. Use it only on the replica's strand.
+class replica_metrics {
+ public:
+  /// The values that the replication core does not know.
+  struct activity {
+    bool is_serving{false};
+    std::size_t changes_waiting{0};
+  };
+
+  explicit replica_metrics(metrics::registry_metrics& metrics) : metrics_{metrics} {}
+
+  /// Counts the answer to a caller who has proposed a change.
+  void count_answer(const result<replication::serial>& outcome, duration latency);
+  void count_commit(std::size_t changes, duration latency);
+  /// Counts a file in which this replica has saved changes that no other replica had.
+  void count_saved_diverged_tail();
+  void count_event(const replication::event& core_event);
+
+  void measure_catalog(const catalog::state& state);
+  /// Updates most metrics in every call. Those of the replication log and of the slaves are updated only if an interval
+  /// has passed, or `count_event` was called, since their last update.
+  void measure_replica(const replication::replica& replica, activity current, instant now);
+
+ private:
+  metrics::registry_metrics& metrics_;
+  instant measured_at_{};
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,220 @@
+#include "muster/grid/registry/service.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "muster/grid/registry/allocations.hpp"
+
+namespace muster::registry {
+namespace {
+
+/// Returns a replica's client endpoints, or its internal endpoints if it has no client endpoints yet.
+std::string format_endpoints(byte_view encoded) {
+  const auto endpoints = decode_replica_endpoints(encoded);
+  if (!endpoints) return {};
+  const auto& published = endpoints->published;
+  return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
+}
+
+replica_endpoints with_name(replica_endpoints endpoints, const std::string& name) {
+  endpoints.published.name = name;
+  return endpoints;
+}
+
+bool ends_process(replication::event_kind kind) {
+  return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
+}
+
+}  // namespace
+
+service::service(const service_options& options, const ports& dependencies, std::uint64_t seed)
+    : name_{options.replication.name},
+      strand_{dependencies.strand},
+      peers_{dependencies.peers},
+      listener_{dependencies.listener},
+      audit_{dependencies.strand, dependencies.audit},
+      observers_{options.observer_queue_max,
+                 {dependencies.strand, dependencies.log, dependencies.metrics,
+                  [this](session::session_id id) { return sessions_.is_open(id); }}},
+      metrics_{dependencies.metrics},
+      driver_{
+          {dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log, metrics_},
+          options.replica_trace,
+          seed},
+      publisher_{options.instance_name, with_name(options.own_endpoints, name_), driver_, dependencies.log},
+      nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
+             [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); }},
+      registrar_{{name_, options.dynamic_registration},
+                 {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
+      sessions_{dependencies.strand, dependencies.metrics, options.sessions},
+      allocations_{std::make_unique<allocations>(
+          allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)} {}
+
+service::~service() = default;
+
+result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
+  options.replication.endpoints = encode(options.own_endpoints);
+  options.replication.format_endpoints = format_endpoints;
+  options.nodes.replica_name = options.replication.name;
+  std::unique_ptr<service> instance{new service{options, dependencies, seed}};
+  if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
+  return instance;
+}
+
+result<void> service::load(const replication::options& options) {
+  replication_driver::hooks hooks{
+      .on_state = [this](const catalog::state&) { publish_batch(); },
+      .on_replica_set = [this](auto replicas) { publisher_.set_replicas(std::move(replicas)); },
+      .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
+  };
+  if (auto loaded = driver_.load(options, std::move(hooks)); !loaded) return loaded;
+  publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
+  return {};
+}
+
+void service::start() {
+  strand_.at_turn_end([this] { turn(); });
+  strand_.post([] {});  // causes the first turn
+}
+
+void service::stop(std::function<void()> done) {
+  allocations_->stop();
+  strand_.post([this, done = std::move(done)] {
+    sessions_.close();
+    nodes_.close();
+    driver_.replica().handle_stop(strand_.now());
+    turn();
+    is_stopped_ = true;
+    done();
+  });
+}
+
+// --- After each batch of inputs (a turn of the strand), perform the effects that they have caused. ---
+
+void service::turn() {
+  if (is_stopped_) {
+    // A request that Ice dispatched before the stop can reach the strand after the stop. Answer it, because Ice waits
+    // for the answer.
+    driver_.answer_callers();
+    nodes_.turn(current(), driver_.replica().history());
+    observers_.turn();
+    audit_.flush();
+    return;
+  }
+  const auto now = strand_.now();
+  driver_.tick(now);
+  sessions_.tick(now);
+  driver_.perform_effects();
+  publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
+  const bool starts_serving = !has_started_serving_ && driver_.is_serving();
+  if (starts_serving) publisher_.republish();
+  // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
+  // That must hold for the first client too, so this call comes before `on_serving`.
+  nodes_.turn(current(), driver_.replica().history());
+  allocations_->turn();
+  if (starts_serving) {
+    has_started_serving_ = true;
+    listener_.on_serving();
+  }
+  serve_observers();
+  audit_.tick(now);
+  strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
+                            audit_.next_deadline(), allocations_->next_deadline()}));
+}
+
+void service::serve_observers() {
+  using observation::topic;
+  observers_.turn();
+  // A *step* is the state after a single change within a batch. Only observers need the steps.
+  const auto& feed = observers_.feed();
+  driver_.machine().set_keeps_steps(feed.is_observed(topic::applications) || feed.is_observed(topic::adapters) ||
+                                    feed.is_observed(topic::objects));
+  nodes_.set_publishes_steps(feed.is_observed(topic::nodes));
+}
+
+void service::publish_batch() {
+  for (const auto& step : driver_.machine().steps()) observers_.handle_step(step);
+  publisher_.republish();
+}
+
+void service::handle_event(const replication::event& core_event) {
+  if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
+  publisher_.republish();
+}
+
+// --- Changes ---
+
+void service::propose(catalog::change change, change_done done) {
+  auto shared_done = std::make_shared<change_done>(std::move(done));
+  auto posted = strand_.try_post(
+      [this, change = std::move(change), shared_done]() mutable { driver_.propose(change, std::move(*shared_done)); });
+  if (!posted) (*shared_done)(fail(std::move(posted).error()));
+}
+
+void service::barrier(std::function<void()> done) {
+  strand_.post([this, done = std::move(done)]() mutable { driver_.barrier(std::move(done)); });
+}
+
+// --- Registrations ---
+
+void service::register_adapter(adapter_registration registration, registration_done done) {
+  registrar_.register_adapter(std::move(registration), std::move(done));
+}
+
+void service::register_process(process_registration registration, registration_done done) {
+  registrar_.register_process(std::move(registration), std::move(done));
+}
+
+void service::handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done) {
+  registrar_.handle_forwarded(from, std::move(registration), std::move(done));
+}
+
+void service::handle_forwarded(replication::peer_id from, process_registration registration, registration_done done) {
+  registrar_.handle_forwarded(from, std::move(registration), std::move(done));
+}
+
+// --- Replicas ---
+
+void service::describe(std::function<void(replication::status)> done) {
+  strand_.post([this, done = std::move(done)] { done(driver_.replica().status()); });
+}
+
+void service::set_endpoints(replica_endpoints endpoints) {
+  strand_.post([this, endpoints = std::move(endpoints)] {
+    publisher_.set_endpoints(endpoints);
+    driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
+  });
+}
+
+void service::shut_down_replica(const requester& caller, const std::string& name,
+                                std::function<void(result<void>)> done) {
+  strand_.post([this, caller, name, done = std::move(done)] {
+    const auto slave = driver_.replica().slave_peer(name);
+    if (name != name_ && !slave) return done(fail(errc::not_found, "no active replica is named '{}'", name));
+    audit_.add({caller, "shut_down_replica", name});
+    if (slave) peers_.shut_down(*slave);
+    done({});
+    if (name == name_) listener_.on_exit_required(/*reason=*/{});
+  });
+}
+
+void service::handle_message(replication::peer_id from, replication::message message) {
+  strand_.post(
+      [this, from, message = std::move(message)]() mutable { driver_.handle_message(from, std::move(message)); });
+}
+
+void service::handle_peer_gone(replication::peer_id peer) {
+  strand_.post([this, peer] { driver_.replica().handle_peer_gone(peer, strand_.now()); });
+}
+
+void service::handle_discovery_complete(std::uint64_t round) {
+  strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
+}
+
+void service::handle_shut_down(replication::peer_id from) {
+  strand_.post([this, from] {
+    if (driver_.replica().master_peer() == from) listener_.on_exit_required(/*reason=*/{});
+  });
+}
+
+}  // namespace muster::registry

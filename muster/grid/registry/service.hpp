@@ -1,0 +1,162 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/observer_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/registrar.hpp"
+#include "muster/grid/registry/replica_inspections.hpp"
+#include "muster/grid/registry/replica_metrics.hpp"
+#include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/registry/session_registry.hpp"
+#include "muster/grid/registry/transport.hpp"
+
+namespace muster::registry {
+
+class allocations;
+
+struct service_options {
+  std::string instance_name;
+  replica_endpoints own_endpoints;  ///< this replica's endpoints at the start; `set_endpoints` replaces them
+  bool dynamic_registration{false};
+  replication::options replication;  ///< `service::make` sets its `endpoints` from `own_endpoints`
+  session::session_options sessions;
+  deployment::options nodes{};             ///< `service::make` sets its `replica_name` to `replication.name`
+  int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
+  std::size_t observer_queue_max{50'000};  ///< limits each observer's queue (see `observation::feed`)
+};
+
+/// Tells the process that runs the service when to admit clients and when to exit. The functions are called on the
+/// strand and must not block.
+class listener {
+ public:
+  listener() = default;
+  listener(const listener&) = delete;
+  listener& operator=(const listener&) = delete;
+  virtual ~listener() = default;
+
+  /// The replica has a database and has completed its start, so the process may open the client endpoints. Called once.
+  virtual void on_serving() = 0;
+  /// The process must end. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot serve
+  /// correctly any more, and `reason` says why and what to do.
+  virtual void on_exit_required(std::string reason) = 0;
+};
+
+/// One replica of the registry. It runs all its components on one strand.
+///
+/// Any thread may read: `current()` returns an immutable state and never waits. Any thread may call `propose` and the
+/// `register_*` functions. The callback of such a call runs exactly once, usually on the strand, and must not block.
+class service {
+ public:
+  struct ports {
+    executor& strand;
+    replication::store& store;
+    transport& peers;
+    diverged_tail_files& tails;  ///< saves the changes that this replica must drop because its master lacks them
+    event_log& log;
+    metrics::registry_metrics& metrics;
+    registry::listener& listener;
+    audit_sink audit{};  ///< empty: no audit trail
+  };
+
+  using change_done = replication_driver::change_done;
+
+  /// Loads the store and builds the replica. This may take a while, so call it before the strand has work. Returns the
+  /// errors of the store and of `replication::replica::make`.
+  [[nodiscard]] static result<std::unique_ptr<service>> make(service_options options, const ports& dependencies,
+                                                             std::uint64_t seed);
+
+  service(const service&) = delete;
+  service& operator=(const service&) = delete;
+  ~service();
+
+  /// Starts the replica. Call it once, from any thread.
+  void start();
+  /// Shuts down cleanly: closes the sessions of slaves, nodes, clients and administrators, and answers all
+  /// waiting callers. Then it calls `done` on the strand. Afterwards the service only answers reads.
+  void stop(std::function<void()> done);
+
+  /// The published state. Never null.
+  [[nodiscard]] std::shared_ptr<const published_state> current() const noexcept { return publisher_.current(); }
+
+  /// Proposes a change. Once it is durable here and visible on every active replica, `done` gets its serial number.
+  /// Errors: those of `catalog::apply`, `not_master` (names the master), `unavailable`, `limit_exceeded`,
+  /// `storage_full`, `outcome_unknown`.
+  void propose(catalog::change change, change_done done);
+  /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
+  void barrier(std::function<void()> done);
+
+  /// Registers a server's adapter or process object. See `registrar`.
+  void register_adapter(adapter_registration registration, registration_done done);
+  void register_process(process_registration registration, registration_done done);
+
+  [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
+  [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
+  [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
+  /// Routes administrators' requests to call a replica's admin facet or to read one of its files.
+  [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
+  [[nodiscard]] observer_registry& observers() noexcept { return observers_; }
+  [[nodiscard]] audit_trail& audit() noexcept { return audit_; }
+
+  /// Passes a copy of the replication core's status to `done`, for administrators.
+  void describe(std::function<void(replication::status)> done);
+
+  /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
+  /// example, after it has opened the client endpoints.
+  void set_endpoints(replica_endpoints endpoints);
+
+  /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
+  void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
+
+  // The transport calls these, from any thread.
+  void handle_message(replication::peer_id from, replication::message message);
+  void handle_peer_gone(replication::peer_id peer);
+  /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
+  void handle_discovery_complete(std::uint64_t round);
+  /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
+  void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
+  void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
+  /// Shuts this process down if `from` is this replica's master.
+  void handle_shut_down(replication::peer_id from);
+
+ private:
+  service(const service_options& options, const ports& dependencies, std::uint64_t seed);
+
+  result<void> load(const replication::options& options);
+  /// Runs after each batch of the strand's tasks. Lets the components handle deadlines and perform their effects.
+  void turn();
+  /// Admits new observers and starts sending them the queued changes.
+  void serve_observers();
+  void publish_batch();
+  void handle_event(const replication::event& core_event);
+
+  std::string name_;
+  executor& strand_;
+  transport& peers_;
+  listener& listener_;
+
+  audit_trail audit_;
+  observer_registry observers_;
+  replica_metrics metrics_;
+  replication_driver driver_;
+  replica_inspections inspections_{name_, strand_, driver_, peers_};
+  publisher publisher_;
+  node_registry nodes_;
+  registrar registrar_;
+  session_registry sessions_;
+  std::unique_ptr<allocations> allocations_;
+
+  bool has_started_serving_{false};  ///< `listener::on_serving` has been called
+  bool is_stopped_{false};
+};
+
+}  // namespace muster::registry

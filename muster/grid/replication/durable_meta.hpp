@@ -1,0 +1,52 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/position.hpp"
+
+namespace muster::replication {
+
+/// A master that starts with --force gives up the changes that only other replicas have. `term` is the highest term
+/// number that the master knew at that start. `last` is the highest serial (change number) of the other replicas.
+struct abandoned_history {
+  std::uint64_t term{0};
+  serial last;
+
+  friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
+};
+
+/// The metadata that a replica stores together with its data and its log. `commit::meta` is the encoded form.
+struct durable_meta {
+  replication::history history;
+  /// The role of the replica that last wrote this database; nothing before the first start. If this is not `master`, a
+  /// start as master begins a new term.
+  std::optional<role> last_role;
+  /// The other replicas that this replica has met; the newest entry is last. A starting master asks them whether it may
+  /// serve.
+  std::vector<replica_info> known_replicas;
+  /// `history.terms` as it was before this master began its term. It is kept until the master commits a change or a
+  /// slave follows it. Before that, no other replica depends on the new term, so a restart as a slave undoes the term
+  /// by restoring this value.
+  std::optional<lineage> previous_terms{};
+  /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
+  /// on other replicas. This record lets it start without --force.
+  std::optional<abandoned_history> abandoned{};
+
+  friend bool operator==(const durable_meta&, const durable_meta&) = default;
+};
+
+[[nodiscard]] bytes encode(const durable_meta& meta);
+/// Fails with `corrupt` if the input is malformed, and with `incompatible` if a later version of the program wrote it.
+[[nodiscard]] result<durable_meta> decode_meta(byte_view input);
+
+/// Returns `meta` without its `last_role`, for a database that was restored from a backup or copied. A master that
+/// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
+/// changes of that term that are newer than the backup, and the master would reuse their serials.
+[[nodiscard]] result<bytes> mark_restored(byte_view meta);
+
+}  // namespace muster::replication

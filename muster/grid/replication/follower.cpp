@@ -1,0 +1,367 @@
+#include "muster/grid/replication/follower.hpp"
+
+#include <algorithm>
+#include <limits>
+#include <tuple>
+#include <utility>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "muster/grid/replication/diverged_tail.hpp"
+
+namespace muster::replication {
+
+void follower::set_phase(phase next) {
+  const bool is_still_refused = shared_.phase == phase::refused && (next == phase::searching || next == phase::opening);
+  if (!is_still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
+}
+
+void follower::start(instant now) { search(now); }
+
+void follower::stop() {
+  end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
+  stage_ = stage::stopped;
+}
+
+void follower::back_off(instant now) {
+  stage_ = stage::backing_off;
+  const unsigned doublings = std::min(failures_++, 16U);
+  due_ = now + shared_.jittered(
+                   std::min(shared_.options.retry_delay_min * (1U << doublings), shared_.options.retry_delay_max));
+  set_phase(phase::searching);
+}
+
+void follower::search(instant now) {
+  stage_ = stage::searching;
+  set_phase(phase::searching);
+  discovery_.begin(shared_, now, shared_.options.discovery_timeout);
+}
+
+void follower::handle_description(peer_id from, const description& received, instant now) {
+  if (stage_ != stage::searching) return;
+  discovery_.handle_description(from, received, now);
+  // `copy_from_` names the replica whose database is to be copied. But every master is named "Master", so an old master
+  // that has stepped down may answer under that name too. In that case, keep waiting for its successor.
+  const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
+  if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
+    discovery_.end_by(now + shared_.options.discovery_grace);
+  }
+}
+
+bool follower::is_suitable(const self_description& master) const {
+  const history& own_history = shared_.history();
+  return is_serving_master(master) &&
+         (!own_history.has_database() || master.history.database == own_history.database) &&
+         master.history.terms.current().number >= own_history.terms.current().number;
+}
+
+void follower::handle_discovery_complete(std::uint64_t round, instant now) { discovery_.handle_complete(round); }
+
+void follower::finish_search(instant now) {
+  discovery_.cancel();
+  if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
+    open_session(*found, now);
+  } else if (!copy_outcome_) {
+    back_off(now);
+  }
+}
+
+std::optional<discovery::answer> follower::choose_master(instant now) {
+  const self_description self = shared_.describe_self();
+  std::vector<discovery::answer> masters;
+  std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
+                       [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
+  if (masters.empty()) {
+    // Ask a read-only master, if there is one. It will refuse this slave, but asking makes both replicas log why.
+    std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
+                         [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
+  }
+  if (masters.empty()) {
+    set_replica_set_from_discovery();
+    const std::string text =
+        self.history.has_database()
+            ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
+            : fmt::format(
+                  "no master answers, and '{}' has no data yet: it serves clients after it has copied the data from a "
+                  "master",
+                  self.name);
+    if (shared_.phase != phase::refused && std::exchange(last_failure_, text) != text) {
+      shared_.report(event_kind::no_master, "", text);
+    }
+    return std::nullopt;
+  }
+
+  // Among the masters of this replica's database, choose the one with the highest term. A master with a lower term has
+  // been replaced. Masters of other databases come last.
+  const auto rank = [&](const discovery::answer& answer) {
+    const bool is_same_database =
+        !self.history.has_database() || answer.replica.history.database == self.history.database;
+    return is_same_database ? answer.replica.history.terms.current().number : 0;
+  };
+  std::ranges::stable_sort(masters, std::greater{}, rank);
+  const discovery::answer* best = &masters.front();
+  for (const auto& other : masters) {
+    const term other_term = other.replica.history.terms.current();
+    if (rank(other) == 0 || rank(other) != rank(*best) || other_term == best->replica.history.terms.current()) continue;
+    if (other_term == self.history.terms.current()) {
+      best = &other;  // both masters have the same term number: prefer the one whose term this replica already has
+    } else if (best->replica.history.terms.current() != self.history.terms.current()) {
+      become_refused(
+          event_kind::refused_master, other.replica.name,
+          fmt::format("'{}' is master in term {} and '{}' in term {}: '{}' cannot know which one to follow. Stop one "
+                      "of them and restart the other with --force",
+                      best->replica.name, best->replica.history.terms.current(), other.replica.name, other_term,
+                      self.name),
+          now);
+      return std::nullopt;
+    }
+  }
+  // Ask this master even if the slave already knows that their histories are incompatible. The master then refuses,
+  // and both replicas log the reason.
+  return *best;
+}
+
+std::optional<discovery::answer> follower::choose_copy_source(instant now) {
+  std::vector<std::string> names;
+  const discovery::answer* best = nullptr;
+  const auto rank = [](const discovery::answer& answer) {
+    return std::tuple{is_serving_master(answer.replica), answer.replica.history.terms.current().number,
+                      answer.replica.history.last};
+  };
+  for (const auto& answer : discovery_.answers()) {
+    if (answer.replica.name == copy_from_ && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
+    names.push_back(fmt::format("'{}'", answer.replica.name));
+  }
+  if (best != nullptr) return *best;
+  copy_failed(fmt::format("no replica named '{}' answers ({}). Nothing has changed", copy_from_,
+                          names.empty() ? std::string{"no other replica answers either"}
+                                        : fmt::format("answers came from {}", fmt::join(names, ", "))),
+              /*is_final=*/false, now);
+  return std::nullopt;
+}
+
+void follower::set_replica_set_from_discovery() {
+  std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
+  for (const auto& answer : discovery_.answers()) {
+    if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
+      serving.push_back({answer.replica.name, answer.replica.endpoints});
+    }
+  }
+  std::ranges::sort(serving, {}, &replica_info::name);
+  shared_.set_replicas(/*master_first=*/false, std::move(serving));
+}
+
+void follower::open_session(const discovery::answer& upstream, instant now) {
+  upstream_ = upstream;
+  stage_ = stage::opening;
+  due_ = now + shared_.options.open_timeout;
+  set_phase(phase::opening);
+  shared_.send(upstream.from, open{.attempt = ++last_attempt_,
+                                   .purpose = copy_from_.empty() ? open_purpose::follow : open_purpose::copy,
+                                   .wants_snapshot = wants_snapshot_,
+                                   .from = shared_.describe_self()});
+}
+
+void follower::handle_refused(peer_id from, const refused& received, instant now) {
+  if (stage_ != stage::opening || received.attempt != last_attempt_ || from != upstream_.from) return;
+  const bool is_temporary = received.reason == refusal::not_master || received.reason == refusal::not_ready;
+  if (!copy_from_.empty()) {
+    copy_failed(received.message, !is_temporary, now);
+    if (!copy_outcome_) back_off(now);
+  } else if (is_temporary) {
+    back_off(now);
+  } else {
+    become_refused(event_kind::refused_by_master, received.from.name, received.message, now);
+    back_off(now);
+  }
+}
+
+void follower::handle_opened(peer_id from, const opened& received, instant now) {
+  const bool is_awaited = stage_ == stage::opening && received.attempt == last_attempt_ && from == upstream_.from;
+  if (!is_awaited) {
+    if (!session_ || session_->id != received.session) {
+      shared_.send(from,
+                   closed{.session = received.session,
+                          .reason = refusal::session_unwanted,
+                          .message = fmt::format("'{}' has abandoned this attempt", shared_.options.name)},
+                   shared_.options.versions.min);
+    }
+    return;
+  }
+  session_ = session{.id = received.session,
+                     .peer = from,
+                     .version = received.version,
+                     .master = received.from,
+                     .plan = received.plan,
+                     .replica_set_version = received.replicas.version,
+                     .last_received = now,
+                     .last_sent = now};
+  follow_verdict verdict;
+  if (!accept(received, verdict, now)) return;
+  if (copy_from_.empty()) {
+    for (const auto& replica : received.replicas.replicas) {
+      if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
+    }
+    last_master_ = received.from.name;
+    shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
+    shared_.report(
+        event_kind::master_found, received.from.name,
+        fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
+                    received.from.name, received.from.history.terms.current(), verdict.fork,
+                    received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
+  }
+  shared_.phase = copy_from_.empty() ? phase::catching_up : phase::copying;
+  shared_.trouble.clear();
+  if (verdict.has_tail && shared_.journal.log().size() == 0) {
+    shared_.report(
+        event_kind::tail_not_saved, shared_.options.name,
+        fmt::format("this replica drops changes {} to {}, which '{}' does not have. They are not saved, because its "
+                    "log does not hold them any more",
+                    next(verdict.fork), shared_.history().last, received.from.name));
+    verdict.has_tail = false;
+  }
+  if (verdict.has_tail) {
+    save_tail_after(verdict.fork, received.from);
+  } else {
+    begin_session(now);
+  }
+}
+
+bool follower::accept(const opened& received, follow_verdict& verdict, instant now) {
+  const self_description self = shared_.describe_self();
+  verdict = check_follow(self, received.from);
+  refusal reason = refusal::cannot_apply;
+  std::string text;
+  if (!common_version(self.versions, {received.version, received.version})) {
+    reason = refusal::no_common_version;
+    text = no_common_version_message(self, received.from);
+  } else if (!copy_from_.empty()) {
+    if (received.plan == catch_up_plan::snapshot && received.from.history.has_database()) {
+      // The operator has ordered a copy, which replaces this replica's data. If both replicas have the same database,
+      // the changes that only this one has (its *tail*) are saved first, as far as its log holds them.
+      verdict.has_tail = self.history.has_database() && self.history.database == received.from.history.database &&
+                         self.history.last > fork_point(self.history, received.from.history);
+      verdict.fork = fork_point(self.history, received.from.history);
+      return true;
+    }
+    text = fmt::format("replica '{}' offers no snapshot", received.from.name);
+  } else if (verdict.refused) {
+    reason = *verdict.refused;
+    text = verdict.message;
+  } else if (received.plan == catch_up_plan::log &&
+             (!self.history.has_database() || verdict.fork != self.history.last)) {
+    text = fmt::format("master '{}' would continue after {}, but '{}' ends at {}", received.from.name, verdict.fork,
+                       self.name, self.history.last);
+  } else if (verdict.has_tail && !shared_.journal.log().reaches_back_to(verdict.fork)) {
+    text = fmt::format(
+        "'{}' holds changes after {} that master '{}' lacks, and its log no longer has all of them, so they cannot be "
+        "saved. To discard them, start '{}' once with --initdb-from-replica {}",
+        self.name, verdict.fork, received.from.name, self.name, received.from.name);
+  } else {
+    return true;
+  }
+  end_session(reason, text);
+  if (copy_from_.empty()) {
+    become_refused(event_kind::refused_master, received.from.name, text, now);
+    back_off(now);
+  } else {
+    copy_failed(text, /*is_final=*/true, now);
+  }
+  return false;
+}
+
+void follower::save_tail_after(serial fork, const self_description& master) {
+  stage_ = stage::saving_tail;
+  if (is_saving_tail_) {
+    return;  // an earlier session has begun to save the tail, and this session waits for the same write
+  }
+  const change_log& log = shared_.journal.log();
+  diverged_tail tail;
+  tail.replica = shared_.options.name;
+  tail.old_history = shared_.history();
+  tail.master_term = master.history.terms.current();
+  // Copy the whole tail without a size limit, because any change that is not copied would be lost.
+  log.copy_after(std::max(fork, serial{log.first().value() - 1}), std::numeric_limits<std::size_t>::max(),
+                 tail.entries);
+  dropped_tail_message_ = fmt::format("this replica drops changes {} to {}, which '{}' does not have", next(fork),
+                                      shared_.history().last, master.name);
+  if (!log.reaches_back_to(fork)) {
+    dropped_tail_message_ += fmt::format("; its log still holds changes {} to {}", log.first(), log.last());
+  }
+  shared_.effects.tail = replication::save_tail{.suggested_name = tail_file_name(tail), .content = encode(tail)};
+  is_saving_tail_ = true;
+}
+
+void follower::handle_tail_saved(const result<std::string>& outcome, instant now) {
+  is_saving_tail_ = false;
+  if (outcome) {
+    shared_.report(event_kind::tail_saved, shared_.options.name,
+                   fmt::format("{}; they are saved in {} ('muster db diverged' shows them and can apply them again)",
+                               dropped_tail_message_, *outcome));
+  }
+  if (stage_ != stage::saving_tail) return;
+  if (outcome) {
+    begin_session(now);
+    return;
+  }
+  const std::string text =
+      fmt::format("changes that this replica must drop cannot be saved: {}", outcome.error().message);
+  end_session(refusal::storage, text);
+  if (copy_from_.empty()) {
+    become_refused(event_kind::tail_not_saved, shared_.options.name, text, now);
+    back_off(now);
+  } else {
+    copy_failed(text, /*is_final=*/true, now);
+  }
+}
+
+void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
+  shared_.phase = phase::refused;
+  shared_.trouble = text;
+  if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
+}
+
+void follower::copy_failed(std::string text, bool is_final, instant now) {
+  constexpr unsigned attempts_max = 3;
+  if (is_final || ++copy_failures_ >= attempts_max) {
+    stage_ = stage::stopped;
+    copy_outcome_ = fail(errc::unavailable, "{}", text);
+  }
+}
+
+void follower::observe(const self_description& other, instant now) {
+  if (!copy_from_.empty() || !is_serving_master(other)) return;
+  if (!session_) {
+    // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
+    // multicast discovery may not find the master there.
+    if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
+    return;
+  }
+  const history& master_history = session_->master.history;
+  if (other.history.database == master_history.database &&
+      other.history.terms.current().number > master_history.terms.current().number) {
+    const std::string text =
+        fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());
+    end_session(refusal::lower_term, text);
+    lose_master(text, now);
+  }
+}
+
+void follower::announce_endpoints(instant now) {
+  if (!copy_from_.empty()) return;
+  if (stage_ == stage::opening) {
+    search(now);  // the unanswered `open` message has the old endpoints, so start again
+  } else if (session_) {
+    session_->endpoints_changed = true;
+    if (stage_ == stage::following && shared_.current_step_owner == step_owner::none) acknowledge(now);
+  }
+}
+
+std::optional<replica_info> follower::current_master() const {
+  if (!session_ || !copy_from_.empty()) return std::nullopt;
+  return replica_info{session_->master.name, session_->master.endpoints};
+}
+
+}  // namespace muster::replication

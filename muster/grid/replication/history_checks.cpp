@@ -1,0 +1,250 @@
+#include "muster/grid/replication/history_checks.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+
+namespace muster::replication {
+
+namespace {
+
+/// Whether the replica is a master that is starting, accepts changes, or has stepped down after meeting another master.
+bool is_live_master(const self_description& replica) {
+  return replica.role == role::master && replica.phase != phase::start_refused && replica.phase != phase::failed &&
+         replica.phase != phase::copying && replica.phase != phase::read_only;
+}
+
+std::string split_brain_message(const self_description& left, const self_description& right) {
+  return fmt::format(
+      "'{}' has term {} and '{}' has term {}: two replicas were promoted to master independently. Decide which master "
+      "to keep, and stop the other. Restart the one to keep with --force, which begins a term above both, and then the "
+      "other as a slave (its unacknowledged changes are saved to a file)",
+      left.name, left.history.terms.current(), right.name, right.history.terms.current());
+}
+
+std::string running_master_message(const self_description& master) {
+  return fmt::format("'{}' is running as the master of term {}. Stop it first", master.name,
+                     master.history.terms.current());
+}
+
+/// Why `self` must not start as master while `other` runs; empty if it may.
+std::string reason_not_to_start(const self_description& self, const durable_meta& meta, const self_description& other) {
+  if (!self.history.has_database()) {
+    if (!other.history.has_database() && !is_live_master(other)) return {};
+    return fmt::format(
+        "this replica has no database, but {} '{}' has {}. To copy its data, start once with --initdb-from-replica {}. "
+        "To begin an empty database instead, start with --force",
+        to_string(other.role), other.name,
+        other.history.has_database() ? fmt::format("one with {} changes", other.history.last)
+                                     : std::string{"created one"},
+        other.name);
+  }
+  if (other.history.has_database() && other.history.database != self.history.database) {
+    if (!is_live_master(other)) {
+      return {};  // A slave with another database will be refused later. It must not prevent this start.
+    }
+    return fmt::format(
+        "'{}' is a master with the same locator, but of database {}; this replica has database {}. Correct "
+        "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
+        other.name, other.history.database, self.history.database);
+  }
+  if (!other.history.has_database()) return {};
+
+  const term own_term = self.history.terms.current();
+  const term other_term = other.history.terms.current();
+  if (other_term.number > own_term.number) {
+    return fmt::format(
+        "{} '{}' has term {}, but this replica has only term {}: another master has taken over. Start this replica as "
+        "a slave, or with --force to become master in a higher term",
+        to_string(other.role), other.name, other_term, own_term);
+  }
+  if (is_live_master(other)) {
+    if (other_term.number == own_term.number && other_term.id != own_term.id) return split_brain_message(self, other);
+    if (other_term == own_term) return running_master_message(other);
+  }
+  const bool other_has_lower_term = other_term.number < own_term.number;
+  // If `other` has a lower term, this replica or its master has taken over from the master of that term. The takeover
+  // is final once the new term has a change or a slave. Only until then is `previous_terms` set.
+  const bool is_takeover_final = other_has_lower_term && !meta.previous_terms;
+  if (other_has_lower_term && !is_takeover_final && is_serving_master(other)) return running_master_message(other);
+  if (other_has_lower_term && meta.last_role == role::master && meta.abandoned &&
+      other_term.number <= meta.abandoned->term && other.history.last <= meta.abandoned->last) {
+    return {};  // An earlier start with --force has given up the changes of `other`.
+  }
+  const serial fork = fork_point(self.history, other.history);
+  // Callers may have been told that the changes up to `acknowledged` succeeded. Those up to `replicated` were also
+  // stored on a second replica. A final takeover has given up the changes that only `other` ever had.
+  const serial must_keep_up_to = is_takeover_final ? other.history.replicated : other.history.acknowledged;
+  if (must_keep_up_to > fork) {
+    return fmt::format(
+        "{} '{}' holds acknowledged changes up to {}; this replica has them only up to {}. Start '{}' as the master, "
+        "or this one with --force, which discards the missing changes",
+        to_string(other.role), other.name, must_keep_up_to, fork, other.name);
+  }
+  if (!is_takeover_final && fork == self.history.last && other.history.last > fork) {
+    return fmt::format(
+        "{} '{}' holds changes up to {}, some of which may be acknowledged; this replica ends at {}. Start '{}' as the "
+        "master, or this one with --force, which discards the missing changes",
+        to_string(other.role), other.name, other.history.last, fork, other.name);
+  }
+  return {};
+}
+
+/// Whether `other` is a master that `self` has replaced. Such a master steps down as soon as it meets `self`.
+bool is_predecessor(const self_description& other, const self_description& self) {
+  return other.role == role::master && self.history.has_database() && other.history.database == self.history.database &&
+         other.history.terms.current().number < self.history.terms.current().number;
+}
+
+}  // namespace
+
+std::string no_common_version_message(const self_description& left, const self_description& right) {
+  const bool left_is_older = left.versions.max < right.versions.max;
+  return fmt::format(
+      "'{}' supports versions {} to {} of the replication protocol and '{}' versions {} to {}, so they have none in "
+      "common. Upgrade '{}'",
+      left.name, left.versions.min, left.versions.max, right.name, right.versions.min, right.versions.max,
+      left_is_older ? left.name : right.name);
+}
+
+std::string duplicate_name_message(std::string_view name) {
+  return fmt::format(
+      "another replica named '{}' is running. Stop it, or give one of the two another IceGrid.Registry.ReplicaName",
+      name);
+}
+
+follow_verdict check_follow(const self_description& slave, const self_description& master) {
+  follow_verdict out;
+  if (!slave.history.has_database()) return out;
+  if (slave.history.database != master.history.database) {
+    out.refused = refusal::other_database;
+    out.message = fmt::format(
+        "slave '{}' has database {} and master '{}' has database {}: neither is a copy of the other. Correct the "
+        "slave's Ice.Default.Locator, or start it once with --initdb-from-replica {} to replace its data. If master "
+        "'{}' has lost its data, start the master once with --initdb-from-replica {} instead, and with an "
+        "Ice.Default.Locator that names that slave",
+        slave.name, slave.history.database, master.name, master.history.database, master.name, master.name, slave.name);
+    return out;
+  }
+  const term slave_term = slave.history.terms.current();
+  const term master_term = master.history.terms.current();
+  if (master_term.number < slave_term.number) {
+    out.refused = refusal::lower_term;
+    out.message = fmt::format(
+        "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
+        master.name, master_term, slave.name, slave_term, master.name);
+    return out;
+  }
+  if (master_term.number == slave_term.number && master_term.id != slave_term.id) {
+    out.refused = refusal::split_brain;
+    out.message = fmt::format(
+        "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
+        "keep the master's changes, start '{}' once with --initdb-from-replica {} (the changes that it drops are saved "
+        "to a file), or restart '{}' with --force, which begins a term above both. To keep the other changes, start a "
+        "replica that has them with --force",
+        master.name, master_term, slave.name, slave_term, slave.name, master.name, master.name);
+    return out;
+  }
+  out.fork = fork_point(slave.history, master.history);
+  out.has_tail = slave.history.last > out.fork;
+  // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
+  // replica. But it must not drop changes that were replicated.
+  if (slave.history.replicated > out.fork) {
+    out.refused = refusal::lost_acknowledged;
+    out.message = fmt::format(
+        "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
+        "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, start the slave once "
+        "with --initdb-from-replica {}",
+        slave.name, master.name, out.fork, slave.history.replicated, master.name, slave.name, master.name);
+  }
+  return out;
+}
+
+start_verdict check_start(const self_description& self, const durable_meta& meta,
+                          const std::vector<self_description>& others, const options& options) {
+  start_verdict out;
+  if (self.history.has_database()) {
+    out.kind = meta.last_role == role::master ? start_kind::restart : start_kind::promotion;
+  }
+  std::uint64_t highest_term = self.history.terms.current().number;
+  serial highest_serial_of_others{0};
+  // Only the first conflict is reported. Check serving masters first, because a message that names a master helps the
+  // operator more than one that names its slave.
+  std::vector<const self_description*> masters_first;
+  for (const auto& other : others) {
+    masters_first.insert(is_serving_master(other) ? masters_first.begin() : masters_first.end(), &other);
+  }
+  for (const auto* const next_other : masters_first) {
+    const self_description& other = *next_other;
+    const bool is_forced_read_only = options.read_only && options.force;
+    std::string reason = reason_not_to_start(self, meta, other);
+    const bool other_will_step_down = reason.empty() && is_predecessor(other, self);
+    if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
+      // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
+      // In that case `reason` explains the conflict better than the message below. But `reason` may recommend --force,
+      // so it is not used if --force is already set.
+      if (options.force) reason.clear();
+      out.refused = reason.empty() ? fmt::format(
+                                         "'{}' is already running, and --force does not stop it. Stop it first, or "
+                                         "start this one as a slave with an IceGrid.Registry.ReplicaName of its own",
+                                         self.name)
+                                   : std::move(reason);
+      out.conflicting_replica = &other;
+      return out;
+    }
+    if (!self.history.has_database() || other.history.database == self.history.database) {
+      highest_term = std::max(highest_term, other.history.terms.current().number);
+      highest_serial_of_others = std::max(highest_serial_of_others, other.history.last);
+    }
+    if (reason.empty()) continue;
+    if (!options.force) {
+      out.refused = std::move(reason);
+      out.conflicting_replica = &other;
+      return out;
+    }
+    if (!out.overridden) {
+      out.overridden = std::move(reason);
+      out.conflicting_replica = &other;
+    }
+  }
+  if (out.kind == start_kind::fresh) {
+    out.new_term_number = 1;
+  } else if (out.kind == start_kind::promotion || options.force) {
+    out.new_term_number = highest_term + 1;
+    if (options.force) out.abandoned = abandoned_history{.term = highest_term, .last = highest_serial_of_others};
+  }
+  return out;
+}
+
+std::optional<std::string> reason_to_step_down(const self_description& self, const self_description& other) {
+  if (!other.history.has_database() || other.history.database != self.history.database ||
+      other.incarnation == self.incarnation) {
+    return std::nullopt;
+  }
+  const term own_term = self.history.terms.current();
+  const term other_term = other.history.terms.current();
+  // A starting master first asks the other replicas whether it may serve, and then stores its role.
+  const bool is_starting_or_read_only =
+      other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
+  if (other.role == role::master && is_starting_or_read_only) return std::nullopt;
+  if (other_term.number > own_term.number) {
+    return fmt::format(
+        "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "
+        "more changes; restart it as a slave",
+        to_string(other.role), other.name, other_term, own_term);
+  }
+  const bool is_started_master =
+      other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
+  if (is_started_master && other_term.number == own_term.number) {
+    if (other_term.id != own_term.id) return split_brain_message(self, other);
+    return fmt::format(
+        "'{}' is also master of term {}: the same database was started twice. Neither accepts changes now. Stop one, "
+        "and restart the other with --force",
+        other.name, other_term);
+  }
+  return std::nullopt;
+}
+
+}  // namespace muster::replication

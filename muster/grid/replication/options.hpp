@@ -1,0 +1,94 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/messages.hpp"
+
+namespace muster::replication {
+
+/// The operator's settings for one replica, and the limits of the protocol.
+struct options {
+  std::string name;  ///< unique among the replicas; not empty
+  replication::role role{role::master};
+  bytes endpoints;  ///< how others reach this replica, encoded by the registry
+  /// Turns encoded endpoints into text for log messages. A replica's name alone is ambiguous there, because an old
+  /// master and its successor have the same name. If this function is not set, the messages omit the endpoints.
+  std::function<std::string(byte_view endpoints)> format_endpoints;
+  /// --force: a master starts even if other replicas have a higher term or more changes. It begins a term above all
+  /// known terms. A *term* is the numbered period in which one master writes the database.
+  bool force{false};
+  /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
+  std::optional<std::string> initdb_from_replica;
+  /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
+  /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
+  bool read_only{false};
+  /// The master accepts changes only while at least this many slaves are *active* (caught up).
+  std::size_t active_slaves_min{0};
+  version_range versions{supported_versions};
+
+  // Time limits and intervals.
+
+  /// How long a starting master waits for the answers of other replicas.
+  duration startup_check_timeout{std::chrono::seconds{2}};
+  /// How long a slave that searches for a master waits for the answers of other replicas.
+  duration discovery_timeout{std::chrono::seconds{2}};
+  /// After a suitable master has answered, how long the slave waits for one with a higher term.
+  duration discovery_grace{std::chrono::milliseconds{200}};
+  /// How long a slave waits for the answer to `open`, its request for a session with the master.
+  duration open_timeout{std::chrono::seconds{2}};
+  /// The master answers the caller of a change when every active slave has acknowledged the change. It drops a slave
+  /// that takes longer than this.
+  duration acknowledge_timeout{std::chrono::seconds{2}};
+  /// When a slave has almost caught up, the master delays its answers to callers, so that the slave can fetch the last
+  /// changes and become active. If the slave takes longer than this, the master stops waiting for it.
+  duration join_timeout{std::chrono::milliseconds{500}};
+  /// After a slave has exceeded `join_timeout`, this much time passes before the master waits for it in that way again.
+  duration join_retry_delay{std::chrono::seconds{30}};
+  /// How long the master waits for the acknowledgement of one message while a slave catches up.
+  duration catch_up_timeout{std::chrono::seconds{30}};
+  duration heartbeat_interval{std::chrono::milliseconds{500}};
+  /// A slave ends its session if the master is silent for this long.
+  duration master_silence_timeout{std::chrono::seconds{3}};
+  /// After this time an unanswered message is sent again.
+  duration resend_interval{std::chrono::milliseconds{500}};
+  /// The pause between two searches for a master. It doubles, with jitter, from the minimum to the maximum.
+  duration retry_delay_min{std::chrono::milliseconds{100}};
+  duration retry_delay_max{std::chrono::seconds{5}};
+  /// How often a master announces itself to other replicas and looks for other masters.
+  duration announce_interval{std::chrono::seconds{10}};
+  /// A replica records up to which change callers may have been answered (`history::acknowledged`), and up to which
+  /// change another replica has a copy (`history::replicated`). It usually stores these two numbers with the next
+  /// commit. If no commit comes within this delay, it stores them on their own.
+  duration idle_flush_delay{std::chrono::seconds{1}};
+
+  /// The master commits changes in batches. It delays a batch for at most this long while slaves have not acknowledged
+  /// the previous one.
+  duration batch_wait_max{std::chrono::milliseconds{10}};
+  /// After the master has answered a batch, it waits at most this long for the same callers to send their next changes.
+  /// Those changes can then share one batch.
+  duration gather_time_max{std::chrono::milliseconds{5}};
+
+  // Size limits.
+
+  std::size_t batch_changes_max{1024};                     ///< changes in one commit
+  std::size_t message_bytes_max{std::size_t{256} * 1024};  ///< approximate size of a message, and of a snapshot chunk
+  std::size_t snapshot_window_chunks{4};                   ///< unacknowledged chunks in flight to one slave
+  std::size_t proposals_max{8192};  ///< unanswered changes; the master refuses more with `limit_exceeded`
+  std::size_t proposal_bytes_max{std::size_t{32} * 1024 * 1024};  ///< total size of unanswered changes
+  std::size_t log_entries_max{10'000};                            ///< changes kept for slaves that reconnect
+  std::size_t log_bytes_max{std::size_t{4} * 1024 * 1024};
+  /// The log may grow to this size while a slave catches up. Beyond it, the slave must begin its catch-up again.
+  std::size_t log_bytes_hard_max{std::size_t{64} * 1024 * 1024};
+  std::size_t sessions_max{64};
+  std::size_t known_replicas_max{64};
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,126 @@
+#include "muster/grid/replication/proposals.hpp"
+
+#include <utility>
+
+#include "muster/base/invariant.hpp"
+
+namespace muster::replication {
+
+void proposals::add(ticket id, bytes change) {
+  if (change.size() > shared_.options.proposal_bytes_max) {
+    shared_.complete(id, fail(errc::limit_exceeded, "this change has {} bytes; at most {} are allowed", change.size(),
+                              shared_.options.proposal_bytes_max));
+    return;
+  }
+  if (size() >= shared_.options.proposals_max) {
+    shared_.complete(id, fail(errc::limit_exceeded, "{} changes are waiting, which is the limit: try again later",
+                              shared_.options.proposals_max));
+    return;
+  }
+  if (held_bytes_ + change.size() > shared_.options.proposal_bytes_max) {
+    shared_.complete(id,
+                     fail(errc::limit_exceeded,
+                          "{} bytes of changes are waiting, and {} more would exceed the limit of {}: try again later",
+                          held_bytes_, change.size(), shared_.options.proposal_bytes_max));
+    return;
+  }
+  held_bytes_ += change.size();
+  queued_.push_back({.id = id, .change = std::move(change)});
+}
+
+void proposals::answer_after(ticket id, serial after, result<serial> outcome) {
+  waiting_.push_back({.id = id, .after = after, .outcome = std::move(outcome)});
+}
+
+proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t bytes_max) {
+  MUSTER_INVARIANT(staged_.empty(), "one batch is committed at a time");
+  batch out;
+  serial last = shared_.history().last;
+  std::size_t batch_bytes = 0;
+  while (!queued_.empty() && out.entries.size() < changes_max &&
+         (out.entries.empty() || batch_bytes + queued_.front().change.size() <= bytes_max)) {
+    proposal call = std::move(queued_.front());
+    queued_.pop_front();
+    const std::size_t change_bytes = call.change.size();
+    const std::size_t rows_before = out.rows.size();
+    if (call.is_barrier) {
+      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last});
+      continue;
+    }
+    if (auto staged = shared_.machine.stage_proposal(next(last), call.change, out.rows); !staged) {
+      staged_.push_back({call.id, /*after=*/last, fail(std::move(staged).error()), change_bytes});
+      continue;
+    }
+    if (out.rows.size() == rows_before) {  // a change without effect gets no serial
+      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
+      continue;
+    }
+    last = next(last);
+    batch_bytes += call.change.size();
+    staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
+    out.entries.push_back({last, shared_bytes{std::move(call.change)}});
+  }
+  if (out.entries.empty()) batch_succeeded();  // nothing to commit, so nothing can fail
+  return out;
+}
+
+void proposals::batch_succeeded() {
+  for (auto& call : staged_) {
+    waiting_.push_back(std::move(call));
+  }
+  staged_.clear();
+}
+
+void proposals::batch_failed(const error& cause) {
+  for (auto& call : staged_) {
+    // Some calls write nothing: barriers, refused changes, and changes without effect. If such a call came before the
+    // batch's first write, the failure does not affect its answer.
+    if (call.after == shared_.history().last) {
+      waiting_.push_back(std::move(call));
+    } else {
+      finish(call, fail(cause));
+    }
+  }
+  staged_.clear();
+}
+
+void proposals::finish(answer& call, result<serial> outcome) {
+  held_bytes_ -= call.change_bytes;
+  shared_.complete(call.id, std::move(outcome));
+}
+
+std::size_t proposals::release(serial upto) {
+  std::size_t answered_count = 0;
+  for (; !waiting_.empty() && waiting_.front().after <= upto; ++answered_count) {
+    finish(waiting_.front(), std::move(waiting_.front().outcome));
+    waiting_.pop_front();
+  }
+  return answered_count;
+}
+
+void proposals::release_with_error(serial upto, const error& cause) {
+  while (!waiting_.empty() && waiting_.front().after <= upto) {
+    answer& call = waiting_.front();
+    finish(call, call.outcome ? result<serial>{fail(cause)} : std::move(call.outcome));
+    waiting_.pop_front();
+  }
+}
+
+void proposals::fail_all(const error& uncommitted_error, const error& committed_error) {
+  for (auto& call : queued_) {
+    shared_.complete(call.id, fail(uncommitted_error));
+  }
+  queued_.clear();
+  for (auto& call : staged_) {
+    shared_.complete(call.id, fail(committed_error));
+  }
+  staged_.clear();
+  for (auto& call : waiting_) {
+    // If the state machine has refused a change, its caller gets that refusal instead of `committed_error`.
+    shared_.complete(call.id, call.outcome ? result<serial>{fail(committed_error)} : std::move(call.outcome));
+  }
+  waiting_.clear();
+  held_bytes_ = 0;
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,120 @@
+#pragma once
+
+// A replica does no I/O itself, but returns *effects*, such as messages to send. The *driver* is the code that gets the
+// effects from `replica::poll_ready` and carries them out.
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/base/strong.hpp"
+#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/position.hpp"
+#include "muster/grid/replication/store.hpp"
+
+namespace muster::replication {
+
+/// The number that the caller gives to `replica::handle_proposal` or `replica::handle_barrier`. The `completion`
+/// carries the same number.
+using ticket = strong<struct ticket_tag, std::uint64_t>;
+
+/// A message to send. `version` is the protocol version in which to encode it.
+struct outgoing {
+  peer_id to;
+  std::uint8_t version{0};
+  message content;
+};
+
+/// The answer to a proposed change, or to a barrier (a request to wait for all earlier proposals).
+struct completion {
+  ticket id;
+  /// The serial (sequence number) of the change; for a barrier, that of the last change before it. Errors:
+  /// - the error of `state_machine::stage_proposal`: nothing has changed;
+  /// - `not_master`, `unavailable` (too few active slaves), `limit_exceeded`, `storage_full`: nothing has changed;
+  /// - `outcome_unknown`: this master has committed the change, but has stepped down since, or too few slaves have it;
+  /// - `io_error`: the storage failed, and the change may or may not be stored. The process ends.
+  result<serial> outcome;
+};
+
+/// Asks the driver to send `question` to every replica that it can reach: those that it finds through Ice's default
+/// locator or by multicast discovery, and those in `known_replicas`, which this replica has met before.
+struct discover {
+  describe question;
+  std::vector<replica_info> known_replicas;
+};
+
+/// Asks the driver to save a *diverged tail*: this replica's last changes, which it must drop because the master lacks
+/// them. The driver writes them durably to a new file beside the database.
+struct save_tail {
+  std::string suggested_name;  ///< a file name of letters, digits, '-' and '.'
+  bytes content;               ///< encoded as in diverged_tail.hpp
+};
+
+enum class event_kind : std::uint8_t {
+  // On a starting replica and on a master:
+  master_serving,      ///< this replica serves as master
+  term_begun,          ///< a new term begins, after a promotion, with a new database or because of --force
+  startup_unanswered,  ///< a known replica did not answer the starting master's `describe`
+  start_forced,        ///< the master starts only because of --force; `event::message` says what was overridden
+  start_refused,       ///< the process must end; the message says why and what to do
+  stepped_down,        ///< this master accepts no more changes
+  other_master_seen,   ///< this master has met a master of another database, or is read-only and has met any master
+  slave_opened,        ///< a slave has a session; the message says how it catches up
+  slave_active,        ///< a slave has caught up; the master waits for its acknowledgements
+  slave_dropped,       ///< the session of a slave has ended; `reason` is set unless its connection broke
+  snapshot_sent,       ///< another replica has received a whole snapshot; the message gives its serial
+  slave_refused,       ///< this replica has refused a slave's request for a session
+  // On a slave:
+  no_master,           ///< no master answers; the slave serves its own copy, if it has one
+  master_found,        ///< the slave has a session with a master
+  slave_caught_up,     ///< the slave is active
+  master_lost,         ///< the session with the master has ended
+  refused_by_master,   ///< the master refused the slave, which continues to serve its copy
+  refused_master,      ///< the slave refused a master: another database, a lower term, or a split brain
+  snapshot_installed,  ///< the slave serves a new copy; `event::serial` is the snapshot's last change
+  apply_failed,        ///< the slave cannot apply a change or a snapshot, and starts to catch up again
+  tail_saved,          ///< a diverged tail was saved; the message names the file
+  tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
+  // On both:
+  storage_refused,  ///< a commit failed and changed nothing
+  storage_failed,   ///< the process must end
+};
+
+[[nodiscard]] std::string_view to_string(event_kind value) noexcept;
+
+/// An event for the operator's log. A replica reports only what an operator must act on or may need to trace later.
+struct event {
+  event_kind kind{};
+  std::string replica;         ///< the replica that the event is about; may be empty
+  replication::serial serial;  ///< this replica's last change at that moment
+  std::string message;         ///< understandable without the other fields
+  std::optional<refusal> reason{};
+};
+
+/// The effects that the driver must perform, preferably in the order of the members. Any order is safe, because effects
+/// that must follow a commit appear only after `handle_committed`. If the driver sends `messages` before it commits
+/// `persist`, the slaves store one batch of changes while the master commits the next.
+struct ready {
+  std::vector<outgoing> messages;
+  std::vector<completion> completions;
+  std::vector<event> events;
+  /// The replicas that serve now, if the list has changed. The registry passes their endpoints on to clients.
+  std::shared_ptr<const replica_set> replicas;
+  /// Call `handle_discovery_complete` once each replica has answered or is unreachable. Otherwise this replica
+  /// waits for more answers until a timeout.
+  std::optional<discover> discovery;
+  /// Write this file, and pass the outcome to `handle_tail_saved`. The next `tail` comes only after that.
+  std::optional<save_tail> tail;
+  /// Commit this to the store, and pass the outcome to `handle_committed`. The next `persist` comes only after that.
+  std::optional<commit> persist;
+
+  [[nodiscard]] bool empty() const noexcept {
+    return messages.empty() && completions.empty() && events.empty() && !replicas && !discovery && !tail && !persist;
+  }
+};
+
+}  // namespace muster::replication

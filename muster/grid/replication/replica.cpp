@@ -1,0 +1,459 @@
+#include "muster/grid/replication/replica.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <variant>
+
+#include <fmt/format.h>
+
+#include "muster/grid/replication/follower.hpp"
+#include "muster/grid/replication/leader.hpp"
+#include "muster/grid/replication/log_shipper.hpp"
+#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/starter.hpp"
+
+namespace muster::replication {
+
+namespace {
+
+result<void> check_options(const options& options) {
+  if (options.name.empty()) {
+    return fail(errc::invalid_argument, "a replica needs a name: IceGrid.Registry.ReplicaName is empty");
+  }
+  // Version 0 is reserved for handshake messages.
+  if (options.versions.min == handshake_version || options.versions.min > options.versions.max) {
+    return fail(errc::invalid_argument, "the protocol versions {} to {} are invalid: use a range within 1 to 255",
+                options.versions.min, options.versions.max);
+  }
+  if (options.batch_changes_max == 0 || options.message_bytes_max == 0 || options.snapshot_window_chunks == 0 ||
+      options.sessions_max == 0) {
+    return fail(errc::invalid_argument,
+                "a limit of the replication protocol is 0, so nothing could be sent: use 1 or more");
+  }
+  if (options.initdb_from_replica && options.initdb_from_replica->empty()) {
+    return fail(errc::invalid_argument, "--initdb-from-replica needs the name of a replica");
+  }
+  return {};
+}
+
+}  // namespace
+
+/// Routes each input to the parts of a replica. `starter_` runs first, and then either `leader_` (on a master) or
+/// `follower_` (on a slave). `shipper_` sends changes and snapshots to other replicas.
+class replica::state {
+ public:
+  state(options options, durable_meta meta, change_log log, state_machine& machine, prng& random)
+      : shared_{std::move(options), std::move(meta), std::move(log), machine, random},
+        shipper_{shared_},
+        starter_{shared_} {}
+
+  void start(instant now) {
+    if (shared_.options.initdb_from_replica) {
+      copier_.emplace(shared_, *shared_.options.initdb_from_replica);
+      copier_->start(now);
+    } else {
+      starter_.start(now);
+    }
+    proceed(now);
+  }
+
+  // --- inputs ---
+
+  void handle_proposal(ticket id, bytes change, instant now) {
+    detect_pause(now);
+    if (auto refusal = reason_to_refuse_changes()) {
+      shared_.complete(id, fail(*std::move(refusal)));
+      return;
+    }
+    leader_->handle_proposal(id, std::move(change));
+  }
+
+  void handle_barrier(ticket id, instant now) {
+    detect_pause(now);
+    if (auto refusal = reason_to_refuse_changes()) {
+      shared_.complete(id, fail(*std::move(refusal)));
+      return;
+    }
+    leader_->handle_barrier(id, now);
+  }
+
+  void handle_message(peer_id from, message received, instant now) {
+    if (is_halted()) return;
+    detect_pause(now);
+    std::visit([&](auto&& content) { dispatch(from, std::forward<decltype(content)>(content), now); },
+               std::move(received));
+    proceed(now);
+  }
+
+  void handle_peer_gone(peer_id peer, instant now) {
+    detect_pause(now);
+    shipper_.handle_peer_gone(peer, now);
+    if (copier_) copier_->handle_peer_gone(peer, now);
+    if (follower_) follower_->handle_peer_gone(peer, now);
+    proceed(now);
+  }
+
+  /// Ends the current *step*, which is one commit to the store.
+  void handle_committed(const result<void>& outcome, instant now) {
+    MUSTER_INVARIANT(shared_.current_step_owner != step_owner::none, "each outcome belongs to a step");
+    detect_pause(now);
+    const step_owner owner = std::exchange(shared_.current_step_owner, step_owner::none);
+    if (outcome) {
+      shared_.journal.succeed();
+    } else {
+      shared_.journal.fail(now);
+    }
+    if (!outcome && (owner == step_owner::leader || owner == step_owner::follower)) {
+      shared_.storage_trouble =
+          fmt::format("'{}' cannot store new changes: {}", shared_.options.name, outcome.error().message);
+    }
+    switch (owner) {
+      case step_owner::none:
+      case step_owner::flush: break;
+      case step_owner::starter: starter_.handle_committed(outcome); break;
+      case step_owner::leader: leader_->handle_committed(outcome, now); break;
+      case step_owner::follower: (copier_ ? *copier_ : *follower_).handle_committed(outcome, now); break;
+    }
+    if (!outcome && outcome.error().code == errc::io_error) storage_failed(outcome.error(), now);
+    proceed(now);
+  }
+
+  void handle_tail_saved(const result<std::string>& outcome, instant now) {
+    if (copier_) {
+      copier_->handle_tail_saved(outcome, now);
+    } else if (follower_) {
+      follower_->handle_tail_saved(outcome, now);
+    }
+    proceed(now);
+  }
+
+  void handle_discovery_complete(std::uint64_t round, instant now) {
+    detect_pause(now);
+    starter_.handle_discovery_complete(round);
+    if (leader_) leader_->handle_discovery_complete(round);
+    if (copier_) copier_->handle_discovery_complete(round, now);
+    if (follower_) follower_->handle_discovery_complete(round, now);
+    tick(now);
+  }
+
+  void handle_endpoints(bytes new_endpoints, instant now) {
+    if (shared_.options.endpoints == new_endpoints) return;
+    shared_.options.endpoints = std::move(new_endpoints);
+    if (leader_) shipper_.refresh_replica_set(now);
+    if (follower_) follower_->announce_endpoints(now);
+    proceed(now);
+  }
+
+  void tick(instant now) {
+    if (is_halted()) return;
+    detect_pause(now);
+    starter_.handle_tick(now);
+    if (copier_) copier_->handle_tick(now);
+    if (follower_) follower_->handle_tick(now);
+    if (leader_) leader_->handle_tick(now);
+    shipper_.handle_tick(now);
+    proceed(now);
+  }
+
+  void stop(instant now) {
+    if (is_halted()) return;
+    halt(refusal::session_unwanted,
+         {errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)}, now);
+    // Store the metadata that is only in memory so far, such as `history::acknowledged`.
+    if (shared_.current_step_owner == step_owner::none && shared_.journal.flush_due() != instant_never && !copier_) {
+      shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
+    }
+    is_stopped_ = true;
+  }
+
+  // --- effects ---
+
+  ready poll(instant now) {
+    if (now >= next_deadline()) tick(now);
+    return std::exchange(shared_.effects, {});
+  }
+
+  [[nodiscard]] instant next_deadline() const {
+    if (is_halted()) return instant_never;
+    instant out = std::min(starter_.next_deadline(), shipper_.next_deadline());
+    if (copier_) out = std::min(out, copier_->next_deadline());
+    if (follower_) out = std::min(out, follower_->next_deadline());
+    if (leader_) out = std::min(out, leader_->next_deadline());
+    if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
+    return has_started() ? std::min(out, shared_.journal.flush_due()) : out;
+  }
+
+  // --- state ---
+
+  [[nodiscard]] const shared_state& shared() const noexcept { return shared_; }
+
+  [[nodiscard]] std::optional<replica_info> current_master() const {
+    return follower_ ? follower_->current_master() : std::nullopt;
+  }
+
+  [[nodiscard]] std::optional<peer_id> master_peer() const {
+    return follower_ ? follower_->master_peer() : std::nullopt;
+  }
+
+  [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
+
+  [[nodiscard]] bool has_queued_proposals() const noexcept { return leader_ && leader_->has_queued_proposals(); }
+
+  [[nodiscard]] replication::status status() const {
+    replication::status out;
+    out.role = shared_.options.role;
+    out.phase = shared_.phase;
+    out.history = shared_.history();
+    out.log_first = shared_.journal.log().first();
+    out.log_entries = shared_.journal.log().size();
+    out.log_bytes = shared_.journal.log().held_bytes();
+    out.waiting_proposals = leader_ ? leader_->unanswered_count() : 0;
+    out.slaves = shipper_.slaves();
+    if (auto master = current_master()) {
+      out.master_name = std::move(master->name);
+    } else if (shared_.is_master_now()) {
+      out.master_name = shared_.options.name;
+    }
+    out.trouble = trouble();
+    return out;
+  }
+
+  [[nodiscard]] const std::string& trouble() const noexcept {
+    return shared_.trouble.empty() ? shared_.storage_trouble : shared_.trouble;
+  }
+
+ private:
+  /// A master that knows other replicas asks for a tick at least twice per `master_silence_timeout` (see
+  /// `next_deadline`). So if that whole timeout passes without any input, this thread was paused, blocked or starved.
+  /// Another master may have taken over meanwhile.
+  void detect_pause(instant now) {
+    const bool was_paused = now - last_input_time_ > shared_.options.master_silence_timeout;
+    if (was_paused && is_replaceable_master()) leader_->verify_still_master(now);
+    last_input_time_ = now;
+  }
+
+  /// This master knows other replicas, one of which could be promoted.
+  [[nodiscard]] bool is_replaceable_master() const noexcept {
+    return leader_ && !shared_.journal.meta().known_replicas.empty();
+  }
+
+  [[nodiscard]] bool is_halted() const noexcept {
+    return is_stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
+  }
+  /// `starter_` has finished, and `leader_` or `follower_` has taken over.
+  [[nodiscard]] bool has_started() const noexcept { return leader_.has_value() || follower_.has_value(); }
+
+  /// Why this replica accepts no proposals; nothing on a serving master.
+  [[nodiscard]] std::optional<error> reason_to_refuse_changes() const {
+    if (is_stopped_) {
+      return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
+    }
+    if (shared_.is_master_now()) return std::nullopt;
+    if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
+    if (shared_.options.role == role::slave) {
+      // The error begins with the same words as in IceGrid's own registry, because users search for those words.
+      const auto master = current_master();
+      const std::string last_master = follower_ ? follower_->last_master() : std::string{};
+      return error{
+          errc::not_master,
+          fmt::format("this operation is not allowed on a slave or read-only master registry: '{}' is a slave, and {}",
+                      shared_.options.name,
+                      master                ? fmt::format("its master is '{}'", master->name)
+                      : last_master.empty() ? std::string{"it has not reached a master since it started"}
+                                            : fmt::format("its last master, '{}', does not answer now", last_master))};
+    }
+    if (shared_.phase == phase::stepped_down) return error{errc::not_master, shared_.trouble};
+    return error{errc::unavailable, fmt::format("master '{}' is starting: try again later", shared_.options.name)};
+  }
+
+  void dispatch(peer_id from, const describe& received, instant now) {
+    shared_.send(from, description{.round = received.round, .from = shared_.describe_self()});
+    observe(received.from, now);
+  }
+
+  void dispatch(peer_id from, const description& received, instant now) {
+    starter_.handle_description(from, received, now);
+    if (copier_) copier_->handle_description(from, received, now);
+    if (follower_) follower_->handle_description(from, received, now);
+    observe(received.from, now);
+  }
+
+  void dispatch(peer_id from, const open& received, instant now) {
+    observe(received.from, now);
+    shipper_.handle_open(from, received, now);
+    advance_leader(now);
+  }
+
+  void dispatch(peer_id from, const refused& received, instant now) {
+    observe(received.from, now);
+    if (follower* receiver = current_follower()) receiver->handle_refused(from, received, now);
+  }
+
+  void dispatch(peer_id from, const opened& received, instant now) {
+    if (follower* receiver = current_follower()) receiver->handle_opened(from, received, now);
+  }
+
+  void dispatch(peer_id from, append received, instant now) {
+    if (follower* receiver = current_follower()) receiver->handle_append(from, std::move(received), now);
+  }
+
+  void dispatch(peer_id from, snapshot_chunk received, instant now) {
+    if (follower* receiver = current_follower()) receiver->handle_snapshot_chunk(from, std::move(received), now);
+  }
+
+  void dispatch(peer_id from, const appended& received, instant now) {
+    shipper_.handle_appended(from, received, now);
+    advance_leader(now);
+  }
+
+  void dispatch(peer_id from, const snapshot_received& received, instant now) {
+    shipper_.handle_snapshot_received(from, received, now);
+    advance_leader(now);
+  }
+
+  void dispatch(peer_id from, const closed& received, instant now) {
+    if (follower* receiver = current_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
+      receiver->handle_closed(from, received, now);
+    }
+    advance_leader(now);
+  }
+
+  [[nodiscard]] follower* current_follower() noexcept {
+    return copier_ ? &*copier_ : (follower_ ? &*follower_ : nullptr);
+  }
+
+  void advance_leader(instant now) {
+    if (leader_) leader_->advance(now);
+  }
+
+  /// Lets the leader or follower react to what a replica says about itself, e.g. that it is master in a higher term.
+  void observe(const self_description& other, instant now) {
+    if (other.incarnation == shared_.incarnation) return;  // the message came from this process itself
+    if (leader_) leader_->observe(other, now);
+    if (follower_) follower_->observe(other, now);
+  }
+
+  /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
+  void proceed(instant now) {
+    if (is_halted()) return;
+    if (copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none) {
+      const result<void> outcome = *copier_->copy_outcome();
+      copier_.reset();
+      if (!outcome) {
+        starter_.refuse(outcome.error().message);
+        return;
+      }
+      starter_.start(now);
+    }
+    starter_.begin_steps();
+    if (starter_.done() && !has_started()) {
+      if (shared_.options.role == role::master) {
+        leader_.emplace(shared_, shipper_);
+        leader_->start(now);
+      } else {
+        follower_.emplace(shared_);
+        follower_->start(now);
+      }
+    }
+    if (copier_) copier_->begin_steps(now);
+    if (follower_) follower_->begin_steps(now);
+    if (leader_) advance_leader(now);
+    if (has_started() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
+      shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
+    }
+  }
+
+  void halt(refusal reason, const error& cause, instant now) {
+    if (leader_) {
+      leader_->stop(shared_.phase, reason, cause, now);
+    } else {
+      shipper_.close_all(reason, cause.message);
+    }
+    if (follower* receiver = current_follower()) receiver->stop();
+  }
+
+  void storage_failed(const error& cause, instant now) {
+    shared_.trouble = fmt::format("the storage of '{}' failed and its state is unknown, so the process ends: {}",
+                                  shared_.options.name, cause.message);
+    halt(refusal::storage, {errc::unavailable, shared_.trouble}, now);
+    shared_.phase = phase::failed;
+    shared_.report(event_kind::storage_failed, shared_.options.name, shared_.trouble);
+  }
+
+  shared_state shared_;
+  log_shipper shipper_;
+  starter starter_;
+  std::optional<follower> copier_;  ///< exists only while --initdb-from-replica copies a database, before the start
+  std::optional<leader> leader_;
+  std::optional<follower> follower_;
+  instant last_input_time_{};
+  bool is_stopped_{false};
+
+ public:
+  void begin_batch(instant now) {
+    if (leader_ && !is_halted()) leader_->begin_batch(now);
+  }
+};
+
+result<std::unique_ptr<replica>> replica::make(options options, stored_state stored, state_machine& machine,
+                                               prng& random, instant now) {
+  if (auto valid = check_options(options); !valid) return fail(valid.error());
+  durable_meta meta;
+  if (stored.meta) {
+    auto decoded = decode_meta(*stored.meta);
+    if (!decoded) return fail(decoded.error());
+    meta = *std::move(decoded);
+  }
+  auto log = change_log::from_entries(std::move(stored.log), meta.history.last);
+  if (!log) return fail(log.error());
+  auto inner = std::make_unique<state>(std::move(options), std::move(meta), *std::move(log), machine, random);
+  inner->start(now);
+  return std::unique_ptr<replica>{new replica{std::move(inner)}};
+}
+
+replica::replica(std::unique_ptr<state> inner) noexcept : state_{std::move(inner)} {}
+replica::~replica() = default;
+
+void replica::handle_proposal(ticket id, bytes change, instant now) {
+  state_->handle_proposal(id, std::move(change), now);
+}
+void replica::handle_barrier(ticket id, instant now) { state_->handle_barrier(id, now); }
+void replica::handle_message(peer_id from, message received, instant now) {
+  state_->handle_message(from, std::move(received), now);
+}
+void replica::handle_peer_gone(peer_id peer, instant now) { state_->handle_peer_gone(peer, now); }
+void replica::handle_committed(const result<void>& outcome, instant now) { state_->handle_committed(outcome, now); }
+void replica::handle_tail_saved(const result<std::string>& outcome, instant now) {
+  state_->handle_tail_saved(outcome, now);
+}
+void replica::handle_discovery_complete(std::uint64_t round, instant now) {
+  state_->handle_discovery_complete(round, now);
+}
+void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
+void replica::handle_tick(instant now) { state_->tick(now); }
+void replica::handle_stop(instant now) { state_->stop(now); }
+
+ready replica::poll_ready(instant now) {
+  // A batch begins only here, so that all proposals since the previous call can share one commit.
+  state_->begin_batch(now);
+  return state_->poll(now);
+}
+
+instant replica::next_deadline() const { return state_->next_deadline(); }
+role replica::own_role() const noexcept { return state_->shared().options.role; }
+phase replica::current_phase() const noexcept { return state_->shared().phase; }
+const history& replica::history() const noexcept { return state_->shared().history(); }
+bool replica::has_database() const noexcept { return history().has_database(); }
+bool replica::accepts_changes() const noexcept { return current_phase() == phase::serving; }
+bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
+std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
+const std::vector<replica_info>& replica::known_replicas() const noexcept {
+  return state_->shared().journal.meta().known_replicas;
+}
+std::optional<peer_id> replica::master_peer() const { return state_->master_peer(); }
+bool replica::is_active_slave(peer_id peer) const { return state_->shipper().is_active(peer); }
+std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->shipper().peer_of(name); }
+status replica::status() const { return state_->status(); }
+const std::string& replica::trouble() const noexcept { return state_->trouble(); }
+
+}  // namespace muster::replication

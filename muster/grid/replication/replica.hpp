@@ -1,0 +1,126 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/ready.hpp"
+#include "muster/grid/replication/state_machine.hpp"
+#include "muster/grid/replication/status.hpp"
+#include "muster/grid/replication/store.hpp"
+
+namespace muster::replication {
+
+/// The metadata and the log that `store::load` has read. The store's rows go to the state machine instead.
+struct stored_state {
+  std::optional<bytes> meta;
+  std::vector<log_entry> log;
+};
+
+/// The replication core of one replica process: a sans-IO object that only one thread uses.
+///
+/// It decides whether a starting master creates a database, resumes its own, or is a promoted slave. As a master it
+/// orders the changes and decides when a caller may be answered; as a slave it follows the master. It owns no socket,
+/// file, clock or thread: inputs come through `handle_*`, and `poll_ready` returns the effects as data. The code that
+/// owns the replica runs this loop after any number of inputs:
+///
+///     for (auto effects = replica.poll_ready(now()); !effects.empty(); effects = replica.poll_ready(now())) {
+///       send(effects.messages); answer(effects.completions); log(effects.events); ...
+///       if (effects.persist) replica.handle_committed(store.commit(std::move(*effects.persist)), now());
+///     }
+///     wake_at(replica.next_deadline());   // then handle_tick
+///
+/// The proposals between two calls of `poll_ready` share a commit (group commit). An idle master commits at once.
+///
+/// These rules always hold:
+/// - The master persists each change, then publishes it (shows it to local readers), then sends it to the slaves, then
+///   answers the caller. A slave acknowledges only durable changes.
+/// - When a caller is told that its change succeeded, the change is durable here and published on every *active*
+///   (caught-up) slave. The master waits for a slave only up to a time limit.
+/// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
+///   a change. Within a term, no serial is used twice.
+/// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
+///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
+///   replica has saved them to a file. Third, the operator asked for `initdb_from_replica`.
+class replica {
+ public:
+  /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
+  /// replica. Errors: `corrupt` or `incompatible` if `stored` cannot be read, `invalid_argument` for invalid options.
+  [[nodiscard]] static result<std::unique_ptr<replica>> make(options options, stored_state stored,
+                                                             state_machine& machine, prng& random, instant now);
+  ~replica();
+  replica(const replica&) = delete;
+  replica& operator=(const replica&) = delete;
+
+  /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
+  /// calls.
+  void handle_proposal(ticket id, bytes change, instant now);
+  /// A *barrier* changes nothing, and completes once every earlier proposal is refused or held by every active slave.
+  /// Wait for one before you answer a client from the published state alone, e.g. with "it exists already". Otherwise
+  /// the answer could depend on a change that only the master has. That change is lost if a slave becomes master.
+  void handle_barrier(ticket id, instant now);
+
+  void handle_message(peer_id from, message received, instant now);
+  /// The connection is gone; no message in either direction will arrive any more.
+  void handle_peer_gone(peer_id peer, instant now);
+  /// The outcome of the last `ready::persist`.
+  void handle_committed(const result<void>& outcome, instant now);
+  /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
+  /// A *tail* is this replica's last changes, which it must drop because the master lacks them.
+  void handle_tail_saved(const result<std::string>& outcome, instant now);
+  /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
+  void handle_discovery_complete(std::uint64_t round, instant now);
+  /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
+  void handle_endpoints(bytes endpoints, instant now);
+  void handle_tick(instant now);
+  /// The process ends cleanly. The replica closes its sessions, so that no other replica has to wait for a timeout.
+  /// An unanswered proposal fails with `outcome_unknown` if its commit has begun, and otherwise with `unavailable`.
+  /// After this call, new proposals fail with `unavailable`, and messages and ticks are ignored.
+  void handle_stop(instant now);
+
+  [[nodiscard]] ready poll_ready(instant now);
+  /// When to call `handle_tick` next; `instant_never` if no timer runs.
+  [[nodiscard]] instant next_deadline() const;
+
+  [[nodiscard]] role own_role() const noexcept;
+  [[nodiscard]] phase current_phase() const noexcept;
+  /// The terms and the last serial of the durable and published state.
+  [[nodiscard]] const replication::history& history() const noexcept;
+  /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
+  [[nodiscard]] bool has_database() const noexcept;
+  /// This replica is a master and accepts changes.
+  [[nodiscard]] bool accepts_changes() const noexcept;
+  /// Whether there are queued proposals, whose effects the published state does not show yet.
+  [[nodiscard]] bool has_queued_proposals() const noexcept;
+  /// The master that this slave has a session with; nothing on a master, or without a session.
+  [[nodiscard]] std::optional<replica_info> current_master() const;
+  /// The other replicas of this database that this replica has met, even before a restart. If this replica was renamed,
+  /// the list may contain its old name.
+  [[nodiscard]] const std::vector<replica_info>& known_replicas() const noexcept;
+  /// This slave's connection to its master; nothing on a master, or without a session.
+  [[nodiscard]] std::optional<peer_id> master_peer() const;
+  /// On a master: whether this peer is an active slave. Servers register their adapters and processes with any
+  /// replica, but only an active slave may forward such a registration to the master.
+  [[nodiscard]] bool is_active_slave(peer_id peer) const;
+  /// On a master: the connection to the active slave with this name.
+  [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
+  [[nodiscard]] replication::status status() const;
+  /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.
+  [[nodiscard]] const std::string& trouble() const noexcept;
+
+ private:
+  class state;
+  explicit replica(std::unique_ptr<state> inner) noexcept;
+
+  std::unique_ptr<state> state_;
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,108 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/invariant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/replication/journal.hpp"
+#include "muster/grid/replication/message_codec.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/ready.hpp"
+#include "muster/grid/replication/state_machine.hpp"
+
+namespace muster::replication {
+
+/// A *step* is one commit to the store. Its owner is the part of the replica that began it and receives its outcome.
+/// A `flush` stores only metadata, and no part waits for its outcome.
+enum class step_owner : std::uint8_t { none, flush, starter, leader, follower };
+
+/// The state that all parts of one replica share: the options, the journal, the phase, and the `effects` (messages,
+/// commits, etc.) that the caller of `replica::poll_ready` must carry out. For use inside this folder only.
+struct shared_state {
+  shared_state(replication::options settings, durable_meta meta, change_log log, state_machine& replicated_machine,
+               prng& entropy)
+      : options{std::move(settings)},
+        machine{replicated_machine},
+        random{entropy},
+        incarnation{uuid::random(entropy)},
+        journal{std::move(meta), std::move(log), options} {}
+  shared_state(const shared_state&) = delete;
+  shared_state& operator=(const shared_state&) = delete;
+
+  replication::options options;
+  state_machine& machine;
+  prng& random;
+  uuid incarnation;  ///< a random id of this process
+  replication::journal journal;
+  replication::phase phase{replication::phase::asking};
+  /// Why an operator must act; empty while all is well.
+  std::string trouble;
+  /// Set while the store refuses changes. The replica still serves the data that it has.
+  std::string storage_trouble;
+  replication::replica_set replica_set;
+  ready effects;
+  step_owner current_step_owner{step_owner::none};
+  std::uint64_t last_discovery_round{0};
+
+  [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
+  /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
+  [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
+
+  [[nodiscard]] self_description describe_self() const {
+    return {.versions = options.versions,
+            .name = options.name,
+            .incarnation = incarnation,
+            .role = options.role,
+            .phase = phase,
+            .history = history(),
+            .endpoints = options.endpoints};
+  }
+
+  /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".
+  [[nodiscard]] std::string location_suffix(const self_description& other) const {
+    const std::string location = options.format_endpoints ? options.format_endpoints(other.endpoints) : std::string{};
+    return location.empty() ? location : fmt::format(" ('{}' is at {})", other.name, location);
+  }
+
+  void send(peer_id to, message content, std::uint8_t version = handshake_version) {
+    effects.messages.push_back({to, version, std::move(content)});
+  }
+
+  void complete(ticket id, result<serial> outcome) { effects.completions.push_back({id, std::move(outcome)}); }
+
+  void report(event_kind kind, std::string replica_name, std::string text,
+              std::optional<refusal> reason = std::nullopt) {
+    effects.events.push_back({kind, std::move(replica_name), history().last, std::move(text), reason});
+  }
+
+  void begin_step(step_owner owner, commit step) {
+    MUSTER_INVARIANT(current_step_owner == step_owner::none && !effects.persist, "the store gets one step at a time");
+    current_step_owner = owner;
+    effects.persist = std::move(step);
+  }
+
+  /// Sets the list of serving replicas. If the list has changed, it is also put into `effects`.
+  /// `master_first` tells whether the first replica in `serving` is the master.
+  void set_replicas(bool master_first, std::vector<replica_info> serving) {
+    if (replica_set.version == 0 || master_first != replica_set.master_first || serving != replica_set.replicas) {
+      replica_set = {.version = replica_set.version + 1, .master_first = master_first, .replicas = std::move(serving)};
+      effects.replicas = std::make_shared<const replication::replica_set>(replica_set);
+    }
+  }
+
+  /// A random time between 0.5 and 1.5 times `mean`, so that replicas do not act in lockstep.
+  [[nodiscard]] duration jittered(duration mean) {
+    const auto span = static_cast<std::uint64_t>(mean.count());
+    return duration{static_cast<duration::rep>(span / 2 + random.below(span + 1))};
+  }
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,148 @@
+#include "muster/grid/replication/starter.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+namespace muster::replication {
+
+void starter::start(instant now) {
+  new_meta_ = shared_.journal.meta();
+  if (shared_.options.role == role::master) {
+    shared_.phase = phase::asking;
+    stage_ = stage::asking;
+    discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
+    return;
+  }
+  shared_.phase = phase::storing_role;
+  // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
+  // yet stores no role.
+  if (new_meta_.history.has_database()) {
+    if (new_meta_.last_role == role::master && new_meta_.previous_terms) {
+      // This replica began a term as master. `previous_terms` is kept only while a new term has had no change and no
+      // slave. Remove this unused term. Otherwise the master of the earlier term would see a higher term and step down.
+      new_meta_.history.terms = *std::move(new_meta_.previous_terms);
+    }
+    new_meta_.previous_terms.reset();
+    new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
+    new_meta_.last_role = role::slave;
+  }
+  stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
+}
+
+void starter::handle_description(peer_id from, const description& received, instant now) {
+  discovery_.handle_description(from, received, now);
+}
+
+void starter::handle_discovery_complete(std::uint64_t round) noexcept { discovery_.handle_complete(round); }
+
+void starter::handle_tick(instant now) {
+  if (stage_ == stage::asking && discovery_.is_over(now)) {
+    discovery_.cancel();
+    decide_start_as_master();
+  }
+}
+
+instant starter::next_deadline() const noexcept {
+  return stage_ == stage::asking ? discovery_.deadline() : instant_never;
+}
+
+void starter::decide_start_as_master() {
+  const auto others = discovery_.descriptions();
+  std::vector<std::string> silent_names;
+  // Report the known replicas that have not answered. A restarting master skips the entry with its own name. A newly
+  // promoted slave does not: it may have taken the old master's name, and then the entry stands for the old master.
+  const bool was_master = shared_.journal.meta().last_role == role::master;
+  for (const auto& replica : shared_.journal.meta().known_replicas) {
+    if ((replica.name != shared_.options.name || !was_master) &&
+        std::ranges::find(others, replica.name, &self_description::name) == others.end()) {
+      silent_names.push_back(fmt::format("'{}'", replica.name));
+    }
+  }
+  if (!silent_names.empty()) {
+    shared_.report(event_kind::startup_unanswered, shared_.options.name,
+                   fmt::format("these known replicas do not answer, and one of them may have newer data: {}",
+                               fmt::join(silent_names, ", ")));
+  }
+
+  const self_description self = shared_.describe_self();
+  const start_verdict verdict = check_start(self, shared_.journal.meta(), others, shared_.options);
+  if (verdict.refused) {
+    refuse(
+        *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica) +
+        (shared_.options.read_only
+             ? ". To look at this replica's data anyway, start it with --readonly and --force, which discards no data"
+             : ""));
+    return;
+  }
+  if (verdict.overridden) {
+    shared_.report(event_kind::start_forced, shared_.options.name,
+                   fmt::format("--force overrides this objection to the start: {}",
+                               *verdict.overridden + shared_.location_suffix(*verdict.conflicting_replica)));
+  }
+  if (shared_.options.read_only && verdict.kind != start_kind::fresh) {
+    // A read-only start does not change the role of the database. If a new term is needed, the next start without
+    // --readonly begins it. `storing_role` is the last phase of every start, even if there is nothing to store.
+    shared_.phase = phase::storing_role;
+    stage_ = stage::done;
+    return;
+  }
+  if (verdict.kind == start_kind::fresh) {
+    new_meta_.history = {};
+    new_meta_.history.database = uuid::random(shared_.random);
+  }
+  if (verdict.new_term_number) {
+    if (!new_meta_.previous_terms && verdict.kind != start_kind::fresh) {
+      new_meta_.previous_terms = new_meta_.history.terms;
+    }
+    const term new_term{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
+    new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
+    new_meta_.abandoned = verdict.abandoned;
+    const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
+                        : verdict.kind == start_kind::restart ? "the start was forced"
+                        : new_meta_.last_role                 ? "a slave's database was started as master"
+                                                              : "a restored database was started as master";
+    term_begun_message_ = fmt::format("term {} begins after change {}: {}", new_term, new_meta_.history.last, cause);
+  }
+  new_meta_.last_role = role::master;
+  shared_.phase = phase::storing_role;
+  stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
+}
+
+void starter::begin_steps() {
+  if (stage_ == stage::ready_to_persist && shared_.current_step_owner == step_owner::none) {
+    stage_ = stage::persisting;
+    shared_.begin_step(step_owner::starter, shared_.journal.begin_meta(new_meta_));
+  }
+}
+
+void starter::handle_committed(const result<void>& outcome) {
+  if (!outcome && shared_.options.role == role::slave && outcome.error().code != errc::io_error) {
+    // The slave can still serve its data. The role is stored later: `follower` writes it, together with the master's
+    // term, before it follows a master.
+    shared_.report(
+        event_kind::storage_refused, shared_.options.name,
+        fmt::format("the slave role cannot be stored, but the start continues: {}", outcome.error().message));
+    stage_ = stage::done;
+    return;
+  }
+  if (!outcome) {
+    refuse(fmt::format("the replica cannot store its role: {}", outcome.error().message));
+    return;
+  }
+  stage_ = stage::done;
+  if (!term_begun_message_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_message_);
+}
+
+void starter::refuse(const std::string& text) {
+  stage_ = stage::refused;
+  shared_.phase = phase::start_refused;
+  shared_.trouble = text;
+  shared_.report(event_kind::start_refused, shared_.options.name, text);
+}
+
+}  // namespace muster::replication

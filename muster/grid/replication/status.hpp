@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/position.hpp"
+
+namespace muster::replication {
+
+/// A master's view of one slave.
+struct slave_status {
+  std::string name;
+  bool active{false};
+  bool receives_snapshot{false};  ///< the slave is receiving a snapshot
+  serial matched;  ///< the slave's last durable change; with `receives_snapshot`, the snapshot's last change
+};
+
+/// A copy of a replica's status, for metrics, health checks and administrators. Cheap enough to make for each request.
+struct status {
+  replication::role role{role::master};
+  replication::phase phase{phase::asking};
+  replication::history history;
+  serial log_first;  ///< the oldest change in the log; `next(history.last)` if the log is empty
+  std::size_t log_entries{0};
+  std::size_t log_bytes{0};
+  std::size_t waiting_proposals{0};
+  std::vector<slave_status> slaves;  ///< only on a master; sorted by name
+  std::string master_name;           ///< a slave's current master, or a master's own name; may be empty
+  /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
+  /// changes. Empty while all is well.
+  std::string trouble;
+};
+
+}  // namespace muster::replication

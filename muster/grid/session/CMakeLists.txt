@@ -1,0 +1,1 @@
+muster_folder(session TOGETHER DEPENDS grid/catalog)

@@ -1,0 +1,46 @@
+#include "muster/grid/settings/program_arguments.hpp"
+
+#include <algorithm>
+
+#include "muster/grid/settings/property_argument.hpp"
+
+namespace muster::config {
+
+result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::App& app, std::string_view program,
+                                                                         std::span<const std::string> arguments,
+                                                                         std::string_view stray_message) {
+  std::vector<std::pair<std::string, std::string>> properties;
+  std::vector<std::string> options;
+  for (const std::string& argument : arguments) {
+    if (auto property = as_property(argument)) {
+      properties.push_back(std::move(*property));
+    } else {
+      options.push_back(argument);
+    }
+  }
+  std::reverse(options.begin(), options.end());  // CLI11 expects them in reverse order
+  try {
+    app.parse(options);
+    return properties;
+  } catch (const CLI::ParseError& exception) {
+    // CLI11's messages differ between its versions, so write our own message if an argument was left over.
+    const std::vector<std::string> rest = app.remaining();
+    if (rest.empty()) {
+      return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
+    }
+    if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
+    return fail(errc::invalid_argument, "{}: no such option; {} --help lists the options", rest.front(), program);
+  }
+}
+
+std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width, std::string footer) {
+  app.get_formatter()->column_width(column_width);
+  constexpr std::string_view placeholder = "{program}";
+  for (std::size_t offset = footer.find(placeholder); offset != std::string::npos;
+       offset = footer.find(placeholder, offset)) {
+    footer.replace(offset, placeholder.size(), program);
+  }
+  return app.help() + footer;
+}
+
+}  // namespace muster::config

@@ -1,0 +1,59 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include <IceGrid/Admin.h>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/row.hpp"
+#include "muster/grid/catalog/state.hpp"
+
+namespace muster::transfer {
+
+struct object_data {
+  std::string proxy;
+  std::string type;
+};
+
+struct adapter_data {
+  std::string id;
+  std::string replica_group;
+  std::string proxy;
+};
+
+/// The data that `muster db export` writes. `objects` and `adapters` hold only those registered directly, not
+/// those that an application defines.
+struct registry_data {
+  std::vector<IceGrid::ApplicationInfo> applications;
+  std::vector<object_data> objects;
+  std::vector<adapter_data> adapters;
+};
+
+/// Converts proxies to and from text. The caller provides these functions, because they need the Ice runtime. `read`
+/// must be the inverse of `write`.
+struct proxy_text_codec {
+  std::function<std::string(byte_view)> write;
+  std::function<result<catalog::encoded_proxy>(const std::string&)> read;
+};
+
+/// Sorts the three lists of the result, so that equal states give equal results.
+[[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec);
+
+/// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so
+/// on. Fails with `corrupt` if two applications have the same name.
+[[nodiscard]] result<catalog::state> build_catalog(const std::vector<IceGrid::ApplicationInfo>& applications);
+
+struct validated_data {
+  catalog::state state;
+  std::uint64_t last_row_key{};
+  std::vector<std::string> skipped;  ///< why each invalid item was skipped
+};
+
+/// Builds a catalog from `data`, skipping invalid applications, objects and adapters. An application may use a replica
+/// group that a later application defines. An object or adapter that conflicts with an application is skipped.
+[[nodiscard]] result<validated_data> validate(registry_data data, const proxy_text_codec& codec);
+
+}  // namespace muster::transfer

@@ -1,1 +1,0 @@
-muster_folder(grid_node SEQUENTIAL TOGETHER DEPENDS node_protocol)

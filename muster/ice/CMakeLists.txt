@@ -1,1 +1,0 @@
-muster_subfolders(ice base cluster locate admin replicas nodes)

@@ -1,4 +1,0 @@
-muster_folder(ice_locate TOGETHER
-    DEPENDS ice/base registry
-    TEST_LIBRARIES muster_os_base
-    PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

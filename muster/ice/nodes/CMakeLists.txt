@@ -1,1 +1,0 @@
-muster_folder(ice_nodes TOGETHER DEPENDS ice/locate grid_node PCH <Ice/Ice.h>)

@@ -1,2 +1,0 @@
-muster_folder(node_protocol SEQUENTIAL TOGETHER DEPENDS catalog)
-muster_golden(node_protocol_test)

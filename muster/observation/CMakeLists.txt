@@ -1,1 +1,0 @@
-muster_folder(observation SEQUENTIAL TOGETHER DEPENDS deployment)

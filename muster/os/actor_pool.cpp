@@ -1,0 +1,135 @@
+#include "muster/os/actor_pool.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <mutex>
+#include <thread>
+#include <utility>
+
+#include "muster/os/clock.hpp"
+#include "muster/os/own_threads.hpp"
+#include "muster/os/pool_monitor.hpp"
+#include "muster/os/thread_start.hpp"
+#include "muster/os/turn_chain.hpp"
+#include "muster/os/turn_threads.hpp"
+
+namespace muster::os {
+namespace {
+
+constexpr std::size_t threads_max = 1024;
+constexpr std::chrono::microseconds spin_max{1'000'000};
+
+/// If a thread sends again within this time, `execute_here` does not run the receiver on that thread. It leaves the
+/// message to the pool, which then handles many messages in one turn.
+constexpr duration send_pause_min{std::chrono::microseconds{15}};
+/// When this thread last entered or left `execute_here`.
+thread_local instant last_send_time{};
+
+/// Records a send, and returns whether this thread had paused for `send_pause_min` before it.
+bool record_send_and_check_pause() noexcept {
+  const instant now = os::now();
+  return std::exchange(last_send_time, now) <= now - send_pause_min;
+}
+
+}  // namespace
+
+struct actor_pool::parts {
+  parts(const actor_pool& pool, const options& settings)
+      : shared{{.name = settings.name,
+                .shared = pool.threads(),
+                .blocking = settings.blocking_threads,
+                .spin = settings.spin},
+               &pool,
+               [this] { monitor.request_check(); }},
+        dedicated{settings.name + "-own", &pool} {}
+
+  pool_monitor monitor;
+  std::mutex wait_mutex;
+  std::condition_variable notified;
+  turn_threads shared;
+  own_threads dedicated;  ///< one thread for each runnable of `turn_kind::own_thread`
+};
+
+result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
+  if (settings.threads > threads_max) {
+    return fail(errc::invalid_argument, "an actor pool can have at most {} threads, not {}", threads_max,
+                settings.threads);
+  }
+  if (settings.blocking_threads == 0 || settings.blocking_threads > threads_max) {
+    return fail(errc::invalid_argument, "an actor pool must have 1 to {} threads for blocking work, not {}",
+                threads_max, settings.blocking_threads);
+  }
+  if (settings.spin < duration{0} || settings.spin > spin_max) {
+    return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_max.count(),
+                std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
+  }
+  const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());
+  const scoped_signal_block signal_block;
+  return std::shared_ptr<actor_pool>{new actor_pool{settings, settings.threads != 0 ? settings.threads : processors}};
+}
+
+actor_pool::actor_pool(const options& settings, std::size_t threads)
+    : thread_count_{threads}, tellers_help_{settings.tellers_help}, parts_{std::make_unique<parts>(*this, settings)} {
+  parts_->monitor.start(parts_->shared, settings.name + "-time");
+}
+
+actor_pool::~actor_pool() {
+  // Stop the monitor thread last. A running turn may be waiting for a timer or for an extra thread, and the monitor
+  // provides both.
+  parts_->dedicated.join();
+  parts_->shared.drain();
+  parts_->monitor.stop();
+}
+
+result<void> actor_pool::admit(runnable& turn) { return parts_->dedicated.admit(turn); }
+
+void actor_pool::dismiss(runnable& turn) { parts_->dedicated.dismiss(turn); }
+
+void actor_pool::submit(runnable& turn) {
+  turn.turns() == turn_kind::own_thread ? parts_->dedicated.execute(turn) : parts_->shared.execute(turn);
+}
+
+void actor_pool::execute(runnable& turn) {
+  // If possible, make `turn` the *successor* of the current turn: it then runs next on this thread, without a queue.
+  if (!turn_chain::try_set_successor(this, turn)) submit(turn);
+}
+
+void actor_pool::execute_here(runnable& turn) {
+  // If this thread is already in a turn, only schedule the new one, so that turns do not nest on the stack.
+  if (!tellers_help_ || turn_chain::is_running() || !record_send_and_check_pause()) return execute(turn);
+  int chain_length = 0;
+  runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
+  if (successor != nullptr) submit(*successor);
+  // Touch no member from here on: once all turns have finished, another thread may destroy the pool.
+  last_send_time = os::now();
+}
+
+bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_on_sender_thread(this); }
+
+void actor_pool::hand_over() {
+  if (runnable* const successor = turn_chain::take_successor(this)) submit(*successor);
+}
+
+instant actor_pool::now() const { return os::now(); }
+
+void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
+  parts_->monitor.wake_at(deadline, std::move(turn));
+}
+
+bool actor_pool::wait(const std::atomic<bool>& flag, instant deadline) {
+  std::unique_lock lock{parts_->wait_mutex};
+  const auto is_set = [&] { return flag.load(std::memory_order_acquire); };
+  if (deadline == instant_never) {
+    parts_->notified.wait(lock, is_set);
+    return true;
+  }
+  return parts_->notified.wait_until(lock, to_steady(deadline), is_set);
+}
+
+void actor_pool::notify() {
+  // Take the lock, so that a waiter cannot miss this notification between checking the flag and sleeping.
+  { const std::lock_guard lock{parts_->wait_mutex}; }
+  parts_->notified.notify_all();
+}
+
+}  // namespace muster::os

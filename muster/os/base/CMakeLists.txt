@@ -1,4 +1,0 @@
-muster_folder(os_base TOGETHER
-    ALONE strand.test.cpp
-    DEPENDS config actor
-    LIBRARIES Boost::headers Threads::Threads)

@@ -1,1 +1,0 @@
-muster_folder(os_http TOGETHER ALONE http_server.cpp DEPENDS os/base LIBRARIES Boost::headers Boost::json)

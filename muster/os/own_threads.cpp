@@ -1,0 +1,68 @@
+#include "muster/os/own_threads.hpp"
+
+#include <utility>
+
+#include "muster/base/invariant.hpp"
+#include "muster/os/turn_chain.hpp"
+
+namespace muster::os {
+
+result<void> own_threads::admit(const runnable& owner) {
+  const auto state = std::make_shared<thread_state>();
+  {
+    const std::lock_guard lock{mutex_};
+    states_.emplace(&owner, state);
+  }
+  if (threads_.start([this, state] { work(*state); })) return {};
+  const std::lock_guard lock{mutex_};
+  states_.erase(&owner);
+  return fail(errc::limit_exceeded,
+              "cannot start a thread for an actor: the process has reached the system's limit of threads");
+}
+
+void own_threads::dismiss(const runnable& owner) {
+  const std::lock_guard lock{mutex_};
+  const auto found = states_.find(&owner);
+  if (found == states_.end()) return;
+  found->second->is_dismissed = true;
+  found->second->changed.notify_one();
+  // Erase the entry now, because a new runnable may reuse the address of `owner`.
+  states_.erase(found);
+}
+
+void own_threads::execute(runnable& owner) {
+  const std::lock_guard lock{mutex_};
+  const auto found = states_.find(&owner);
+  MUSTER_INVARIANT(found != states_.end(), "a runnable with its own thread is admitted before its first turn");
+  found->second->scheduled = &owner;
+  found->second->changed.notify_one();
+}
+
+void own_threads::work(thread_state& state) noexcept {
+  std::unique_lock lock{mutex_};
+  while (true) {
+    state.changed.wait(lock, [&] { return state.scheduled != nullptr || state.is_dismissed; });
+    if (state.scheduled == nullptr) return;
+    runnable& turn = *std::exchange(state.scheduled, nullptr);
+    lock.unlock();
+    // `turn_chain::run` may return another runnable for its caller to schedule, but only if `turn.is_brief()`. That is
+    // false for every runnable with its own thread, so the result is always null here.
+    // `user_slot` is the kind of thread that may run user code.
+    int chain_length = 0;
+    static_cast<void>(turn_chain::run(pool_, turn, turn_chain::thread_kind::user_slot, chain_length));
+    lock.lock();
+  }
+}
+
+void own_threads::join() {
+  {
+    const std::lock_guard lock{mutex_};
+    for (const auto& [owner, state] : std::exchange(states_, {})) {
+      state->is_dismissed = true;
+      state->changed.notify_one();
+    }
+  }
+  threads_.join();
+}
+
+}  // namespace muster::os

@@ -1,1 +1,0 @@
-muster_folder(os_processes TOGETHER DEPENDS os/base grid_node)

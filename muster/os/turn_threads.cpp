@@ -1,0 +1,239 @@
+#include "muster/os/turn_threads.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <fstream>
+#include <optional>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "muster/os/clock.hpp"
+#include "muster/os/turn_chain.hpp"
+
+namespace muster::os {
+namespace {
+
+using slot = turn_schedule::slot;
+
+/// How often `check_threads` looks for long turns while other turns wait for a *slot*, the permission to run user code
+/// (see `turn_schedule`). A turn that is blocked and was already in progress at the previous check *lends* its slot: a
+/// waiting turn starts on another thread.
+constexpr duration check_interval{std::chrono::milliseconds{10}};
+/// Blocked turns tend to come in bursts, so after a slot was lent, `check_threads` uses this shorter interval for the
+/// next `quick_checks` checks.
+constexpr duration quick_check_interval{std::chrono::milliseconds{1}};
+constexpr int quick_checks = 20;
+/// A long turn that computes keeps its slot longer than a blocked one, because extra threads do not speed up
+/// computation. It lends the slot only after this many checks in which no other turn got a shared slot. It must do so
+/// eventually, because it may be busy-waiting for a turn that needs the slot.
+constexpr std::size_t checks_without_new_turn_max = 10;
+/// The maximum number of threads that one check inspects.
+constexpr std::size_t checked_threads_max = 32;
+
+/// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
+bool is_thread_blocked(pid_t thread) {
+  std::ifstream file{fmt::format("/proc/self/task/{}/stat", thread)};
+  std::string text;
+  std::getline(file, text);
+  const auto name_end = text.rfind(')');
+  // If /proc is unreadable, assume that the thread is blocked: an extra thread costs less than a stall.
+  return name_end == std::string::npos || name_end + 2 >= text.size() || text[name_end + 2] != 'R';
+}
+
+}  // namespace
+
+turn_threads::turn_threads(options settings, const void* pool, std::function<void()> wake_monitor)
+    : pool_{pool},
+      spin_{settings.spin},
+      idle_timeout_{settings.idle_timeout},
+      wake_monitor_{std::move(wake_monitor)},
+      schedule_{settings.shared, settings.blocking},
+      threads_{std::move(settings.name)} {
+  std::unique_lock lock{mutex_};
+  while (schedule_.lacks_threads() && start_thread(lock)) {
+  }
+}
+
+turn_threads::~turn_threads() {
+  {
+    const std::lock_guard lock{mutex_};
+    is_stopping_ = true;
+    while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
+  }
+  threads_.join();
+}
+
+void turn_threads::drain() {
+  std::unique_lock lock{mutex_};
+  became_idle_.wait(lock, [&] { return schedule_.is_idle(); });
+}
+
+void turn_threads::execute(runnable& turn) {
+  const thread_parker* to_wake = nullptr;
+  {
+    const std::lock_guard lock{mutex_};
+    schedule_.push(turn);
+    to_wake = on_schedule_changed();
+  }
+  // Touch no member from here on: the turn may have run, and the pool may be destroyed.
+  if (to_wake != nullptr) thread_parker::wake(to_wake);
+}
+
+const thread_parker* turn_threads::release_idle_thread() {
+  worker& idle = *std::exchange(idle_workers_, idle_workers_->next_idle);
+  idle.parker.release();
+  ++waking_;
+  return &idle.parker;
+}
+
+const thread_parker* turn_threads::on_schedule_changed() {
+  // Waking one thread is enough, because that thread calls this function again when it starts a turn.
+  const thread_parker* const to_wake =
+      idle_workers_ != nullptr && waking_ < schedule_.startable() ? release_idle_thread() : nullptr;
+  const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
+                               : schedule_.lacks_slots() ? monitor_state::check_scheduled
+                                                         : monitor_state::idle;
+  if (needed > monitor_state_) {
+    monitor_state_ = monitor_state::wake_requested;
+    wake_monitor_();
+  }
+  return to_wake;
+}
+
+void turn_threads::work() noexcept {
+  worker self;
+  self.thread = gettid();
+  runnable* successor = nullptr;
+  int chain_length = 0;
+  std::unique_lock lock{mutex_};
+  workers_.push_back(&self);
+  while (true) {
+    runnable* const turn = schedule_.start_turn(self.current_slot);
+    if (turn == nullptr) {
+      if (sleep(self, lock)) continue;
+      break;
+    }
+    // In a *chain*, each turn schedules the next, which runs ahead of the queued turns. So its length is limited.
+    // `successor` is the next turn of this thread's last chain; it could not run there, so it was queued (see below).
+    // If this thread gets that turn back, the chain continues. Any other turn begins a new chain.
+    if (turn != successor) chain_length = 0;
+    ++self.turn_count;
+    if (self.current_slot == slot::shared) ++shared_turns_started_;
+    const thread_parker* const to_wake = on_schedule_changed();
+    const auto kind =
+        self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
+    lock.unlock();
+    if (to_wake != nullptr) thread_parker::wake(to_wake);
+    successor = turn_chain::run(pool_, *turn, kind, chain_length);
+    lock.lock();
+    schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
+    if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
+    if (successor != nullptr && chain_length < turn_chain::length_max) {
+      schedule_.push_next(*successor);
+    } else if (successor != nullptr) {
+      schedule_.push(*std::exchange(successor, nullptr));
+    } else if (schedule_.is_idle()) {
+      became_idle_.notify_all();
+    }
+  }
+  std::erase(workers_, &self);
+  schedule_.remove_thread();
+}
+
+bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
+  if (is_stopping_) return false;
+  self.parker.prepare();
+  self.next_idle = std::exchange(idle_workers_, &self);
+  const bool is_spare = schedule_.has_spare_threads();
+  lock.unlock();
+  self.parker.spin(spin_);
+  self.parker.sleep(is_spare ? std::optional{idle_timeout_} : std::nullopt);
+  lock.lock();
+  if (self.parker.is_released()) {
+    --waking_;
+    return true;
+  }
+  // The sleep timed out, so this thread is still on the idle stack.
+  worker** link = &idle_workers_;
+  while (*link != &self) link = &(*link)->next_idle;
+  *link = self.next_idle;
+  return !schedule_.has_spare_threads();
+}
+
+// --- starting threads and lending slots ---
+
+bool turn_threads::start_thread(std::unique_lock<std::mutex>& lock) {
+  // Count the thread before unlocking, so that the schedule does not ask for the same thread twice.
+  schedule_.add_thread();
+  lock.unlock();
+  const bool has_started = threads_.start([this] { work(); });
+  lock.lock();
+  if (!has_started) schedule_.remove_thread();
+  return has_started;
+}
+
+instant turn_threads::check_threads() {
+  std::unique_lock lock{mutex_};
+  const instant now = os::now();
+  if (!schedule_.lacks_slots()) {
+    checks_without_new_turn_ = 0;
+  } else if (now >= next_check_) {
+    if (lend_slots(lock)) quick_checks_left_ = quick_checks;
+    next_check_ = now + (quick_checks_left_ > 0 ? quick_check_interval : check_interval);
+    quick_checks_left_ = std::max(0, quick_checks_left_ - 1);
+  }
+  if (schedule_.lacks_threads()) {
+    const bool has_started = start_thread(lock);
+    monitor_state_ = monitor_state::wake_requested;
+    return has_started ? now : now + check_interval;
+  }
+  monitor_state_ = schedule_.lacks_slots() ? monitor_state::check_scheduled : monitor_state::idle;
+  return monitor_state_ == monitor_state::idle ? instant_never : next_check_;
+}
+
+bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
+  struct long_turn {
+    pid_t thread;
+    std::uint64_t turn_count;
+    bool is_blocked;
+  };
+  std::vector<long_turn> long_turns;
+  for (worker* const candidate : workers_) {
+    if (candidate->current_slot != slot::shared || long_turns.size() == checked_threads_max) continue;
+    if (std::exchange(candidate->turns_at_last_check, candidate->turn_count) == candidate->turn_count) {
+      long_turns.push_back({candidate->thread, candidate->turn_count, /*is_blocked=*/false});
+    }
+  }
+  const bool no_turn_started =
+      std::exchange(shared_turns_at_last_check_, shared_turns_started_) == shared_turns_started_;
+  checks_without_new_turn_ = no_turn_started ? checks_without_new_turn_ + 1 : 0;
+  if (long_turns.empty()) return false;
+
+  lock.unlock();
+  for (auto& entry : long_turns) entry.is_blocked = is_thread_blocked(entry.thread);
+  lock.lock();
+
+  bool has_lent = false;
+  for (worker* const candidate : workers_) {
+    const auto match = std::find_if(long_turns.begin(), long_turns.end(), [&](const long_turn& turn) {
+      return turn.thread == candidate->thread && turn.turn_count == candidate->turn_count;
+    });
+    if (match == long_turns.end() || candidate->current_slot != slot::shared || !schedule_.lacks_slots()) continue;
+    if (!match->is_blocked) {
+      // This turn is computing. The more such turns have already lent their slots, the longer it keeps its own.
+      if (checks_without_new_turn_ < checks_without_new_turn_max * (1 + computing_lenders_)) continue;
+      checks_without_new_turn_ = 0;
+      candidate->lent_while_computing = true;
+      ++computing_lenders_;
+    }
+    candidate->current_slot = slot::lent;
+    schedule_.lend();
+    has_lent = true;
+    if (const auto* const to_wake = on_schedule_changed()) thread_parker::wake(to_wake);
+  }
+  return has_lent;
+}
+
+}  // namespace muster::os

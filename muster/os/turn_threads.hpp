@@ -1,0 +1,105 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "muster/actor/executor.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/os/thread_group.hpp"
+#include "muster/os/thread_parker.hpp"
+#include "muster/os/turn_schedule.hpp"
+
+namespace muster::os {
+
+/// The threads that actors share, and the lock that guards their `turn_schedule`. A *turn* is one call of
+/// `runnable::run`, in which an actor handles some messages. Thread-safe.
+///
+/// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). A long turn may *lend* its slot: a
+/// waiting turn starts on another thread, while the long turn keeps running.
+///
+/// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
+/// looks for turns that take too long, so `execute` never spends time on either.
+class turn_threads {
+ public:
+  struct options {
+    std::string name;
+    std::size_t shared{1};    ///< the most turns of ordinary user actors that run at once
+    std::size_t blocking{1};  ///< the most turns of the kind `turn_kind::blocking` that run at once
+    duration spin{0};         ///< see `actor_pool::options::spin`
+    /// A spare thread (see `turn_schedule::has_spare_threads`) exits after being idle for this long.
+    duration idle_timeout{std::chrono::seconds{5}};
+  };
+  /// `pool` only identifies the pool that these threads belong to (see turn_chain.hpp). `wake_monitor` must make the
+  /// monitor call `check_threads`. `wake_monitor` runs under this object's lock, so it must not call this object.
+  turn_threads(options settings, const void* pool, std::function<void()> wake_monitor);
+  turn_threads(const turn_threads&) = delete;
+  turn_threads& operator=(const turn_threads&) = delete;
+  /// Before destruction, call `drain` and then stop the monitor.
+  ~turn_threads();
+
+  void execute(runnable& turn);
+  /// Waits until no turn runs or waits.
+  void drain();
+  /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
+  [[nodiscard]] instant check_threads();
+
+ private:
+  /// The state of one thread. It lives on that thread's stack.
+  struct worker {
+    pid_t thread{0};
+    turn_schedule::slot current_slot{turn_schedule::slot::none};
+    std::uint64_t turn_count{0};
+    std::uint64_t turns_at_last_check{0};
+    bool lent_while_computing{false};  // the current turn lent its slot although this thread was not blocked
+    worker* next_idle{nullptr};
+    thread_parker parker{};
+  };
+  /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check_`, or as soon as it can.
+  enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
+
+  void work() noexcept;
+  /// Sleeps until there is work. Returns false if the thread should exit.
+  [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
+  /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
+  [[nodiscard]] const thread_parker* release_idle_thread();
+  /// Call this after each change of the schedule. It wakes the monitor if needed. It returns the parker of an idle
+  /// thread that the caller must wake, or null.
+  [[nodiscard]] const thread_parker* on_schedule_changed();
+  /// Returns false if the operating system refuses another thread.
+  [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
+  /// Lends the slots of long turns to waiting turns. Returns whether it lent any.
+  bool lend_slots(std::unique_lock<std::mutex>& lock);
+
+  const void* const pool_;
+  const duration spin_;
+  const duration idle_timeout_;
+  const std::function<void()> wake_monitor_;
+
+  std::mutex mutex_;
+  // Guarded by `mutex_`.
+  turn_schedule schedule_;
+  std::vector<worker*> workers_;
+  worker* idle_workers_{nullptr};  // a stack, to reuse the thread with the warmest caches and let spare ones sleep
+  std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
+  monitor_state monitor_state_{monitor_state::idle};
+  instant next_check_{};
+  int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks
+  std::uint64_t shared_turns_started_{0};
+  std::uint64_t shared_turns_at_last_check_{0};
+  std::size_t checks_without_new_turn_{0};
+  std::size_t computing_lenders_{0};  // the number of workers with `lent_while_computing` set
+  bool is_stopping_{false};
+  std::condition_variable became_idle_;
+
+  thread_group threads_;
+};
+
+}  // namespace muster::os

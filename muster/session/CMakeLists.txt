@@ -1,1 +1,0 @@
-muster_folder(session TOGETHER DEPENDS catalog)

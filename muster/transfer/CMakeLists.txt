@@ -1,1 +1,0 @@
-muster_folder(transfer SEQUENTIAL TOGETHER DEPENDS catalog LIBRARIES Boost::json)
