@@ -1,1 +1,1 @@
-muster_folder(receptionist TOGETHER BUSY DEPENDS message)
+muster_folder(receptionist TOGETHER BUSY DEPENDS message config)

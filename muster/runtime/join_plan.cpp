@@ -13,12 +13,12 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
+#include "muster/config/property_reader.hpp"
 #include "muster/ice/cluster/cluster_address.hpp"
 #include "muster/membership/messages.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
-#include "muster/runtime/property_reader.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -79,7 +79,7 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
   return {};
 }
 
-void read_settings(property_reader& reader, options& node, ice::cluster_transport_options& transport) {
+void read_settings(config::property_reader& reader, options& node, ice::cluster_transport_options& transport) {
   std::string roles;
   reader.text("roles", roles);
   if (!roles.empty()) node.roles = split_trimmed(roles, ',');
@@ -97,8 +97,8 @@ void read_settings(property_reader& reader, options& node, ice::cluster_transpor
   reader.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
   reader.flag("keep-majority", membership.keep_majority);
   reader.time("majority-delay", membership.majority_delay);
-  reader.bytes("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
-               fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
+  reader.number("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
+                fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
   // The largest frame must fit into the node's queues. No property sets the limits of the queues, so raise them here.
   node.waiting_bytes_max = std::max(node.waiting_bytes_max, node.frame_bytes_max);
   node.arrived_bytes_max = std::max(node.arrived_bytes_max, 2 * node.frame_bytes_max);
@@ -108,7 +108,7 @@ void read_settings(property_reader& reader, options& node, ice::cluster_transpor
       frame_overhead_bytes_max;
   transport.in_flight_bytes_max = std::max(transport.in_flight_bytes_max, 4 * node.frame_bytes_max);
   const std::size_t two_frames = 2 * transport.frame_bytes_max;
-  reader.bytes(
+  reader.number(
       "in-flight-bytes-max", transport.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
       fmt::format("a number of bytes of at least {}, enough for two frames (cluster.frame-bytes-max)", two_frames));
   const auto read_milliseconds = [&](std::string_view short_name, std::chrono::milliseconds& setting) {
@@ -182,7 +182,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   out.node = std::move(settings.more);  // the base values; properties and the other fields of `settings` override them
   out.transport_options.now = os::now;
 
-  property_reader properties{settings.properties};
+  config::property_reader properties{settings.properties, "cluster."};
   std::string name;
   std::string cluster;
   std::string listen{loopback};
@@ -198,7 +198,8 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   std::optional<bool> only_from_origin;
   properties.flag("only-from-origin", only_from_origin);
   read_settings(properties, out.node, out.transport_options);
-  properties.refuse_unknown();
+  properties.skip("receptionist.");
+  properties.refuse_unknown(fmt::format("receptionist.* and {}", fmt::join(properties.known_names(), ", ")));
   if (!properties.outcome()) return fail(properties.outcome().error());
 
   const auto option_or_property = [](std::string& option, std::string& property) {

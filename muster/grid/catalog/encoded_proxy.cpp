@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <array>
 #include <unordered_set>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
 #include "muster/base/invariant.hpp"
+#include "muster/grid/catalog/ice_encoding.hpp"
 
 namespace muster::catalog {
 
@@ -16,83 +18,21 @@ namespace {
 // An endpoint consists of its type (two bytes) and an encapsulation. The encapsulation begins with its size (four
 // bytes) and its encoding version (two bytes). The size includes these six bytes.
 constexpr std::size_t type_bytes = 2;
-constexpr std::size_t encapsulation_header_bytes = 6;
 
-/// Reads Ice's encoding, which is little-endian; a size is one byte, or the byte 255 followed by four bytes. After the
-/// first error the reader stays failed and returns empty values.
-class ice_reader {
- public:
-  explicit ice_reader(byte_view input) noexcept : input_{input} {}
-
-  [[nodiscard]] std::uint8_t octet() noexcept {
-    const auto content = take(1);
-    return content.empty() ? std::uint8_t{0} : content.front();
-  }
-  [[nodiscard]] std::size_t int32() noexcept {
-    std::uint32_t value = 0;
-    unsigned shift = 0;
-    for (const auto byte : take(4)) {
-      value |= static_cast<std::uint32_t>(byte) << shift;
-      shift += 8;
-    }
-    if (value > 0x7fffffffU) failed_ = true;
-    return value;
-  }
-  [[nodiscard]] std::size_t size() noexcept {
-    const auto first = octet();
-    if (first != 255) return first;
-    const auto value = int32();
-    if (value < 255) failed_ = true;  // accepts only the shortest form, so that equal proxies have equal bytes
-    return failed_ ? 0 : value;
-  }
-  [[nodiscard]] std::string_view string() noexcept {
-    const auto content = take(size());
-    return {reinterpret_cast<const char*>(content.data()), content.size()};
-  }
-  byte_view take(std::size_t byte_count) noexcept {
-    if (failed_ || byte_count > input_.size() - position_) {
-      failed_ = true;
-      return {};
-    }
-    const auto content = input_.subspan(position_, byte_count);
-    position_ += byte_count;
-    return content;
-  }
-  /// Reads one endpoint and returns all its bytes.
-  byte_view endpoint() noexcept {
-    const std::size_t start = position_;
-    take(type_bytes);
-    const std::size_t encapsulation_bytes = int32();
-    if (encapsulation_bytes < encapsulation_header_bytes) failed_ = true;
-    take(failed_ ? 0 : encapsulation_bytes - 4);  // the four bytes of the size are already read
-    return failed_ ? byte_view{} : input_.subspan(start, position_ - start);
-  }
-
-  void set_failed() noexcept { failed_ = true; }
-  [[nodiscard]] bool failed() const noexcept { return failed_; }
-  [[nodiscard]] std::size_t position() const noexcept { return position_; }
-
- private:
-  byte_view input_;
-  std::size_t position_{0};
-  bool failed_{false};
-};
-
-void append(bytes& out, byte_view content) { out.insert(out.end(), content.begin(), content.end()); }
-
-void append_size(bytes& out, std::size_t size) {
-  MUSTER_INVARIANT(size <= 0x7fffffffU, "Ice has no sizes beyond 31 bits");
-  if (size < 255) {
-    out.push_back(static_cast<std::uint8_t>(size));
-    return;
-  }
-  out.push_back(255);
-  for (unsigned shift = 0; shift < 32; shift += 8) out.push_back(static_cast<std::uint8_t>((size >> shift) & 0xffU));
+/// The bytes that `reader` has read since its rest was `start`. Empty if it has failed.
+[[nodiscard]] byte_view read_since(byte_view start, const ice_reader& reader) noexcept {
+  return start.first(reader.failed() ? 0 : start.size() - reader.rest().size());
 }
 
-void append_string(bytes& out, std::string_view text) {
-  append_size(out, text.size());
-  out.insert(out.end(), text.begin(), text.end());
+/// Reads one endpoint and returns all its bytes.
+byte_view read_endpoint(ice_reader& reader) noexcept {
+  const byte_view start = reader.rest();
+  reader.take(type_bytes);
+  const std::int32_t encapsulation_bytes = reader.i32();
+  if (std::cmp_less(encapsulation_bytes, encapsulation_header_bytes)) reader.set_failed();
+  // The four bytes of the size are already read.
+  if (!reader.failed()) reader.take(static_cast<std::size_t>(encapsulation_bytes) - 4);
+  return read_since(start, reader);
 }
 
 [[nodiscard]] std::size_t identity_bytes(identity_view id) noexcept {
@@ -111,7 +51,7 @@ void append_string(bytes& out, std::string_view text) {
   for (const auto& proxy : proxies) {
     ice_reader reader{proxy.endpoints};
     for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
-      const auto endpoint = reader.endpoint();
+      const auto endpoint = read_endpoint(reader);
       if (distinct.size() < linear_search_max) {
         if (std::ranges::none_of(distinct, [&](byte_view earlier) { return std::ranges::equal(earlier, endpoint); })) {
           distinct.push_back(endpoint);
@@ -130,7 +70,7 @@ void append_string(bytes& out, std::string_view text) {
 }  // namespace
 
 result<proxy_view> parse_front(byte_view& input) {
-  ice_reader reader{input};
+  ice_reader reader{input, size_form::shortest};
   proxy_view view;
   view.identity.name = reader.string();
   view.identity.category = reader.string();
@@ -142,27 +82,27 @@ result<proxy_view> parse_front(byte_view& input) {
       view.facet = reader.string();
       if (view.facet.empty()) reader.set_failed();
     }
-    const auto mode = reader.octet();
+    const auto mode = reader.u8();
     if (mode > static_cast<std::uint8_t>(proxy_mode::batch_datagram)) reader.set_failed();
     view.mode = static_cast<proxy_mode>(mode);
-    const auto secure = reader.octet();
+    const auto secure = reader.u8();
     if (secure > 1) reader.set_failed();
     view.secure = secure == 1;
-    view.protocol = {reader.octet(), reader.octet()};
-    view.encoding = {reader.octet(), reader.octet()};
-    view.header = input.first(reader.failed() ? 0 : reader.position());
+    view.protocol = {reader.u8(), reader.u8()};
+    view.encoding = {reader.u8(), reader.u8()};
+    view.header = read_since(input, reader);
 
     view.endpoint_count = reader.size();
-    const std::size_t endpoints_start = reader.position();
-    for (std::size_t i = 0; i != view.endpoint_count && !reader.failed(); ++i) reader.endpoint();
-    if (!reader.failed()) view.endpoints = input.subspan(endpoints_start, reader.position() - endpoints_start);
+    const byte_view endpoints_start = reader.rest();
+    for (std::size_t i = 0; i != view.endpoint_count && !reader.failed(); ++i) read_endpoint(reader);
+    view.endpoints = read_since(endpoints_start, reader);
     if (view.endpoint_count == 0) view.adapter_id = reader.string();
   }
   if (reader.failed()) {
     return fail(errc::corrupt, "{} bytes are not, or do not begin with, an encoded proxy", input.size());
   }
-  view.encoded = input.first(reader.position());
-  input = input.subspan(reader.position());
+  view.encoded = read_since(input, reader);
+  input = reader.rest();
   return view;
 }
 
@@ -203,9 +143,8 @@ std::string endpoints_text(const proxy_view& proxy) {
   std::string out;
   ice_reader reader{proxy.endpoints};
   for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
-    ice_reader endpoint{reader.endpoint()};
-    const std::size_t low_byte = endpoint.octet();
-    const std::size_t type = low_byte + std::size_t{256} * endpoint.octet();
+    ice_reader endpoint{read_endpoint(reader)};
+    const std::size_t type = endpoint.u16();
     endpoint.take(encapsulation_header_bytes);
     if (!out.empty()) out += ':';
     if (type == 0 || type > transports.size()) {
@@ -213,7 +152,7 @@ std::string endpoints_text(const proxy_view& proxy) {
       continue;
     }
     const auto host = endpoint.string();
-    out += fmt::format("{} -h {} -p {}", transports[type - 1], host, endpoint.int32());
+    out += fmt::format("{} -h {} -p {}", transports[type - 1], host, static_cast<std::uint32_t>(endpoint.i32()));
   }
   return out;
 }

@@ -202,8 +202,6 @@ TEST_F(daemon_start, notifies_the_service_manager) {
   };
   notify_ready("master of\nIceGrid");
   EXPECT_EQ(receive(), "READY=1\nSTATUS=master of IceGrid");
-  notify_status("slave without a master");
-  EXPECT_EQ(receive(), "STATUS=slave without a master");
   notify_stopping();
   EXPECT_EQ(receive(), "STOPPING=1");
   ::unsetenv("NOTIFY_SOCKET");

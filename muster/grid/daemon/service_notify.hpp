@@ -9,8 +9,6 @@ namespace muster::os {
 
 /// Reports that the daemon has started and answers requests. `systemctl status` shows the given text.
 void notify_ready(std::string_view status);
-/// Changes the text that `systemctl status` shows, for example when a slave has lost its master.
-void notify_status(std::string_view status);
 void notify_stopping();
 
 }  // namespace muster::os

@@ -1,110 +1,26 @@
 #pragma once
 
-#include <bit>
 #include <cstddef>
 #include <cstdint>
-#include <cstring>
-#include <string_view>
 
 #include "muster/base/bytes.hpp"
+#include "muster/grid/catalog/ice_encoding.hpp"
 
 namespace muster::locator {
+
+using catalog::append;
+using catalog::append_i32;
+using catalog::append_size;
+using catalog::append_string;
+using catalog::encapsulation_header_bytes;
+using catalog::ice_reader;
 
 /// The two versions of the Ice encoding ("Data Encoding" in the Ice manual). A reply has the version of its request.
 /// The registry stores everything in version 1.1.
 enum class encoding : std::uint8_t { v1_0 = 0, v1_1 = 1 };
 
-/// Every encapsulation begins with its size, major version and minor version.
-inline constexpr std::size_t encapsulation_header_bytes = 6;
-
 /// The null proxy, in both versions: an identity whose name and category are empty.
 inline constexpr std::uint8_t null_proxy[]{0, 0};
-
-/// Reads the basic types of the Ice encoding, which are the same in both versions. After one read has failed,
-/// `failed()` stays true, so a caller can read a whole record and check once at the end.
-class ice_reader {
- public:
-  explicit ice_reader(byte_view input) noexcept : rest_{input} {}
-
-  [[nodiscard]] std::uint8_t u8() noexcept {
-    const byte_view content = take(1);
-    return content.empty() ? std::uint8_t{0} : content[0];
-  }
-  [[nodiscard]] std::uint16_t u16() noexcept {
-    const byte_view content = take(2);
-    return content.empty() ? std::uint16_t{0} : static_cast<std::uint16_t>(content[0] | content[1] << 8U);
-  }
-  [[nodiscard]] std::int32_t i32() noexcept {
-    const byte_view content = take(4);
-    if (content.empty()) return 0;
-    return std::bit_cast<std::int32_t>(std::uint32_t{content[0]} | std::uint32_t{content[1]} << 8U |
-                                       std::uint32_t{content[2]} << 16U | std::uint32_t{content[3]} << 24U);
-  }
-  /// A size is one byte, or the byte 255 followed by a signed 32-bit integer. A negative size makes the reader fail.
-  [[nodiscard]] std::size_t size() noexcept {
-    const std::uint8_t first = u8();
-    if (first != 255) return first;
-    const std::int32_t long_size = i32();
-    if (long_size < 0) set_failed();
-    return long_size < 0 ? 0 : static_cast<std::size_t>(long_size);
-  }
-  /// Reads a sequence's length. Fails if the input cannot hold that many items of `item_bytes_min` bytes each.
-  [[nodiscard]] std::size_t count(std::size_t item_bytes_min) noexcept {
-    const std::size_t item_count = size();
-    if (item_count > rest_.size() / item_bytes_min) set_failed();
-    return failed_ ? 0 : item_count;
-  }
-  /// `string` and `take` return views into the input.
-  [[nodiscard]] std::string_view string() noexcept {
-    const byte_view content = take(size());
-    return {reinterpret_cast<const char*>(content.data()), content.size()};
-  }
-  [[nodiscard]] byte_view take(std::size_t byte_count) noexcept {
-    if (byte_count > rest_.size()) {
-      set_failed();
-      return {};
-    }
-    const byte_view content = rest_.first(byte_count);
-    rest_ = rest_.subspan(byte_count);
-    return content;
-  }
-
-  [[nodiscard]] byte_view rest() const noexcept { return rest_; }
-  [[nodiscard]] bool at_end() const noexcept { return rest_.empty(); }
-  [[nodiscard]] bool failed() const noexcept { return failed_; }
-  void set_failed() noexcept {
-    failed_ = true;
-    rest_ = {};
-  }
-
- private:
-  byte_view rest_;
-  bool failed_{false};
-};
-
-/// These functions append values to `out`, in the form that `ice_reader` reads.
-inline void append(bytes& out, byte_view content) { out.insert(out.end(), content.begin(), content.end()); }
-
-inline void append_i32(bytes& out, std::int32_t value) {
-  const auto bits = std::bit_cast<std::uint32_t>(value);
-  const std::uint8_t raw[]{static_cast<std::uint8_t>(bits), static_cast<std::uint8_t>(bits >> 8U),
-                           static_cast<std::uint8_t>(bits >> 16U), static_cast<std::uint8_t>(bits >> 24U)};
-  append(out, raw);
-}
-
-inline void append_size(bytes& out, std::size_t size) {
-  if (size < 255) {
-    out.push_back(static_cast<std::uint8_t>(size));
-    return;
-  }
-  out.push_back(255);
-  append_i32(out, static_cast<std::int32_t>(size));
-}
-
-inline void append_string(bytes& out, std::string_view text) {
-  append_size(out, text.size());
-  append(out, {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()});
-}
 
 /// Begins an encapsulation. Pass the returned position to `end_encapsulation`, which fills in the size.
 [[nodiscard]] inline std::size_t begin_encapsulation(bytes& out, encoding version) {

@@ -1,4 +1,4 @@
-#include "muster/runtime/property_reader.hpp"
+#include "muster/config/property_reader.hpp"
 
 #include <charconv>
 
@@ -6,13 +6,7 @@
 
 #include "muster/base/duration_text.hpp"
 
-namespace muster::cluster {
-namespace {
-
-constexpr std::string_view prefix = "cluster.";
-constexpr std::string_view receptionist_prefix = "cluster.receptionist.";
-
-}  // namespace
+namespace muster::config {
 
 void property_reader::text(std::string_view short_name, std::string& setting) {
   if (const auto* value = find(short_name)) setting = *value;
@@ -20,14 +14,19 @@ void property_reader::text(std::string_view short_name, std::string& setting) {
 
 void property_reader::time(std::string_view short_name, duration& setting, duration minimum,
                            std::chrono::hours maximum) {
+  time(short_name, setting, minimum, maximum,
+       fmt::format("a duration from {} to {}h, such as 500ms or 3s", to_duration_text(minimum), maximum.count()));
+}
+
+void property_reader::time(std::string_view short_name, duration& setting, duration minimum, duration maximum,
+                           std::string_view range_text) {
   const auto* value = find(short_name);
   if (value == nullptr) return;
   const auto parsed = parse_duration(*value);
   if (parsed && *parsed >= minimum && *parsed <= maximum) {
     setting = *parsed;
   } else {
-    reject(fmt::format("{}{}", prefix, short_name), *value,
-           fmt::format("a duration from {} to {}h, such as 500ms or 3s", to_duration_text(minimum), maximum.count()));
+    reject(short_name, *value, range_text);
   }
 }
 
@@ -39,7 +38,7 @@ void property_reader::flag(std::string_view short_name, bool& setting) {
   } else if (*value == "false" || *value == "no" || *value == "off" || *value == "0") {
     setting = false;
   } else {
-    reject(fmt::format("{}{}", prefix, short_name), *value, "true or false");
+    reject(short_name, *value, "true or false");
   }
 }
 
@@ -47,8 +46,8 @@ void property_reader::flag(std::string_view short_name, std::optional<bool>& set
   if (find(short_name) != nullptr) flag(short_name, setting.emplace());
 }
 
-void property_reader::bytes(std::string_view short_name, std::size_t& setting, std::size_t minimum, std::size_t maximum,
-                            std::string_view range_text) {
+void property_reader::number(std::string_view short_name, std::size_t& setting, std::size_t minimum,
+                             std::size_t maximum, std::string_view range_text) {
   const auto* value = find(short_name);
   if (value == nullptr) return;
   std::size_t parsed = 0;
@@ -57,35 +56,31 @@ void property_reader::bytes(std::string_view short_name, std::size_t& setting, s
   if (parse_error == std::errc{} && parsed_end == end && parsed >= minimum && parsed <= maximum) {
     setting = parsed;
   } else {
-    reject(fmt::format("{}{}", prefix, short_name), *value, range_text);
+    reject(short_name, *value, range_text);
   }
 }
 
-void property_reader::refuse_unknown() {
-  for (auto entry = properties_.lower_bound(prefix); entry != properties_.end() && entry->first.starts_with(prefix);
+void property_reader::refuse_unknown(std::string_view name_list) {
+  for (auto entry = properties_.lower_bound(prefix_); entry != properties_.end() && entry->first.starts_with(prefix_);
        ++entry) {
-    if (entry->second.empty() || entry->first.starts_with(receptionist_prefix) || known_names_.contains(entry->first)) {
-      continue;
-    }
-    std::string name_list;
-    for (const auto& name : known_names_) {
-      name_list += fmt::format("{}{}", name_list.empty() ? "" : ", ", name.substr(prefix.size()));
-    }
-    reject(entry->first, entry->second,
-           fmt::format("a known property name; the names after 'cluster.' are receptionist.* and {}", name_list));
+    const auto short_name = std::string_view{entry->first}.substr(prefix_.size());
+    if (entry->second.empty() || known_names_.contains(short_name)) continue;
+    if (skipped_ && short_name.starts_with(*skipped_)) continue;
+    reject(short_name, entry->second,
+           fmt::format("a known property name; the names after '{}' are {}", prefix_, name_list));
   }
 }
 
 const std::string* property_reader::find(std::string_view short_name) {
-  auto name = fmt::format("{}{}", prefix, short_name);
-  const auto found = properties_.find(name);
-  known_names_.insert(std::move(name));
+  known_names_.emplace(short_name);
+  const auto found = properties_.find(fmt::format("{}{}", prefix_, short_name));
   // As in Ice, a property with an empty value counts as not set.
   return found == properties_.end() || found->second.empty() ? nullptr : &found->second;
 }
 
-void property_reader::reject(std::string_view name, std::string_view value, std::string_view expected) {
-  if (outcome_) outcome_ = fail(errc::invalid_argument, "{} is '{}'; expected {}", name, value, expected);
+void property_reader::reject(std::string_view short_name, std::string_view value, std::string_view expected) {
+  if (outcome_)
+    outcome_ = fail(errc::invalid_argument, "{}{} is '{}'; expected {}", prefix_, short_name, value, expected);
 }
 
-}  // namespace muster::cluster
+}  // namespace muster::config
