@@ -131,6 +131,7 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
 }
 
 /^[ \t]*#[ \t]*include[ \t]*</ {
+    if (file == "muster/muster.hpp") next # it includes these for programs
     target = $0
     sub(/^[^<]*</, "", target)
     sub(/>.*/, "", target)
