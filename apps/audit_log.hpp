@@ -15,7 +15,7 @@ namespace muster::apps {
 /// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
 [[nodiscard]] std::string to_event_time(std::int64_t time_ms);
 
-/// Writes a replica's event log, one JSON object per line (docs/events.md). If records cannot be written, they are
+/// Writes a replica's event log, one JSON object per line (docs/grid/events.md). If records cannot be written, they are
 /// counted and dropped, and the replica continues. Only the replica's strand uses this object.
 class audit_log {
  public:

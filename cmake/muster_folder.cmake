@@ -32,7 +32,7 @@ function(muster_precompile target)
 endfunction()
 
 # muster_link_folders(<target> DEPENDS folder...): links the libraries of these folders, named by their paths below
-# muster/. These lists are the arrows of the design: tools/tidy checks all includes and docs/architecture.md against them.
+# muster/. These lists are the arrows of the design: tools/tidy checks all includes and docs/internals/architecture.md against them.
 function(muster_link_folders target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "" "" DEPENDS)
   foreach(folder IN LISTS arg_DEPENDS)

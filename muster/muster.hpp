@@ -1,7 +1,7 @@
 #pragma once
 
 /// Includes everything that a program needs to run actors, join a cluster and use its receptionist. See
-/// docs/guide-actors.md, docs/guide-cluster.md and docs/guide-receptionist.md.
+/// docs/actors/guide-actors.md, docs/actors/guide-cluster.md and docs/actors/guide-receptionist.md.
 
 // Programs may rely on each header that a release brought in, even indirectly. So this list never shrinks.
 #include <algorithm>

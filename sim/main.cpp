@@ -1,5 +1,5 @@
 // muster-sim runs Muster's protocol logic on a simulated network, disk and clock with random faults. A *world*
-// simulates one part of Muster. See docs/simulation.md.
+// simulates one part of Muster. See docs/internals/simulation.md.
 #include <sys/resource.h>
 
 #include <algorithm>
@@ -150,7 +150,8 @@ int main(int argc, char** argv) {
   nightly_flag->excludes(seed_option);
   app.add_flag("--long", args.is_long, "Make the fault phase of each seed six times as long");
   app.add_flag("--quiet", args.quiet, "No trace and no progress");
-  app.add_option("--sabotage", args.sabotage_name, "Inject this defect to test the checker (docs/simulation.md)");
+  app.add_option("--sabotage", args.sabotage_name,
+                 "Inject this defect to test the checker (docs/internals/simulation.md)");
   auto* scale_option =
       app.add_option("--scale", args.cluster_sizes,
                      "Instead of running seeds, measure the spread and cost of changes in clusters of these sizes")

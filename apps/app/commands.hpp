@@ -3,7 +3,7 @@
 #include "apps/app/report.hpp"
 #include "muster/grid/settings/app_command_line.hpp"
 
-/// The subcommands of `muster app` (docs/guide-app-command.md).
+/// The subcommands of `muster app` (docs/grid/guide-app-command.md).
 namespace muster::apps::app {
 
 void validate_files(const config::app_command_line& line, report& out);

@@ -11,7 +11,7 @@
 #include "muster/base/result.hpp"
 #include "muster/cluster/delivery_failure.hpp"
 
-/// The messages that nodes exchange on behalf of their actors. See docs/protocols/cluster.md.
+/// The messages that nodes exchange on behalf of their actors. See docs/internals/protocols/cluster.md.
 namespace muster::cluster {
 
 inline constexpr std::uint8_t envelope_version = 1;

@@ -7,7 +7,7 @@
 #include "muster/base/codec.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 
-/// How a node learns which actor lives at a path of another node. See "Paths" in docs/protocols/cluster.md.
+/// How a node learns which actor lives at a path of another node. See "Paths" in docs/internals/protocols/cluster.md.
 namespace muster::cluster {
 
 /// The path of `node_actor`, the actor that speaks the cluster's protocols on each node.

@@ -10,8 +10,8 @@
 #include "muster/gossip/stable_hash.hpp"
 
 /// The gossip messages. They may be lost, duplicated or reordered. message_codec.hpp encodes them, and
-/// docs/protocols/gossip.md has the rules. An *origin* is one incarnation of a node, and owns the registrations made
-/// there. Its *version* counts its operations; each operation adds or removes one registration.
+/// docs/internals/protocols/gossip.md has the rules. An *origin* is one incarnation of a node, and owns the
+/// registrations made there. Its *version* counts its operations; each operation adds or removes one registration.
 namespace muster::gossip {
 
 /// At `version`, the origin has `count` registrations, whose hashes add up to `checksum`. Other nodes use this to check

@@ -15,8 +15,9 @@ enum class news_source : std::uint8_t {
   origin_only,  ///< only from the origin; an update from another member only triggers a request to the origin
 };
 
-/// The timing and limits of gossip on one node. Size limits should be equal on all nodes; docs/protocols/gossip.md
-/// describes the effect if they differ. A *transfer* sends a snapshot of one origin's registrations in chunks.
+/// The timing and limits of gossip on one node. Size limits should be equal on all nodes;
+/// docs/internals/protocols/gossip.md describes the effect if they differ. A *transfer* sends a snapshot of one
+/// origin's registrations in chunks.
 struct options {
   // Timing.
   duration gossip_interval{std::chrono::seconds{1}};  ///< how often to compare state with a random peer

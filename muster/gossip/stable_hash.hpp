@@ -34,7 +34,7 @@ inline constexpr std::size_t bucket_count = 256;
 [[nodiscard]] node_hash hash_of_name(const node_id& node) noexcept;
 
 /// Hashes an *origin* (one incarnation of a node) with its version (how often it has changed its registrations). Zero
-/// at version 0. A bucket's hash is the XOR of its origins' hashes; see docs/protocols/gossip.md.
+/// at version 0. A bucket's hash is the XOR of its origins' hashes; see docs/internals/protocols/gossip.md.
 [[nodiscard]] std::uint64_t origin_hash(node_hash name_hash, incarnation origin_incarnation,
                                         version origin_version) noexcept;
 

@@ -39,7 +39,7 @@ struct member {
 using member_ptr = std::shared_ptr<const member>;
 
 /// Hashes a member's name and incarnation. Every process gets the same result, because peers use these hashes to
-/// compare their member tables (docs/protocols/membership.md).
+/// compare their member tables (docs/internals/protocols/membership.md).
 [[nodiscard]] std::uint64_t identity_key(std::string_view name, membership::incarnation number) noexcept;
 
 /// Scrambles the bits of `value` with the finalizer of splitmix64. The protocol prescribes this function.

@@ -158,7 +158,7 @@ RC_GTEST_PROP(message_codec, encoded_bytes_equals_the_size_of_the_encoded_claim,
   RC_ASSERT(encode(message).size() == before + encoded_bytes(message.news[0]));
 }
 
-// --- the wire format (docs/protocols/membership.md), which must not change, because other builds read it ---
+// --- the wire format (docs/internals/protocols/membership.md), which must not change, because other builds read it ---
 
 const bytes meta{0xaa};
 const header a_to_b{.name = "a", .incarnation = incarnation{0x0102030405060708}, .to = incarnation{9}};

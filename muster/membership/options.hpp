@@ -47,7 +47,7 @@ struct options {
   ///
   /// Every member pings every other one six times per majority_delay, which suits tens of members, not thousands.
   /// Steady clocks must keep running while a process is paused or its machine is suspended.
-  /// docs/protocols/membership.md states the guarantee and its limits.
+  /// docs/internals/protocols/membership.md states the guarantee and its limits.
   bool keep_majority{false};
 
   // Failure detection.

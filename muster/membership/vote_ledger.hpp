@@ -20,7 +20,8 @@ namespace muster::membership {
 /// Every other member is a *rival* of this participant (the local member), and we keep one count of votes per
 /// rival. To *silence* a rival is to conclude that the rival has stopped serving. We may do so only while the voters
 /// that exclude the rival win our count. The rival may serve only while the voters that support it win its own count.
-/// We and the rival cannot both win, even if our member tables differ; docs/protocols/membership.md has the proof.
+/// We and the rival cannot both win, even if our member tables differ; docs/internals/protocols/membership.md has the
+/// proof.
 ///
 /// The side with more votes wins a count; `outvotes` decides whose votes count. In a tie, the voter with the lowest
 /// address decides.

@@ -62,7 +62,7 @@ void read_proxy(reader& from, void* value, ice_read_function read);
 /// Reads a graph of instances from all remaining bytes of `from`, and ignores any bytes after the graph. If the graph
 /// has classes that this program does not know, `read` is called a second time, with a stream that skips their slices.
 /// Marks `from` as failed if the instances are too many, are nested too deeply, or need far more memory than their
-/// encoded size. docs/protocols/messages.md has the limits.
+/// encoded size. docs/internals/protocols/messages.md has the limits.
 void read_graph(reader& from, void* value, ice_read_function read);
 
 }  // namespace muster::message

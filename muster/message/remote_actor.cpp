@@ -5,7 +5,7 @@
 namespace muster::message {
 namespace {
 
-// The limits of an actor address on the wire (docs/protocols/messages.md).
+// The limits of an actor address on the wire (docs/internals/protocols/messages.md).
 constexpr std::size_t node_name_bytes_max = 255;
 constexpr std::size_t path_bytes_max = 4096;
 

@@ -105,7 +105,7 @@ RC_GTEST_PROP(message_content, is_rejected_if_truncated_or_followed_by_extra_byt
   RC_ASSERT(!decode_message<sample>(content));
 }
 
-// --- exact bytes (see docs/protocols/messages.md) ---
+// --- exact bytes (see docs/internals/protocols/messages.md) ---
 
 struct flat {
   static constexpr std::string_view message_name = "test.flat";

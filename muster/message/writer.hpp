@@ -16,7 +16,7 @@ inline constexpr std::uint8_t content_version = 1;
 inline constexpr std::size_t nesting_max = 100;
 
 /// Writes a message's content in Ice's encoding 1.1. Numbers are little-endian with a fixed width. A size is one byte,
-/// or the byte 255 followed by four bytes. docs/protocols/messages.md describes each kind of value.
+/// or the byte 255 followed by four bytes. docs/internals/protocols/messages.md describes each kind of value.
 class writer {
  public:
   void boolean(bool value) { u8(value ? 1 : 0); }

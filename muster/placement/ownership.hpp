@@ -17,8 +17,8 @@ using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
 /// Agrees with the other nodes on which node runs each slot of one region. A *region* manages one singleton or one kind
 /// of entities, and a *slot* is a group of its actors that move between nodes together. This class does no I/O, and
-/// only `region_actor` uses it. docs/protocols/placement.md has the rules. On this node, a slot goes through these
-/// states:
+/// only `region_actor` uses it. docs/internals/protocols/placement.md has the rules. On this node, a slot goes through
+/// these states:
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///

@@ -67,9 +67,9 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
   }
   // A node may run actors only under a *lease*. With `keep_majority`, the lease needs the votes of other members
-  // (docs/protocols/placement.md). Suppose that node A is cut off, and B and C restart. A's lease still rests on the
-  // votes of the old B and C. The new B and C do not know about A, and form a second cluster. So they must run no
-  // actors until those votes have expired, which `first_host_timer_` measures.
+  // (docs/internals/protocols/placement.md). Suppose that node A is cut off, and B and C restart. A's lease still rests
+  // on the votes of the old B and C. The new B and C do not know about A, and form a second cluster. So they must run
+  // no actors until those votes have expired, which `first_host_timer_` measures.
   //
   // The wait applies only to a *first host*: a node that sees no other member that may run the actors. Until the timer
   // fires, such a node starts the actors only if it sees as many members as there are seeds. The timer then lowers this

@@ -21,8 +21,8 @@ struct announcement {
   friend bool operator==(const announcement&, const announcement&) = default;
 };
 
-/// The only message of the protocol (docs/protocols/placement.md). It holds the sender's whole state, so a later status
-/// replaces a lost one.
+/// The only message of the protocol (docs/internals/protocols/placement.md). It holds the sender's whole state, so a
+/// later status replaces a lost one.
 struct status {
   static constexpr std::string_view message_name = "muster.placement.status";
   static constexpr bool skips_dead_letter = true;  // no dead letter is made if the receiver has stopped

@@ -15,7 +15,7 @@ namespace muster::routing {
 
 /// Tracks which members of the cluster have an actor at one path. These actors are the *routees*. The table asks each
 /// member whether it has such an actor, and then sets a watch that ends when that actor starts or stops. Then the table
-/// asks again. See "Paths" in docs/protocols/cluster.md. The table does no I/O. Internal to this folder.
+/// asks again. See "Paths" in docs/internals/protocols/cluster.md. The table does no I/O. Internal to this folder.
 class routee_table {
  public:
   struct watch_change {

@@ -11,7 +11,7 @@ namespace muster::sim::peers {
 
 namespace {
 
-// The names of the message kinds, indexed by the second byte of a payload (see docs/protocols/).
+// The names of the message kinds, indexed by the second byte of a payload (see docs/internals/protocols/).
 constexpr std::array<std::string_view, 11> membership_kinds{
     "?", "ping", "ack", "ping_request", "nack", "gossip", "hello", "refused", "digest", "records", "removed_notice"};
 constexpr std::array<std::string_view, 9> gossip_kinds{"update", "root",  "buckets",     "digest",   "greeting",

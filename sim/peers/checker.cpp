@@ -488,7 +488,7 @@ void checker::record_coverage(view& state, const cluster::node_core& core, const
   if (counters.full_copies_installed > state.counters.full_copies_installed) record(situation::whole_installed);
   if (counters.gaps_seen > state.counters.gaps_seen) record(situation::gap);
   state.counters = counters;
-  constexpr std::uint8_t kind_chunk = 6;  // docs/protocols/gossip.md
+  constexpr std::uint8_t kind_chunk = 6;  // docs/internals/protocols/gossip.md
   for (const auto& outgoing : effects.frames) {
     if (outgoing.channel != cluster::channel::gossip) continue;
     const auto frame = cluster::decode_frame(*outgoing.content);

@@ -1,4 +1,4 @@
-// The interface between the nodes of one cluster of actors (docs/protocols/cluster.md). It is not for other clients.
+// The interface between the nodes of one cluster of actors (docs/internals/protocols/cluster.md). It is not for other clients.
 #pragma once
 
 [["ice-prefix", "cpp:include:vector", "js:ice-build"]]

@@ -5,7 +5,7 @@
 
 module Muster
 {
-    /// A part of one message of docs/protocols/nodes.md.
+    /// A part of one message of docs/internals/protocols/nodes.md.
     sequence<byte> Fragment;
 
     /// A replica implements this interface on its internal endpoints, as `<instance>/MusterNodeLink`. A node implements

@@ -5,7 +5,7 @@
 
 module Muster
 {
-    /// One message of the replication protocol (docs/protocols/replication.md), or a part of a large one.
+    /// One message of the replication protocol (docs/internals/protocols/replication.md), or a part of a large one.
     /// muster/grid/replication/framing.cpp defines the bytes.
     sequence<byte> Message;
 
@@ -56,7 +56,7 @@ module Muster
         void shutdown();
 
         /// A master calls an admin facet of the slave at the other end, or reads one of that slave's files. The request
-        /// is an `inspection` and the result a `reply`, in version 1 of docs/protocols/nodes.md. Other callers are
+        /// is an `inspection` and the result a `reply`, in version 1 of docs/internals/protocols/nodes.md. Other callers are
         /// refused.
         ["cpp:array"] Message inspect(["cpp:array"] Message request);
     }

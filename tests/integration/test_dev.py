@@ -208,7 +208,7 @@ class ListsTest(unittest.TestCase):
         return set(re.search(rf"^ *{start}.*", (self.sources / "dev").read_text("utf-8"), re.MULTILINE)[0].split())
 
     def test_no_example_of_the_cluster_guide_is_left_unbuilt(self):
-        names = re.findall(r"examples/(\w+)\.cpp", (self.sources / "docs/guide-cluster.md").read_text("utf-8"))
+        names = re.findall(r"examples/(\w+)\.cpp", (self.sources / "docs/actors/guide-cluster.md").read_text("utf-8"))
         self.assertIn("hello", names)
         self.assertEqual({f"example-{name}" for name in names} - self.words_of_line("programs muster example-"), set())
 

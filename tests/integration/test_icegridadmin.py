@@ -1,6 +1,7 @@
 """Runs each command that icegridadmin's help lists, against Muster and against stock IceGrid, and compares the answers.
 
-docs/compatibility.md must list the differences in its table of commands. MUSTER_REWRITE_EXPECTED=1 rewrites that table.
+docs/grid/compatibility.md must list the differences in its table of commands. MUSTER_REWRITE_EXPECTED=1 rewrites
+that table.
 """
 
 import os
@@ -13,7 +14,7 @@ from support.nodes import NodeGrid
 from support.terminal import Terminal
 
 HERE = Path(__file__).resolve().parent
-PAGE = HERE.parent.parent / "docs" / "compatibility.md"
+PAGE = HERE.parent.parent / "docs/grid/compatibility.md"
 TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
 PROMPT = ">>> "
 
@@ -79,7 +80,7 @@ class IceGridAdminTest(unittest.TestCase):
                 for command in re.findall(rf"(?m)^{category} \w+", self.answer(grid, terminal, f"{category} help"))]
 
     def difference(self, step: str, ours: str, stock: str) -> str:
-        """Checks that two answers differ only in an allowed way. Describes the difference for docs/compatibility.md."""
+        """Checks that two answers differ only in an allowed way. Describes the difference for `PAGE`."""
         if ours != stock and step.startswith("!"):
             # The beginning of an error message depends on the exception's type, and must be the same in both answers.
             # The rest gives the reason, and may differ.

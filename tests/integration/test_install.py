@@ -1,6 +1,7 @@
-"""`cmake --install` installs the headers that the guides name. The names in docs/reference.md and the examples in the
-headers' comments compile against the installed files."""
+"""`cmake --install` installs the headers that the guides name. The names in docs/actors/reference.md and the examples
+in the headers' comments compile against the installed files."""
 
+import glob
 import os
 import re
 import subprocess
@@ -10,7 +11,7 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # These test headers are installed, because users need them for their own tests.
 PUBLIC_TEST_HEADERS = {"actor/test_system.hpp"}
-# The headers that docs/reference.md named in the release (commit d0d1d53). Users include them, so never remove one.
+# The headers that the reference named at commit d0d1d53. Users include them, so never remove one.
 RELEASED_HEADERS = (
     "actor/actor.hpp", "actor/actor_address.hpp", "actor/actor_ref.hpp", "actor/actor_system.hpp",
     "actor/conflated_ref.hpp", "actor/dead_letters.hpp", "actor/message_name.hpp", "actor/spawn_options.hpp",
@@ -72,8 +73,8 @@ def read(*path):
 
 
 def reference_rows():
-    """Yields the qualified names and the headers of each table row in docs/reference.md."""
-    for row in re.findall(r"^\| *`.*", read(SOURCES, "docs", "reference.md"), re.MULTILINE):
+    """Yields the qualified names and the headers of each table row in docs/actors/reference.md."""
+    for row in re.findall(r"^\| *`.*", read(SOURCES, "docs/actors/reference.md"), re.MULTILINE):
         names, headers = (re.findall(r"`([^`]+)`", cell) for cell in row.split("|")[1:3])
         # An unqualified name is in the namespace of the row's first name. If the first name is unqualified too, the row
         # lists messages of the receptionist.
@@ -97,10 +98,8 @@ class InstallTest(unittest.TestCase):
         self.assertEqual(result.returncode, 0, text + result.stderr[:4000])
 
     def test_headers_that_the_guides_name_are_installed_and_internal_test_headers_are_not(self):
-        guides = [name for name in os.listdir(os.path.join(SOURCES, "docs")) if name.endswith(".md")]
-        named_headers = {header for guide in guides
-                         for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(SOURCES, "docs", guide)
-                                                  if guide.startswith("guide") else "")}
+        named_headers = {header for guide in glob.glob(os.path.join(SOURCES, "docs/*/guide-*.md"))
+                         for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(guide))}
         self.assertIn("actor/test_system.hpp", named_headers)
         for header in named_headers:
             self.assertTrue(os.path.exists(os.path.join(self.headers, header)), header)
@@ -115,13 +114,13 @@ class InstallTest(unittest.TestCase):
 
     def test_names_in_the_reference_compile_against_the_installed_headers(self):
         text = ""
-        # For each table row of docs/reference.md, include the row's headers and then use its names. Include muster.hpp
+        # For each table row of the reference, include the row's headers and then use its names. Include muster.hpp
         # only afterwards: it declares nearly all names, so the test would pass even if a row named the wrong header.
         for names, headers in reference_rows():
             text += "".join(f"#include <muster/{header}>\n" for header in headers)
             text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)
         self.assertIn("using muster::cluster::try_join;", text)
-        named_headers = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs", "reference.md"))
+        named_headers = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs/actors/reference.md"))
         text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named_headers, *RELEASED_HEADERS}))
         self.compile(text)
 

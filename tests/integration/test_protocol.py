@@ -1,7 +1,7 @@
 """The protocol between replicas, tested with hand-made messages. Some claim other versions, and some are malformed.
 
-docs/protocols/replication.md describes the messages. The handshake is the same in all versions of the protocol, except
-that later versions may append fields.
+docs/internals/protocols/replication.md describes the messages. The handshake is the same in all versions of the
+protocol, except that later versions may append fields.
 """
 
 import contextlib

@@ -40,7 +40,7 @@ TEST(change, keeps_every_field_through_encoding_and_decoding) {
 }
 
 TEST(change, keeps_its_format) {
-  // Existing logs use this layout. A different layout needs a new format version (docs/protocols/catalog.md).
+  // Existing logs use this layout. A different layout needs a new format version (docs/internals/protocols/catalog.md).
   const auto proxy = encoded_proxy::indirect({"o", "c"}, "A");
   EXPECT_EQ(encode(add_object{"T", proxy}), (bytes{1, 1, 1, 'T', 14, 1, 'o', 1, 'c', 0, 0, 0, 1, 0, 1, 1, 0, 1, 'A'}));
   EXPECT_EQ(encode(set_adapter{"A", "G", {}}), (bytes{1, 4, 1, 'A', 1, 'G', 2, 0, 0}));

@@ -143,7 +143,8 @@ TEST(loader, returns_an_empty_state_without_rows) {
 }
 
 TEST(row, keeps_its_format) {
-  // Existing databases contain these bytes. A change of the layout needs a new version (docs/protocols/catalog.md).
+  // Existing databases contain these bytes. A change of the layout needs a new version
+  // (docs/internals/protocols/catalog.md).
   const auto proxy = encoded_proxy::indirect({"o", ""}, "A");
   const bytes proxy_field{13, 1, 'o', 0, 0, 0, 0, 1, 0, 1, 1, 0, 1, 'A'};
   bytes object_value{1, 1, 'T'};

@@ -9,9 +9,9 @@
 
 namespace muster::deployment {
 
-/// A replica's side of the node protocol (docs/protocols/nodes.md). It keeps sessions with the nodes, collects their
-/// reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. It does no I/O, and
-/// only one thread may use it at a time.
+/// A replica's side of the node protocol (docs/internals/protocols/nodes.md). It keeps sessions with the nodes,
+/// collects their reports in a `grid_state`, assigns servers to them, forwards requests, and activates servers. It does
+/// no I/O, and only one thread may use it at a time.
 ///
 /// Call `poll_ready` after any number of inputs, and at `next_deadline`. Each call that takes a `ticket` gets exactly
 /// one answer with that ticket.

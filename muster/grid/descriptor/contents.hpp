@@ -59,7 +59,8 @@ struct adapter_entry {
   bool is_from_template{false};            ///< its server or its service comes from a template
 };
 
-/// The entries that an application adds to the registry, with templates and variables expanded (docs/descriptors.md).
+/// The entries that an application adds to the registry, with templates and variables expanded
+/// (docs/grid/descriptors.md).
 struct contents {
   std::vector<replica_group_entry> replica_groups;
   std::vector<server_entry> servers;

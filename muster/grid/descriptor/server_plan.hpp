@@ -4,7 +4,8 @@
 #include <string>
 #include <vector>
 
-/// Replicas and nodes exchange these types, so their members are part of the wire format (docs/protocols/nodes.md).
+/// Replicas and nodes exchange these types, so their members are part of the wire format
+/// (docs/internals/protocols/nodes.md).
 namespace muster::descriptor {
 
 /// Describes a node's machine. The variables `${node.*}` and `Admin::getNodeInfo` take their values from it.

@@ -22,7 +22,7 @@ namespace muster::descriptor {
 
 /// Applies an update that a master of an earlier Muster version has written to the replication log, by exactly the
 /// rules of that version. The current version does not log updates: it logs the whole updated descriptor
-/// (docs/adr/0010-only-the-master-validates.md).
+/// (docs/internals/adr/0010-only-the-master-validates.md).
 [[nodiscard]] result<IceGrid::ApplicationDescriptor> replay_update(const IceGrid::ApplicationDescriptor& before,
                                                                    const IceGrid::ApplicationUpdateDescriptor& update);
 

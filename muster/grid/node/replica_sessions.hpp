@@ -12,7 +12,7 @@
 namespace muster::grid_node {
 
 /// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
-/// *source*: the replica that tells the node which servers to run. docs/protocols/nodes.md has the rules.
+/// *source*: the replica that tells the node which servers to run. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   explicit replica_sessions(context& shared);

@@ -6,7 +6,7 @@
 
 namespace muster::node_protocol {
 
-/// The format is in docs/protocols/nodes.md.
+/// The format is in docs/internals/protocols/nodes.md.
 [[nodiscard]] bytes encode(const to_replica& message);
 [[nodiscard]] bytes encode(const to_node& message);
 

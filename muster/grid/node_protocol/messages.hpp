@@ -16,8 +16,8 @@
 #include "muster/grid/descriptor/server_plan.hpp"
 #include "muster/grid/node_protocol/inspection.hpp"
 
-/// The messages between a node and a replica; see docs/protocols/nodes.md. The order of the struct members and variant
-/// alternatives in this file defines the wire format.
+/// The messages between a node and a replica; see docs/internals/protocols/nodes.md. The order of the struct members
+/// and variant alternatives in this file defines the wire format.
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;

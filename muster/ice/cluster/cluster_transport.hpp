@@ -49,7 +49,7 @@ struct cluster_transport_counters {
   std::uint64_t heartbeats{0};  ///< heartbeats received on outgoing connections
 };
 
-/// Carries frames between nodes as oneway Ice requests, over tcp or ssl (docs/protocols/cluster.md).
+/// Carries frames between nodes as oneway Ice requests, over tcp or ssl (docs/internals/protocols/cluster.md).
 ///
 /// A connection carries frames in one direction only. Each node opens its own connections to a peer, one for each
 /// `cluster::channel` (a kind of traffic). Each channel has its own communicator and thread. All frames arrive at one
