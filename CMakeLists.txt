@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 if(NOT DEFINED CMAKE_PROJECT_VERSION)
   set(whole_has_no_version ON)
 endif()
-project(muster VERSION 0.1.0 LANGUAGES CXX
+project(muster VERSION 0.2.0 LANGUAGES CXX
         DESCRIPTION "A service registry for C++ and Ice systems")
 
 # As a subproject (FetchContent, add_subdirectory), Muster defines only the libraries for actors. This file's settings

@@ -48,7 +48,7 @@ if(SYSTEMD_FOUND)
 endif()
 configure_package_config_file(packaging/musterConfig.cmake.in packaging/musterConfig.cmake
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster)
-write_basic_package_version_file(packaging/musterConfigVersion.cmake COMPATIBILITY SameMinorVersion)
+write_basic_package_version_file(packaging/musterConfigVersion.cmake COMPATIBILITY SameMajorVersion)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/musterConfig.cmake ${PROJECT_BINARY_DIR}/packaging/musterConfigVersion.cmake
         DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 

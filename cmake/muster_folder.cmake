@@ -15,10 +15,10 @@ function(muster_compile_together target)
   endif()
 endfunction()
 
-# muster_busy(<target>): optimises the target in sanitizer builds too. That doubles its compile time, so use it only for
-# code in which the tests spend much time.
+# muster_busy(<target>): optimises the target for AddressSanitizer too. That doubles its compile time, so use it only
+# for code in which the tests spend much time.
 function(muster_busy target)
-  if(MUSTER_SANITIZE)
+  if(MUSTER_SANITIZE MATCHES "address")
     target_compile_options(${target} PRIVATE -O1)
   endif()
 endfunction()
@@ -29,6 +29,17 @@ function(muster_precompile target)
   if(MUSTER_PCH AND NOT MUSTER_UNITY)
     target_precompile_headers(${target} PRIVATE ${ARGN})
   endif()
+endfunction()
+
+# muster_keep_threaded(<list>): removes the files that do not include <thread> from the list.
+function(muster_keep_threaded list)
+  foreach(file IN LISTS ${list})
+    file(STRINGS ${file} found REGEX "^#include <thread>")
+    if(NOT found)
+      list(REMOVE_ITEM ${list} ${file})
+    endif()
+  endforeach()
+  return(PROPAGATE ${list})
 endfunction()
 
 # muster_link_folders(<target> DEPENDS folder...): links the libraries of these folders, named by their paths below
@@ -45,16 +56,17 @@ function(muster_link_folders target)
 endfunction()
 
 # muster_folder(<name> [DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
-#               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [SEQUENTIAL])
+#               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [THREADS])
 #
 # Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
 # <name>_test from its *.test.cpp. Programs link by that name, so it stays when the folder moves.
 # - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
-# - SEQUENTIAL: the code uses no threads, so its tests are not built for ThreadSanitizer.
+# - THREADS: the folder starts threads, so ThreadSanitizer runs all its tests. Of other folders it runs only the test
+#   files that include <thread>, and it builds only the libraries that those tests link.
 function(muster_folder name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;SEQUENTIAL" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "muster_folder(${name}): unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -66,6 +78,12 @@ function(muster_folder name)
   endif()
 
   add_library(${target} STATIC ${sources})
+  if(MUSTER_SANITIZE MATCHES "thread")
+    set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
+    if(NOT arg_THREADS)
+      muster_keep_threaded(tests)
+    endif()
+  endif()
   add_library(muster::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
   target_include_directories(${target} PUBLIC
@@ -86,7 +104,7 @@ function(muster_folder name)
   set_property(GLOBAL PROPERTY MUSTER_LIBRARY_OF_${folder} ${target})
   set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES ${target})
 
-  if(tests AND MUSTER_TESTS AND NOT (arg_SEQUENTIAL AND MUSTER_SANITIZE MATCHES "thread"))
+  if(tests AND MUSTER_TESTS)
     set(busy "")
     if(arg_BUSY_TESTS)
       set(busy BUSY)

@@ -2,17 +2,21 @@
 
 set(MUSTER_FORWARDING_DIR ${PROJECT_BINARY_DIR}/forwarding)
 
+function(muster_forward_header released header)
+  file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/${released} CONTENT "#pragma once\n#include \"muster/${header}\"\n")
+endfunction()
+
 # muster_forward(<released folder> <folder>): for each header of muster/<folder>, generates one in
 # muster/<released folder> that includes it.
 function(muster_forward released folder)
   set(base ${PROJECT_SOURCE_DIR}/muster/${folder})
   file(GLOB_RECURSE headers RELATIVE ${base} ${base}/*.hpp)
   foreach(header IN LISTS headers)
-    file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/${released}/${header}
-         CONTENT "#pragma once\n#include \"muster/${folder}/${header}\"\n")
+    muster_forward_header(${released}/${header} ${folder}/${header})
   endforeach()
 endfunction()
 
+muster_forward_header(runtime/property_reader.hpp config/property_reader.hpp)
 muster_forward(os/base os)
 muster_forward(config/programs grid/settings)
 muster_forward(grid_node grid/node)

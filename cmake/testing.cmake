@@ -34,6 +34,19 @@ elseif(MUSTER_SANITIZE)
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=30")
 endif()
 
+# test-targets.tsv tells tools/test-targets what to build for a test. Each line has three fields: the test's name, the
+# targets that it needs, and nothing; or the start of the names in a GoogleTest program, its target, and its sources.
+set(MUSTER_TEST_TARGETS ${PROJECT_BINARY_DIR}/test-targets.tsv)
+file(WRITE ${MUSTER_TEST_TARGETS} "")
+
+# muster_test_command(<name> NEEDS target... COMMAND word... [PROPERTIES name value...]): adds a test that runs a command.
+function(muster_test_command name)
+  cmake_parse_arguments(PARSE_ARGV 1 arg "" "" "NEEDS;COMMAND;PROPERTIES")
+  add_test(NAME ${MUSTER_TEST_PREFIX}${name} COMMAND ${arg_COMMAND} WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
+  set_tests_properties(${MUSTER_TEST_PREFIX}${name} PROPERTIES ${arg_PROPERTIES})
+  file(APPEND ${MUSTER_TEST_TARGETS} "${MUSTER_TEST_PREFIX}${name}\t${arg_NEEDS}\t\n")
+endfunction()
+
 # muster_test(<target> [BUSY] LABEL label SOURCES file... [LIBRARIES lib...] [PROPERTIES name value...])
 #
 # Builds a GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). With a sanitizer it
@@ -52,6 +65,8 @@ function(muster_test target)
     target_precompile_headers(${target} REUSE_FROM muster_test_pch)
   endif()
   set(prefix "${MUSTER_TEST_PREFIX}${arg_LABEL}.")
+  list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
+  file(APPEND ${MUSTER_TEST_TARGETS} "${prefix}\t${target}\t${arg_SOURCES}\n")
   set(properties LABELS ${arg_LABEL} TIMEOUT 300 ${MUSTER_TEST_ENVIRONMENT} ${arg_PROPERTIES})
   if(MUSTER_SANITIZE)
     set(program ${PROJECT_BINARY_DIR}/tests/${target})

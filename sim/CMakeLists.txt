@@ -14,6 +14,7 @@ muster_link_folders(muster_sim DEPENDS grid/registry grid/node placement routing
 
 add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)
+target_compile_options(muster-sim PRIVATE ${MUSTER_TEST_OPTIONS})
 
 if(MUSTER_SANITIZE)
   # Each run.test.cpp tests the simulator itself: that a seed repeats its run, that the runs cover all situations, and
@@ -41,7 +42,7 @@ if(MUSTER_SANITIZE)
   set(seeds_of_routing 10)
 endif()
 foreach(world replicas peers nodes allocations placement routing)
-  set(name ${MUSTER_TEST_PREFIX}sim.seeds_of_${world})
-  add_test(NAME ${name} COMMAND muster-sim --world ${world} --seeds ${seeds_of_${world}} --quiet)
-  set_tests_properties(${name} PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2 COST 1000)
+  muster_test_command(sim.seeds_of_${world} NEEDS muster-sim
+      COMMAND muster-sim --world ${world} --seeds ${seeds_of_${world}} --quiet
+      PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2 COST 1000)
 endforeach()

@@ -191,7 +191,7 @@ class chaos {
 };
 
 TEST(chaos, ends_with_equal_registrations_and_correct_watch_notifications) {
-  constexpr std::uint64_t seeds = tests::threads_sanitized ? 1 : tests::sanitized ? 4 : 30;
+  constexpr std::uint64_t seeds = tests::sanitized ? 4 : 30;
   for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     chaos scenario{seed};
     scenario.run_faults(150);

@@ -79,8 +79,8 @@ const std::string* property_reader::find(std::string_view short_name) {
 }
 
 void property_reader::reject(std::string_view short_name, std::string_view value, std::string_view expected) {
-  if (outcome_)
-    outcome_ = fail(errc::invalid_argument, "{}{} is '{}'; expected {}", prefix_, short_name, value, expected);
+  if (!outcome_) return;
+  outcome_ = fail(errc::invalid_argument, "{}{} is '{}'; expected {}", prefix_, short_name, value, expected);
 }
 
 }  // namespace muster::config

@@ -10,7 +10,7 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr int entry_count = tests::threads_sanitized ? 5'000 : tests::sanitized ? 20'000 : 100'000;
+constexpr int entry_count = tests::sanitized ? 20'000 : 100'000;
 
 [[nodiscard]] std::string key_of(int i) { return fmt::format("service-{:08}", i); }
 

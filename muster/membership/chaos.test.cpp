@@ -122,7 +122,7 @@ class chaos {
 TEST(chaos, ends_with_equal_and_correct_views) {
   const char* const seed_text = std::getenv("MUSTER_SEED");
   const std::uint64_t first = seed_text != nullptr ? std::stoull(seed_text) : 1;
-  constexpr std::uint64_t seeds = tests::threads_sanitized ? 1 : tests::sanitized ? 2 : 16;
+  constexpr std::uint64_t seeds = tests::sanitized ? 2 : 16;
   const std::uint64_t last = seed_text != nullptr ? first : seeds;
   for (std::uint64_t seed = first; seed <= last && !HasFailure(); ++seed) {
     chaos{seed}.run();

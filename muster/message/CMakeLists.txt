@@ -1,3 +1,3 @@
-muster_folder(message SEQUENTIAL TOGETHER DEPENDS cluster LIBRARIES Boost::headers muster_ice_runtime
+muster_folder(message TOGETHER DEPENDS cluster LIBRARIES Boost::headers muster_ice_runtime
     TEST_LIBRARIES muster_slice muster_test_slice)
 muster_golden(message_test)

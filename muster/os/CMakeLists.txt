@@ -1,4 +1,4 @@
-muster_folder(os_base TOGETHER
+muster_folder(os_base THREADS TOGETHER
     ALONE strand.test.cpp
     DEPENDS config actor
     LIBRARIES Boost::headers Threads::Threads)

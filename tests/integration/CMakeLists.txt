@@ -1,14 +1,18 @@
 # Tests with real processes. Each clients/<name>.cpp is a program bin/<name>_client. It is built with the stock headers
 # and libraries, like a user's client.
+add_custom_target(integration_programs)
+add_dependencies(integration_programs muster muster_power_cut test_server test_service test_member)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
 foreach(file IN LISTS clients)
   get_filename_component(name ${file} NAME_WE)
   add_executable(${name}_client ${file})
+  add_dependencies(integration_programs ${name}_client)
   find_library(STOCK_ICEGRID_LIBRARY IceGrid++11 REQUIRED)
   find_library(STOCK_GLACIER2_LIBRARY Glacier2++11 REQUIRED)
   target_link_libraries(${name}_client PRIVATE
       muster_warnings muster_ice_runtime ${STOCK_ICEGRID_LIBRARY} ${STOCK_GLACIER2_LIBRARY})
+  target_compile_options(${name}_client PRIVATE ${MUSTER_TEST_OPTIONS})
 endforeach()
 
 # The server and the IceBox service that nodes run. They are built without sanitizers, because tests start the server a
@@ -22,7 +26,7 @@ set_target_properties(test_service PROPERTIES
 foreach(target test_server test_service)
   target_link_libraries(${target} PRIVATE muster_warnings muster_ice_runtime)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
-  target_compile_options(${target} PRIVATE -fno-sanitize=all)
+  target_compile_options(${target} PRIVATE -fno-sanitize=all ${MUSTER_TEST_OPTIONS})
   target_link_options(${target} PRIVATE -fno-sanitize=all)
 endforeach()
 
@@ -37,7 +41,7 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 # belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/.
 # MUSTER_BUILD is the build directory that tests install from. MUSTER_CXX compiles programs that use the library.
 #
-# Only a release build without sanitizers runs the tests of packages, of ./dev run and of Muster as a subproject.
+# Only a release build without sanitizers runs the tests of packages, of ./dev run and of programs that use Muster.
 # Packages are made only from such a build. ./dev run is a script, so one kind of build is enough to test it. Sanitizer
 # builds also leave out the tests of compiler errors, installed files, refused settings and IceStorm. In those builds,
 # the unit tests in muster/config still cover refused settings, and the other tests of nodes cover all code that the
@@ -45,7 +49,7 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
-    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject)\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject|released_programs)\\.py$")
   endif()
   if(MUSTER_SANITIZE)
     list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|config|install|node_icestorm)\\.py$")
@@ -53,11 +57,14 @@ if(TARGET muster)
   foreach(script IN LISTS scripts)
     get_filename_component(name ${script} NAME_WE)
     string(REGEX REPLACE "^test_" "" subject ${name})
-    add_test(NAME ${MUSTER_TEST_PREFIX}integration.${subject}
-             COMMAND /usr/bin/python3 -m unittest -v ${name}
-             WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
-    set_tests_properties(${MUSTER_TEST_PREFIX}integration.${subject} PROPERTIES
-        LABELS integration TIMEOUT 900 COST 100
+    set(needs integration_programs)
+    if(subject STREQUAL "examples")
+      list(APPEND needs muster_examples)
+    elseif(subject MATCHES "^(install|packages|released_programs)$")
+      set(needs muster muster_placement muster_routing)
+    endif()
+    muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}
+        PROPERTIES LABELS integration TIMEOUT 900 COST 100
         ENVIRONMENT "MUSTER_BINARY=$<TARGET_FILE:muster>;MUSTER_CLIENTS=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};MUSTER_SANITIZED=${MUSTER_SANITIZE};MUSTER_BUILD=${PROJECT_BINARY_DIR};MUSTER_CXX=${CMAKE_CXX_COMPILER};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 endif()

@@ -5,6 +5,7 @@ import os
 import pathlib
 import pty
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -195,28 +196,33 @@ class RefusalTest(DevTest):
             self.assert_refused(result, 1, f"no program muster in the folder {self.data}", "MUSTER_BIN")
 
 
-class ListsTest(unittest.TestCase):
-    """./dev has a list of examples to build and a list of scripts for shellcheck. Both must be complete.
+class SelectionTest(DevTest):
+    """What `./dev test --filter` builds."""
 
-    The tests read the source of ./dev, because running it would build the project.
-    """
+    def targets(self, regex):
+        return subprocess.check_output([os.path.join(SOURCES, "tools/test-targets"), os.environ["MUSTER_BUILD"], regex],
+                                       text=True, timeout=PATIENCE_S).split()
 
-    sources = pathlib.Path(SOURCES)
+    def test_only_the_programs_of_matching_tests_are_built(self):
+        self.assertEqual(self.targets(r"^catalog\."), ["catalog_test"])
+        self.assertEqual(self.targets("never_give_the_same_number_to_two_threads"), ["locator_test"])
+        self.assertEqual(self.targets(r"\.nodes/cluster_of\."), ["cluster_test"])
+        self.assertEqual(self.targets("seeds_of_nodes|fuzz.hocon"), ["muster-sim", "replay-hocon"])
+        self.assertEqual(self.targets("^no such test$"), [])
 
-    def words_of_line(self, start):
-        """The words of the first line of ./dev that begins with `start`."""
-        return set(re.search(rf"^ *{start}.*", (self.sources / "dev").read_text("utf-8"), re.MULTILINE)[0].split())
-
-    def test_no_example_of_the_cluster_guide_is_left_unbuilt(self):
-        names = re.findall(r"examples/(\w+)\.cpp", (self.sources / "docs/actors/guide-cluster.md").read_text("utf-8"))
-        self.assertIn("hello", names)
-        self.assertEqual({f"example-{name}" for name in names} - self.words_of_line("programs muster example-"), set())
-
-    def test_no_shell_script_in_tools_is_left_out_of_shellcheck(self):
-        scripts = {f"tools/{file.name}" for file in (self.sources / "tools").iterdir()
-                   if file.is_file() and re.match(rb"#!.*sh\n", file.read_bytes())}
-        self.assertIn("tools/tidy", scripts)
-        self.assertEqual(scripts - self.words_of_line("shellcheck "), set())
+    def test_without_the_released_commit_the_upgrade_tests_fail(self):
+        """Runs a copy of ./dev outside any git repository, on a project that has only a test of that name."""
+        shutil.copy(os.path.join(SOURCES, "dev"), self.data)
+        shutil.copytree(os.path.join(SOURCES, "tools"), os.path.join(self.data, "tools"))
+        shutil.copy(os.path.join(SOURCES, "CMakePresets.json"), self.data)
+        pathlib.Path(self.data, "tools/packages.txt").write_text("", "utf-8")
+        pathlib.Path(self.data, "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(empty NONE)\nenable_testing()\n"
+            "add_test(integration.upgrade true)\n", "utf-8")
+        result = subprocess.run([os.path.join(self.data, "dev"), "test", "release", "--all"], capture_output=True,
+                                env={**os.environ, "MUSTER_RELEASED": ""}, text=True, timeout=PATIENCE_S, check=False)
+        self.assertEqual(result.returncode, 1)
+        self.assertIn("the upgrade tests need the released commit", result.stderr)
 
 
 class HelpTest(unittest.TestCase):

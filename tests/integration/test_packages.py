@@ -77,7 +77,7 @@ class PackagesTest(unittest.TestCase):
     def test_there_are_two_packages_of_one_version(self):
         architecture = run("dpkg", "--print-architecture").strip()
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
-                         {name: f"{name}_0.1.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
+                         {name: f"{name}_0.2.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
         self.assertEqual(self.files("muster"), {
@@ -92,7 +92,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
             "/usr/share/man/man1/muster.1": "-rw-r--r--",
         })
-        self.assertIn("muster 0.1.0", run(self.root + "/usr/bin/muster", "--version"))
+        self.assertIn("muster 0.2.0", run(self.root + "/usr/bin/muster", "--version"))
 
     def test_the_unit_lets_the_program_find_the_addresses_of_its_machine(self):
         with open(self.root + "/usr/lib/systemd/system/muster-registry@.service", encoding="utf-8") as file:

@@ -112,21 +112,6 @@ class LosslessTest(PlacementTest):
             self.assertEqual(member.failures(), [], member.errors())
         self.assert_exclusive()
 
-    def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
-        members = self.start_members("AB", PATIENT)
-        old_node = self.cluster.add("old")
-        old_node.program = os.environ["MUSTER_RELEASED"]  # the `muster` program of an earlier release
-        old_node.start(**{"cluster.drain-timeout": None})  # That release does not have this property.
-        start_serving(members, timeout_ms=25_000)
-        wait_served(members)
-        members[0].quit()
-        # The singleton registers under the key "leader".
-        wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],
-                   "the released node lists the singleton on B")
-        members[1].do("rest")
-        self.assertEqual(members[1].failures(), [])
-        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
-
 
 if __name__ == "__main__":
     unittest.main()

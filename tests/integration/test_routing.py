@@ -1,7 +1,6 @@
 """Path routers and topics in a cluster whose processes (members) are killed, suspended, partitioned and restarted."""
 
 import itertools
-import os
 import unittest
 
 from support.bad_network import BadNetwork
@@ -121,25 +120,6 @@ class LosslessTest(MemberTest):
         start_serving(*members)
         wait_connected(members)
         self.assert_received(members, [publish(members[0]) for _ in range(100)])
-
-    def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_not_a_routee(self) -> None:
-        [first] = self.start_members("A", PATIENT)
-        old_node = self.cluster.add("old")
-        old_node.program = os.environ["MUSTER_RELEASED"]  # the `muster` program of an earlier release
-        old_node.properties["cluster.drain-timeout"] = None  # That release does not have this property.
-        old_node.start().register("work", "worker")
-        second = Member(self.cluster, "B")
-        second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}
-        second.join()
-        first.wait_value("reachable", once_each([first, second, old_node]))
-        start_serving(first, second)
-        wait_connected([first, second])
-        self.assert_received([first, second], [publish(first)])
-        first.do("route heavy")
-        first.wait_value("routees", {"B": 1})
-        self.assertEqual(first.do("dead-letters"), 0)
-        self.assertEqual(old_node.quit(), 0)
-        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
 
 
 if __name__ == "__main__":

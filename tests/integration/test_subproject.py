@@ -47,6 +47,7 @@ PROGRAM = """#include <future>
 #include <string>
 
 #include "muster/muster.hpp"
+#include "muster/os/base/actor_pool.hpp"  // an include path of 0.1.0
 
 struct question {
   static constexpr std::string_view message_name = "shop.question";

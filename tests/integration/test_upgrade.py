@@ -5,15 +5,16 @@ import signal
 import subprocess
 import unittest
 
-import Ice
-from support import descriptors
+from support.commands import muster, run
 from support.conversations import KEY
-from support.grid import MUSTER, PATIENCE_S, Grid, Replica, wait_until
-from support.ice_client import IceGrid, communicator, locator_of
-from support.nodes import NodeGrid
+from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
+from support.ice_client import communicator, locator_of
+from support.members import PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
 from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
+import test_placement as placement
+import test_routing as routing
 
 assert "MUSTER_RELEASED" in os.environ, "MUSTER_RELEASED names the released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
@@ -66,6 +67,40 @@ class ClusterTest(unittest.TestCase):
             victim.kill()
             for node, event_count in zip(nodes, event_counts):
                 node.wait_listing(KEY, [f"{other.name}/user/of-{other.name}" for other in nodes], since=event_count)
+
+
+class MixedMembersTest(MemberTest):
+    def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
+        members = self.start_members("AB", PATIENT)
+        old_node = self.cluster.add("old")
+        old_node.program = RELEASED
+        old_node.start()
+        placement.start_serving(members, timeout_ms=25_000)
+        placement.wait_served(members)
+        members[0].quit()
+        # The singleton registers under the key "leader".
+        wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],
+                   "the released node lists the singleton on B")
+        members[1].do("rest")
+        self.assertEqual(members[1].failures(), [])
+        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
+
+    def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_a_routee(self) -> None:
+        [first] = self.start_members("A", PATIENT)
+        old_node = self.cluster.add("old")
+        old_node.program = RELEASED
+        old_node.start().register("work", "worker")
+        second = Member(self.cluster, "B")
+        second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}
+        second.join()
+        first.wait_value("reachable", once_each([first, second, old_node]))
+        routing.start_serving(first, second)
+        first.wait_value("routees", once_each([first, second, old_node]))
+        first.do("route heavy")
+        first.wait_value("routees", {"B": 1})
+        self.assertEqual(first.do("dead-letters"), 0)
+        self.assertEqual(old_node.quit(), 0)
+        self.assertNotIn("offence", old_node.errors())  # the old node has logged no violation of the protocol
 
 
 class RegistryTest(unittest.TestCase):
@@ -122,16 +157,33 @@ class RegistryTest(unittest.TestCase):
         names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
-    def test_opening_a_log_file_of_a_released_slave_fails_because_of_its_version(self) -> None:
+    def test_a_current_master_opens_a_log_file_of_a_released_slave(self) -> None:
         master = self.start("Master", MUSTER)
-        self.start("old", RELEASED)
+        old = self.grid.add("old")
+        old.program = RELEASED
+        old.start(**{"Ice.StdErr": os.path.join(old.directory, "stderr")})
         wait_active_slaves(master, 1)
         with communicator(self.grid.locator_of(master)) as client:
             session = locator_of(client).getLocalRegistry().createAdminSession("test", "any")
             wait_until(lambda: session.getAdmin().pingRegistry("old"), "the master lists the slave")
-            with self.assertRaises(IceGrid.RegistryUnreachableException) as raised:
-                session.openRegistryStdErr("old", 1)
-        self.assertIn("version", raised.exception.reason)
+            self.assertNotEqual(session.openRegistryStdErr("old", -1).read(10_000)[1], [])
+
+    def test_the_current_version_reads_the_event_log_and_an_export_of_the_released_version(self):
+        master = self.start("Master", RELEASED)
+        self.deploy(master)
+        self.add_object(master, "one")
+        before = self.content(master)
+        self.assertEqual(master.stop(), 0)
+        events = run(RELEASED, "events", master.database).stdout
+        self.assertIn("event=add_object subject=one", events)
+        self.assertEqual(muster("events", master.database), events)
+
+        export = os.path.join(self.grid.directory, "export.json")
+        self.assertEqual(run(RELEASED, "db", "export", master.database, export).returncode, 0)
+        master.database += "-imported"
+        muster("db", "import", export, master.database)
+        master.program = MUSTER
+        self.assertEqual(self.content(master.start()), before)
 
     def test_an_upgraded_master_keeps_the_instance_name_of_its_default_locator(self) -> None:
         """Without IceGrid.InstanceName, the master must take the name "TestGrid" from Ice.Default.Locator, which is
@@ -163,103 +215,6 @@ class RegistryTest(unittest.TestCase):
         self.assertEqual(self.content(master), before)
         self.add_object(master, "four")
         wait_until(lambda: "four" in self.run_admin(master, "object list").split(), "the master accepts changes")
-
-
-def from_template(name: str, server: IceGrid.ServerDescriptor, **variables: str) -> IceGrid.ApplicationDescriptor:
-    """An application with one instance of a template. The released version does not validate template instances."""
-    node = IceGrid.NodeDescriptor(serverInstances=[IceGrid.ServerInstanceDescriptor("T")])
-    return IceGrid.ApplicationDescriptor(
-        name, variables, serverTemplates={"T": IceGrid.TemplateDescriptor(server)}, nodes={"node1": node})
-
-
-class InvalidApplicationsTest(unittest.TestCase):
-    """A grid of the released version, with applications that the current version would refuse."""
-
-    def setUp(self) -> None:
-        self.grid = self.enterContext(NodeGrid())
-        self.master = self.start_with(self.grid.add("Master"), RELEASED)
-        self.slave = self.start_with(self.grid.add("slave1"), RELEASED)
-        self.add_invalid("stored")
-
-    def start_with(self, replica: Replica, program: str) -> Replica:
-        if replica.is_running():
-            self.assertEqual(replica.stop(), 0)
-        replica.program = program
-        replica.start()
-        wait_active_slaves(self.grid.replicas[0], len(self.grid.replicas) - 1)
-        return replica
-
-    def add_invalid(self, name: str) -> None:
-        """Adds a valid application with the server `name`, a dynamically registered object `name`, and three invalid
-        applications. One has an undefined variable, one reuses the server's id, and one the object's identity."""
-        admin = self.grid.admin(self.master)
-        admin.addApplication(from_template(f"{name}-undefined", descriptors.server("${missing}")))
-        admin.addApplication(from_template(f"{name}-twin", descriptors.server(name)))
-        admin.addApplication(descriptors.application(name, node2=[descriptors.server(name)]))
-        adapter = descriptors.adapter(objects=[descriptors.well_known(name)])
-        admin.addApplication(from_template(f"{name}-object", descriptors.server(f"{name}-2", adapters=[adapter])))
-        admin.addObjectWithType(self.grid.client().stringToProxy(f"{name}:tcp -h 127.0.0.1 -p 10000"), "::Dynamic")
-
-    def rename_and_remove_server(self) -> int:
-        """Sends one update that both changes a server's id from "old" to "new" and removes the server "old". A master
-        of the current version removes the server; a released master keeps it. Returns how many servers remain."""
-        admin = self.grid.admin(self.master)
-        admin.addApplication(from_template("renamed", descriptors.server("${id}"), id="old"))
-        admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(
-            "renamed", variables={"id": "new"}, nodes=[IceGrid.NodeUpdateDescriptor("node1", removeServers=["old"])]))
-        return len(admin.getApplicationInfo("renamed").descriptor.nodes["node1"].serverInstances)
-
-    def applications(self, replica: Replica) -> dict[str, str]:
-        admin = self.grid.admin(replica)
-        return {name: str(admin.getApplicationInfo(name)) for name in admin.getAllApplicationNames()}
-
-    def check_owners(self, name: str) -> None:
-        """Checks that the invalid applications have taken over neither the server `name` nor the object `name`."""
-        for replica in self.grid.replicas:
-            self.assertEqual(self.applications(replica), self.applications(self.master))
-            admin = self.grid.admin(replica)
-            self.assertEqual(admin.getServerInfo(name).application, name)
-            self.assertIn(f"{name}.Hello", admin.getAllAdapterIds())
-            self.assertEqual(admin.getObjectInfo(Ice.Identity(name)).type, "::Dynamic")
-
-    def check_logs_problems(self, replica: Replica, name: str) -> None:
-        self.assertIn(f"{name}-undefined", self.applications(replica))
-        replica.wait_log("undefined variable `missing'")
-        replica.wait_log(f"server `{name}' is already registered by application `{name}'")
-        replica.wait_log(f"object `{name}' is already registered dynamically")
-        self.check_owners(name)
-
-    def remove_invalid(self, name: str) -> None:
-        for kind in ("undefined", "twin", "object"):
-            self.grid.admin(self.master).removeApplication(f"{name}-{kind}")
-        self.check_owners(name)
-
-    def test_the_slave_is_upgraded_first(self) -> None:
-        self.check_logs_problems(self.start_with(self.slave, MUSTER), "stored")
-        self.add_invalid("logged")  # "logged": they reach the slave through the replication log
-        self.assertEqual(self.rename_and_remove_server(), 1)
-        self.check_logs_problems(self.slave, "logged")
-        self.assertNotIn("does not apply", self.slave.log())
-        # A new slave gets the applications in a snapshot.
-        self.check_logs_problems(self.start_with(self.grid.add("slave2"), MUSTER), "logged")
-        self.check_logs_problems(self.start_with(self.master, MUSTER), "logged")
-        self.remove_invalid("logged")
-
-    def test_the_master_is_upgraded_first(self) -> None:
-        self.check_logs_problems(self.start_with(self.master, MUSTER), "stored")
-        self.assertRaises(IceGrid.DeploymentException, self.add_invalid, "proposed")
-        self.assertEqual(self.rename_and_remove_server(), 0)
-        self.check_owners("stored")
-        self.assertNotIn("does not apply", self.slave.log())
-
-        # The slave still runs the released version, which refuses "+2" as a number of replicas. So the slave cannot
-        # apply this change, and asks for a snapshot.
-        group = descriptors.group(IceGrid.RandomLoadBalancingPolicy("+2"))
-        self.grid.admin(self.master).addApplication(descriptors.application("signed", [group]))
-        wait_until(lambda: self.applications(self.slave) == self.applications(self.master),
-                   "the slave has received a snapshot")
-        self.check_logs_problems(self.start_with(self.slave, MUSTER), "stored")
-        self.remove_invalid("stored")
 
 
 if __name__ == "__main__":

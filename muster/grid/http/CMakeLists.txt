@@ -1,1 +1,1 @@
-muster_folder(os_http TOGETHER ALONE http_server.cpp DEPENDS os LIBRARIES Boost::headers Boost::json)
+muster_folder(os_http THREADS TOGETHER ALONE http_server.cpp DEPENDS os LIBRARIES Boost::headers Boost::json)

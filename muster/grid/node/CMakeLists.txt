@@ -1,1 +1,1 @@
-muster_folder(grid_node SEQUENTIAL TOGETHER DEPENDS grid/node_protocol)
+muster_folder(grid_node TOGETHER DEPENDS grid/node_protocol)

@@ -263,7 +263,7 @@ TEST(chaos, keeps_confirmed_changes_and_ends_with_all_replicas_equal) {
   const char* seed_text = std::getenv("MUSTER_SEED");
   const std::uint64_t first = seed_text != nullptr ? std::stoull(seed_text) : 1;
   const char* count_text = std::getenv("MUSTER_SEEDS");
-  constexpr std::uint64_t default_count = tests::threads_sanitized ? 1 : tests::sanitized ? 4 : 60;
+  constexpr std::uint64_t default_count = tests::sanitized ? 4 : 60;
   const std::uint64_t count =
       count_text != nullptr ? std::stoull(count_text) : (seed_text != nullptr ? 1 : default_count);
   for (std::uint64_t seed = first; seed < first + count; ++seed) {

@@ -1,4 +1,4 @@
-muster_folder(config_programs SEQUENTIAL TOGETHER
+muster_folder(config_programs TOGETHER
     ALONE property_rows.cpp
           receptionist_command_line.test.cpp registry_command_line.test.cpp tool_command_line.test.cpp
     DEPENDS config)

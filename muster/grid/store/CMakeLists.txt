@@ -1,4 +1,4 @@
-muster_folder(os_store TOGETHER
+muster_folder(os_store THREADS TOGETHER
     ALONE durability.test.cpp lmdb_store.test.cpp
     DEPENDS os grid/replication
     LIBRARIES PkgConfig::LMDB

@@ -1,0 +1,77 @@
+"""Programs that were written against a release build unchanged against today's installation, and run."""
+
+import os
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+from support.grid import wait_until
+from support.program import Program
+
+SOURCES = Path(__file__).resolve().parents[2]
+RELEASED = SOURCES / "tests/released"
+
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(users LANGUAGES CXX)
+find_package(muster 0.1 REQUIRED COMPONENTS registry)
+file(STRINGS ${RELEASED}/0.1.0/targets.txt targets)
+foreach(target IN LISTS targets)
+  if(NOT TARGET ${target})
+    message(SEND_ERROR "the target ${target} is missing")
+  endif()
+endforeach()
+add_executable(first ${RELEASED}/d0d1d53/program.cpp)
+add_executable(second ${RELEASED}/0.1.0/program.cpp)
+add_executable(chat chat.cpp)
+foreach(program first second chat)
+  target_link_libraries(${program} PRIVATE muster::runtime)
+endforeach()
+"""
+
+
+def run(*command):
+    result = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False)
+    assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
+    return result.stdout
+
+
+class ReleasedProgramsTest(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-released-")))
+        cls.prefix = folder / "prefix"
+        cls.build = folder / "build"
+        run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", cls.prefix, "--component", "dev")
+        (folder / "CMakeLists.txt").write_text(PROJECT)
+        readme = (SOURCES / "README.md").read_text("utf-8")
+        (folder / "chat.cpp").write_text(readme.split("```cpp\n")[1].split("```")[0])
+        run("cmake", "-S", folder, "-B", cls.build, "-G", "Ninja", f"-DRELEASED={RELEASED}",
+            f"-DCMAKE_PREFIX_PATH={cls.prefix}", f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
+
+    def built(self, program):
+        run("ninja", "-C", self.build, program)
+        return str(self.build / program)
+
+    def test_the_program_of_d0d1d53_runs(self):
+        self.assertEqual(run(self.built("first")), "done\n")
+
+    def test_the_program_of_0_1_0_runs(self):
+        self.assertEqual(run(self.built("second")), "done\n")
+
+    def test_every_include_path_of_0_1_0_leads_to_a_header(self):
+        headers = (RELEASED / "0.1.0/headers.txt").read_text().split()
+        source = self.build / "headers.cpp"
+        source.write_text("".join(f"#include <{header}>\n" for header in headers))
+        run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
+            f"-I{self.prefix}/include/muster/slice", source)
+
+    def test_the_readmes_program_finds_the_actor_of_another_node(self):
+        chat = self.built("chat")
+        anna = self.enterContext(Program(chat, "anna"))
+        bert = self.enterContext(Program(chat, "bert", anna.wait_line("Join me at (.*)")[1]))
+        wait_until(lambda: bert.write_line("hello") or "hello" in anna.lines, "anna prints the line of bert")
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,62 @@
+"""Nodes and replicas of the released version beside those of this build, and a node's directory across the upgrade."""
+
+import unittest
+
+from support.descriptors import server
+from support.grid import MUSTER
+from support.node_test import NodeTest, State
+from test_upgrade import RELEASED
+
+
+class MixedGridTest(NodeTest):
+    def start_mixed(self, registry_program, node_program):
+        self.master = self.grid.add("Master")
+        self.master.program = registry_program
+        self.master.start()
+        self.node = self.grid.add_node("node1")
+        self.start_node(node_program)
+
+    def start_node(self, program):
+        self.node.command = [program, "node"]
+        self.node.start()
+
+    def check_life_of_a_server(self):
+        self.deploy(server("a", {"Colour": "red"}))
+        self.assertEqual(self.ask("a.Hello", property_name="Colour"), "red")
+        pid = self.admin.getServerPid("a")
+        self.sync(server("a", {"Colour": "red"}, envs=["CHANGED=1"]))
+        self.assertEqual(self.ask("a.Hello"), "a")
+        self.assertNotEqual(self.admin.getServerPid("a"), pid)
+        self.sync(server("a", {"Colour": "blue"}, envs=["CHANGED=1"]))
+        self.assertEqual(self.ask("a.Hello", property_name="Colour"), "blue")
+        self.admin.stopServer("a")
+        self.assertEqual(self.admin.getServerState("a"), State.Inactive)
+        self.admin.removeApplication("app")
+        self.assertFalse(self.node.server_directory("a").exists())
+
+    def test_a_released_node_serves_a_current_registry(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.check_life_of_a_server()
+
+    def test_a_current_node_serves_a_released_registry(self):
+        self.start_mixed(RELEASED, MUSTER)
+        self.check_life_of_a_server()
+
+    def test_a_node_of_either_version_opens_the_directory_of_the_other_without_a_master(self):
+        self.start_mixed(RELEASED, RELEASED)
+        slave = self.grid.add("slave1").start()
+        self.deploy(server("a"), server("off"))
+        self.admin.enableServer("off", False)
+        precious = self.node.server_directory("a") / "data/precious"
+        precious.touch()
+        self.master.stop()
+        for program in (MUSTER, RELEASED):
+            self.assertEqual(self.node.stop(), 0)
+            self.start_node(program)
+            self.assertEqual(self.ask("a.Hello", slave), "a")
+            self.assertFalse(self.admin.isServerEnabled("off"))
+            self.assertTrue(precious.exists())
+
+
+if __name__ == "__main__":
+    unittest.main()

@@ -1,0 +1,106 @@
+# The demonstration of "./dev run --cluster": nodes with receptionists. ./dev sources this file.
+
+declare -A input_of=()
+send_command() { printf '%s\n' "$2" >&"${input_of[$1]}"; } # send_command NODE COMMAND
+
+# Waits for a matching line in the node's log, after its first AFTER_LINES lines.
+wait_for_log_line() { # wait_for_log_line NODE REGEX AFTER_LINES
+  local log=${log_of[$1]} deadline=$((SECONDS + 60))
+  until tail -n "+$(($3 + 1))" "$log" | grep -Eq "$2"; do
+    kill -0 "${pid_of[$1]}" 2>/dev/null || die "$1 has ended; its log is $log"
+    ((SECONDS < deadline)) || die "$1 has not printed \"$2\" after 60 s; its log is $log"
+    sleep 0.05
+  done
+}
+count_log_lines() { wc -l <"${log_of[$1]}"; }
+
+run_cluster() { # run_cluster NODES PORT
+  local count=$1 port=$2 names=() name i last_node lines_before letters=abcdefghi
+  for ((i = 0; i < count; ++i)); do
+    names+=("${letters:i:1}")
+    need_free_port $((port + i))
+  done
+  last_node=${names[-1]}
+
+  if [ -n "${MUSTER_BIN:-}" ]; then
+    programs muster
+  else
+    setup build
+    programs muster muster_examples
+  fi
+  muster=$bin/muster
+  data=$data/cluster
+  mkdir -p "$data" || die "cannot make the folder $data"
+  data=$(readlink -f "$data")
+
+  stop_all_on_exit
+  local seed="tcp -h 127.0.0.1 -p $port" pipe
+  for ((i = 0; i < count; ++i)); do
+    name=${names[i]}
+    : >"$data/$name.log"
+    # A node reads its commands from standard input, which stays open as long as this script runs.
+    rm -f "$data/$name.in"
+    mkfifo "$data/$name.in"
+    exec {pipe}<>"$data/$name.in"
+    input_of[$name]=$pipe
+    setsid "$muster" receptionist --name "$name" --listen "tcp -h 127.0.0.1 -p $((port + i))" --seed "$seed" \
+      <"$data/$name.in" >>"$data/$name.log" 2>&1 &
+    pid_of["$name"]=$!
+    log_of["$name"]=$data/$name.log
+    follow_log "$name"
+  done
+
+  step "Every node subscribes to the key shop"
+  for name in "${names[@]}"; do send_command "$name" "subscribe shop"; done
+  step "Each node registers an actor: all nodes list it"
+  for name in "${names[@]}"; do
+    lines_before=$(count_log_lines "$last_node")
+    send_command "$name" "register shop till-$name"
+    wait_for_log_line "$last_node" "till-$name" "$lines_before"
+  done
+  step "An actor of ${names[1]} stops: its registration is removed"
+  lines_before=$(count_log_lines "$last_node")
+  send_command "${names[1]}" "stop till-${names[1]}"
+  wait_for_log_line "$last_node" " refs=\[[^] ]*till-a[^] ]*( c/|\])" "$lines_before"
+
+  print_input <<TXT
+
+A cluster of ${#names[@]} nodes (${names[*]}; their logs and pipes: $data). Type the name of a node and a command for it, such as
+
+  a find shop            list the key's actors  b register shop till-9   register another actor
+  b members              list the nodes         a help                   list all commands
+
+Three things to try:
+  1. Kill a node and see its actor disappear from every listing:
+       kill -9 ${pid_of[$last_node]}
+  2. Start it again, in another terminal, and type "register shop till-10" there:
+       $muster receptionist --name $last_node --listen "tcp -h 127.0.0.1 -p $((port + count - 1))" --seed "$seed"
+  3. Send a message to all registered actors. Type here:
+       a send shop hello
+
+TXT
+  drive_cluster
+}
+
+# Runs until no node is left. Ctrl-C and Ctrl-D exit through the traps.
+drive_cluster() {
+  local node command exit_code
+  while [ ${#pid_of[@]} -gt 0 ]; do
+    reap_ended
+    if [ ! -t 0 ]; then # no terminal
+      pause
+      continue
+    fi
+    exit_code=0
+    read -r -t 1 node command || exit_code=$?
+    ((exit_code <= 128)) || continue # no input for a second
+    ((exit_code == 0)) || exit 0
+    [ -n "$node" ] || continue
+    if [ -z "${pid_of[$node]:-}" ] || [ -z "$command" ]; then
+      report "dev run: type the name of a node (${!pid_of[*]}) and a command for it, such as: a find shop"
+    else
+      send_command "$node" "$command"
+    fi
+  done
+  die "no node is left"
+}

@@ -1,0 +1,137 @@
+# The demonstration of "./dev run": a master, slaves and a node. ./dev sources this file.
+
+# Each start rewrites a replica's configuration, so that it matches the options.
+write_replica_config() { # write_replica_config NAME PORT
+  local name=$1 port=$2 folder=$data/$1
+  mkdir -p "$folder" || die "cannot make the folder $folder"
+  {
+    echo "# Written by ./dev run at each start."
+    echo "IceGrid.InstanceName=MusterGrid"
+    [ "$name" = master ] || echo "IceGrid.Registry.ReplicaName=$name"
+    echo "IceGrid.Registry.LMDB.Path=$folder/db"
+    echo "IceGrid.Registry.Client.Endpoints=tcp -h 127.0.0.1 -p $port"
+    echo "IceGrid.Registry.Server.Endpoints=tcp -h 127.0.0.1"
+    echo "IceGrid.Registry.Internal.Endpoints=tcp -h 127.0.0.1"
+    echo "IceGrid.Registry.DynamicRegistration=1"
+    echo "# Any user may administer: this grid listens on loopback only."
+    echo "IceGrid.Registry.PermissionsVerifier=MusterGrid/NullPermissionsVerifier"
+    echo "IceGrid.Registry.AdminPermissionsVerifier=MusterGrid/NullPermissionsVerifier"
+    echo "Ice.Default.Locator=$locator"
+  } >"$folder/registry.conf"
+}
+
+write_node_config() {
+  mkdir -p "$data/node-1" || die "cannot make the folder $data/node-1"
+  cat >"$data/node-1/node.conf" <<TXT
+# Written by ./dev run at each start.
+Ice.Default.Locator=$locator
+IceGrid.Node.Name=node-1
+IceGrid.Node.Data=$data/node-1/data
+# The example runs as the user of ./dev run, even if that is root.
+IceGrid.Node.AllowRunningServersAsRoot=$((EUID == 0))
+TXT
+}
+
+write_client_config() {
+  cat >"$data/client.conf" <<TXT
+# Written by ./dev run at each start, for clients, icegridadmin and muster app.
+Ice.Default.Locator=$locator
+IceGridAdmin.Username=me
+IceGridAdmin.Password=any
+TXT
+}
+
+# Runs until no replica is left. Ctrl-C exits through the traps.
+follow_registry() {
+  while [[ ${!pid_of[*]} =~ master|slave ]]; do
+    pause
+    reap_ended
+  done
+  die "no replica is left"
+}
+
+replica_answers() { "$muster" ping --locator "MusterGrid/Locator:tcp -h 127.0.0.1 -p $1" --timeout 1; }
+node_answers() { [[ $(icegridadmin --Ice.Config="$data/client.conf" -e 'node ping node-1') == *'is up'* ]]; }
+
+wait_until_ready() { # wait_until_ready NAME COMMAND...
+  local name=$1 deadline=$((SECONDS + 60))
+  until "${@:2}" >/dev/null 2>&1 </dev/null; do
+    if ! kill -0 "${pid_of[$name]}" 2>/dev/null; then
+      tail -n 20 "${log_of[$name]}" >&2
+      die "$name has ended before it answered; its log is ${log_of[$name]}"
+    fi
+    ((SECONDS < deadline)) || die "$name does not answer after 60 s; its log is ${log_of[$name]}"
+    sleep 0.1
+  done
+}
+
+start_program() { # start_program NAME VERB
+  log_of[$1]=$data/$1/log
+  : >>"${log_of[$1]}"
+  # Each program gets its own session, so Ctrl-C reaches only this script, which stops them in order.
+  setsid "$muster" "$2" --Ice.Config="$data/$1/$2.conf" >>"${log_of[$1]}" 2>&1 </dev/null &
+  pid_of[$1]=$!
+  follow_log "$1"
+}
+
+run_registry() { # run_registry REPLICAS PORT
+  local replicas=$1 port=$2 names=(master) ports=() name i
+  for ((i = 1; i < replicas; ++i)); do names+=("slave-$i"); done
+  locator=MusterGrid/Locator
+  for ((i = 0; i < replicas; ++i)); do
+    ports+=($((port + i)))
+    locator+=":tcp -h 127.0.0.1 -p $((port + i))"
+    need_free_port $((port + i))
+  done
+
+  [ -n "${MUSTER_BIN:-}" ] || setup build run
+  programs muster
+  muster=$bin/muster
+  mkdir -p "$data" || die "cannot make the folder $data"
+  data=$(readlink -f "$data")
+
+  stop_all_on_exit
+  for ((i = 0; i < replicas; ++i)); do
+    name=${names[i]}
+    write_replica_config "$name" "${ports[i]}"
+    start_program "$name" registry
+  done
+  for ((i = 0; i < replicas; ++i)); do wait_until_ready "${names[i]}" replica_answers "${ports[i]}"; done
+  write_client_config
+  write_node_config
+  start_program node-1 node
+  wait_until_ready node-1 node_answers
+  "$muster" app sync --Ice.Config="$data/client.conf" examples/grid/hello.xml "folder=$PWD/examples/grid" \
+    "user=$(id -un)" || die "cannot deploy examples/grid/hello.xml"
+  print_things_to_try "${names[@]}"
+  follow_registry
+}
+
+print_things_to_try() { # print_things_to_try REPLICA...
+  local admin client suggestion_2
+  printf -v admin 'icegridadmin --Ice.Config=%q' "$data/client.conf"
+  printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/client.conf"
+  if (($# > 1)); then
+    suggestion_2="Kill the master, stop the server and call again. The slave asks the node to start the server.
+       kill -9 ${pid_of[master]}
+       $admin --replica $2 -e 'server stop hello-1'
+       $client"
+  else
+    suggestion_2="Show which replica answers at which endpoint.
+       $muster ping --locator \"$locator\""
+  fi
+  print_input <<TXT
+
+The grid runs ($* node-1; data, configurations and logs: $data). Give this to your clients:
+
+Ice.Default.Locator=$locator
+
+Three things to try, in another terminal:
+  1. Call the example. The node starts its server on demand:
+       $client
+       $admin -e 'server state hello-1'
+  2. $suggestion_2
+  3. Press Ctrl-C here and start again with the same command: everything is still there.
+
+TXT
+}

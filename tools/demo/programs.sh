@@ -1,0 +1,82 @@
+# Starts, follows and stops the programs of a demonstration. ./dev sources this file.
+
+# programs TARGET...: builds the release programs and sets $bin to their folder. If MUSTER_BIN is set, builds nothing
+# and sets $bin to the folder that it names.
+programs() {
+  if [ -z "${MUSTER_BIN:-}" ]; then
+    build release "$@"
+    bin=$PWD/build/release/bin
+    return
+  fi
+  local name
+  bin=$(readlink -m "$MUSTER_BIN")
+  for name in "$@"; do
+    [ -x "$bin/$name" ] || die "there is no program $name in the folder $bin, which MUSTER_BIN names"
+  done
+}
+
+port_in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }
+need_free_port() {
+  ! port_in_use "$1" ||
+    die "port $1 on 127.0.0.1 is in use (another ./dev run?); stop the program on it, or choose another with --port P"
+}
+
+declare -A pid_of=() log_of=()
+tail_pids=()
+stop_programs() { # stop_programs NAME...
+  local name
+  for name in "$@"; do kill -TERM "${pid_of[$name]}" 2>/dev/null || true; done
+  for name in "$@"; do
+    local polls=0
+    # A program that does not end within 20 s is stuck. A replica's database survives a kill.
+    while kill -0 "${pid_of[$name]}" 2>/dev/null; do
+      ((polls++ < 200)) || { report "dev run: $name does not end; killing it"; kill -KILL "${pid_of[$name]}"; break; }
+      sleep 0.1
+    done
+    wait "${pid_of[$name]}" 2>/dev/null || true
+    unset "pid_of[$name]"
+  done
+}
+
+stop_all() {
+  trap '' INT TERM HUP
+  local pid
+  # Stop the node first, because its servers call a replica when they exit.
+  [ -z "${pid_of[node-1]:-}" ] || stop_programs node-1
+  stop_programs "${!pid_of[@]}"
+  for pid in "${tail_pids[@]}"; do kill "$pid" 2>/dev/null || true; done
+  wait
+}
+
+stop_all_on_exit() {
+  exec {silent_pipe}<> <(:) # for `pause`; nothing writes to it
+  trap stop_all EXIT
+  trap 'exit 130' INT
+  trap 'exit 143' TERM
+  trap 'exit 129' HUP
+}
+
+follow_log() { # follow_log NAME
+  tail -n 0 -F "${log_of[$1]}" 2>/dev/null > >(exec sed -u "s/^/[$1] /") &
+  tail_pids+=($!)
+}
+
+# bash 5.2 loops forever if Ctrl-C arrives just as it begins to wait for a child. So from the moment that the user is
+# told to try things, the script uses only builtins: `print_input` replaces cat, and `pause` replaces sleep.
+print_input() {
+  local lines
+  mapfile -t lines
+  printf '%s\n' "${lines[@]}"
+}
+pause() { read -r -t 0.5 -u "$silent_pipe" || true; }
+
+reap_ended() {
+  local name exit_code
+  for name in "${!pid_of[@]}"; do
+    ! kill -0 "${pid_of[$name]}" 2>/dev/null || continue
+    exit_code=0
+    { wait "${pid_of[$name]}" || exit_code=$?; } 2>/dev/null
+    report "dev run: $name has ended (exit code $exit_code); its log is ${log_of[$name]}"
+    unset "pid_of[$name]"
+  done
+}
