@@ -72,7 +72,7 @@ if(MUSTER_REGISTRY)
       settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
       observation node registry transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes)
+    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins)
   endif()
   list(TRANSFORM grid PREPEND muster/grid/)
   list(APPEND folders ${grid})

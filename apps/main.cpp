@@ -17,7 +17,7 @@ static int run(const config::show_text& command) {
 }
 
 static int run(const config::show_version&) {
-  fmt::print("muster {}\n", MUSTER_VERSION);
+  print_version("muster");
   return 0;
 }
 

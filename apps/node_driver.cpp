@@ -34,6 +34,7 @@ result<void> node_driver::open() {
   auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
                                     {.done = input_callback(&grid_node::node::handle_action_done),
                                      .ended = input_callback(&grid_node::node::handle_process_ended),
+                                     .replaced = input_callback(&grid_node::node::handle_process_replaced),
                                      .trash_failed = on_trash_failed});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
@@ -69,7 +70,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
                                        input_callback(&node::handle_closed)});
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
-  if (collocated_locator) search_->add(collocated_locator);
+  if (collocated_locator) search_->add(collocated_locator, grid_node::found_by::configuration);
   calls_.emplace(communicator, std::move(users), input_callback(&node::handle_call_done));
   strand_.post([this, options = core_options(communicator)] {
     core_.emplace(options, host_->found_servers(), random_, strand_.now());
@@ -88,7 +89,8 @@ void node_driver::apply_effects() {
   for (const auto& job : effects.inspections) inspect(job);
   for (const auto link : effects.closed_links) links_->close(link);
   for (const auto& link : effects.new_links) links_->open(link);
-  if (effects.wants_search) search_->ask();
+  if (!effects.strangers.empty()) search_->forget(effects.strangers);
+  if (effects.wants_search) search_->ask(effects.connected_replicas);
   strand_.wake_at(core_->next_deadline());
 
   if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);

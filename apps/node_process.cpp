@@ -11,6 +11,7 @@
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
+#include "muster/grid/plugins/plugin_libraries.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
@@ -42,7 +43,9 @@ node_process::~node_process() {
 result<void> node_process::open(std::function<void()> on_ready) {
   on_ready_ = std::move(on_ready);
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
-  auto communicator = ice::make_communicator(settings_, properties_, log_);
+  const auto own_properties = settings_.registry ? ice::without_registry_plugins(properties_) : properties_;
+  if (!own_properties) return fail(own_properties.error());
+  auto communicator = ice::make_communicator(settings_, *own_properties, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = *std::move(communicator);
   // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
@@ -88,13 +91,18 @@ void node_process::start() {
     notify_ready();
   }
   if (!lifetime_.wait(driver_.servers_installed())) return;
-  if (const auto deployed = deploy(); !deployed) return lifetime_.end("--deploy: " + deployed.error().message);
+  if (deploy_) deploy();
+  if (lifetime_.ends_within(/*timeout=*/{})) return;
+  print_ready_lines();
+  notify_ready();
+}
 
+void node_process::print_ready_lines() {
+  if (std::exchange(has_printed_ready_, true)) return;
   // Scripts wait for the "ready" lines. A write error must not end the node, because that would stop its servers.
   if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
   if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
   std::fflush(stdout);
-  notify_ready();
 }
 
 void node_process::notify_ready() {
@@ -111,8 +119,7 @@ std::shared_ptr<Ice::LocatorPrx> node_process::use_collocated_locator() {
   return locator;
 }
 
-result<void> node_process::deploy() {
-  if (!deploy_) return {};
+void node_process::deploy() {
   auto targets_and_variables = deploy_->targets;
   for (const auto& [name, value] : deploy_->variables) {
     targets_and_variables.push_back(fmt::format("{}={}", name, value));
@@ -121,18 +128,23 @@ result<void> node_process::deploy() {
   const auto attempt = [&] {
     return deploy_application_file(communicator_, deploy_->file, targets_and_variables, last_deployed_file);
   };
+  const auto may_pass = [](errc code) { return code == errc::unavailable || code == errc::locked; };
   auto outcome = attempt();
-  for (bool is_first = true; !outcome && outcome.error().code == errc::unavailable; is_first = false) {
+  for (bool is_first = true; !outcome && may_pass(outcome.error().code); is_first = false) {
     if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", outcome.error().message));
+    // An administrator may hold the update lock for hours, and the stored application is served meanwhile.
+    if (outcome.error().code == errc::locked) print_ready_lines();
     notify_ready();
-    if (lifetime_.ends_within(deploy_retry_delay)) break;
+    if (lifetime_.ends_within(deploy_retry_delay)) return;
     outcome = attempt();
   }
-  if (!outcome) return fail(outcome.error());
+  if (!outcome) {
+    return log_.write(
+        event{severity::warning, "deploy_failed"}.with("file", deploy_->file).with("message", outcome.error().message));
+  }
   for (const auto& warning : *outcome) {
     log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
   }
-  return {};
 }
 
 }  // namespace muster::apps

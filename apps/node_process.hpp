@@ -31,8 +31,10 @@ class node_process final : public daemon_process {
   [[nodiscard]] result<void> read_accounts();
   /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
   [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
-  /// Deploys the application file given with `--deploy`. Retries until a master is reachable.
-  [[nodiscard]] result<void> deploy();
+  /// Deploys the application file given with `--deploy`. Retries while no master is reachable or the update lock is
+  /// taken. Any other failure is only logged, because the node's other applications must keep running.
+  void deploy();
+  void print_ready_lines();
   void notify_ready();
 
   const config::node_settings settings_;
@@ -42,6 +44,7 @@ class node_process final : public daemon_process {
   event_log& log_{inspector_.log()};
   lifetime& lifetime_;
   std::function<void()> on_ready_;
+  bool has_printed_ready_{false};
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;

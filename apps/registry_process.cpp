@@ -19,6 +19,8 @@
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
+#include "muster/grid/plugins/filter_threads.hpp"
+#include "muster/grid/plugins/plugin_libraries.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/settings/tls_endpoints.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -147,7 +149,11 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
   }
   if (auto resolved = os::check_hosts(settings_); !resolved) return resolved;
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
-  // Creating the communicator also reads the TLS certificates and keys.
+  options.filters = std::make_shared<ice::registry_filters>(
+      std::make_unique<ice::filter_threads>(ice::filter_threads::limits{}, log_));
+  facade_ = std::make_shared<ice::plugin_facade>(options.filters);
+  if (auto offered = ice::offer_facade(properties_, facade_); !offered) return offered;
+  // Creating the communicator also reads the TLS certificates and keys, and initializes the plug-ins.
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = std::move(*communicator);
@@ -183,8 +189,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
 
   auto host =
       ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
-                               {.add_servants = {[passwords](const ice::servant_context& adapters) {
-                                  return ice::add_administration(adapters, passwords, read_default_templates);
+                               {.add_servants = {[this, passwords](const ice::servant_context& adapters) {
+                                  return ice::add_administration(adapters, passwords, read_default_templates,
+                                                                 std::bind_front(&ice::plugin_facade::attach, facade_));
                                 }},
                                 .on_ready = std::move(on_ready),
                                 .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
@@ -287,6 +294,7 @@ registry_process::~registry_process() {
   // Ice's callbacks use the service and the strands, so these must exist until the communicator is destroyed.
   if (peers_) peers_->close();
   if (background_) background_->stop();
+  if (facade_) facade_->attach(/*host=*/nullptr);
   inspector_.close();  // also destroys the communicator, because the inspector must release Ice's logger first
   if (strand_) strand_->stop();
   service_.reset();

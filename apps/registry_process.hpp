@@ -18,6 +18,7 @@
 #include "muster/grid/ice/nodes/node_listener.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/plugins/plugin_facade.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/settings/registry_settings.hpp"
 #include "muster/grid/store/data_directory.hpp"
@@ -71,7 +72,8 @@ class registry_process final : public daemon_process {
   std::unique_ptr<os::crypt_password_worker> client_passwords_;
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;
-  std::unique_ptr<os::strand> background_;  ///< for slow work, such as opening endpoints and calling observers
+  std::unique_ptr<os::strand> background_;      ///< for slow work, such as opening endpoints and calling observers
+  std::shared_ptr<ice::plugin_facade> facade_;  ///< plug-ins keep it until the process ends
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<ice::registry_host> host_;

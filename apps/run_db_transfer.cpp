@@ -1,6 +1,7 @@
 #include <filesystem>
 
 #include <Ice/Initialize.h>
+#include <fmt/ranges.h>
 
 #include "apps/app/registry_access.hpp"
 #include "apps/database_content.hpp"
@@ -71,6 +72,23 @@ result<void> export_data(const config::export_database& command) {
   return {};
 }
 
+void warn_of_disabled_servers(const ice::admin_client& client) {
+  const auto servers = ice::read_disabled_servers(client);
+  if (!servers) {
+    return print_warning(import_program, "cannot tell which servers are disabled: " + servers.error().message);
+  }
+  if (!servers->disabled.empty()) {
+    print_warning(
+        import_program,
+        fmt::format("these servers are disabled, but Muster will start them unless you disable them again: {}",
+                    fmt::join(servers->disabled, ", ")));
+  }
+  if (!servers->unknown.empty()) {
+    print_warning(import_program, fmt::format("these servers may be disabled, but their nodes do not answer: {}",
+                                              fmt::join(servers->unknown, ", ")));
+  }
+}
+
 result<transfer::registry_data> read_source(const config::import_database& command,
                                             const Ice::CommunicatorPtr& communicator) {
   if (command.is_from_registry) {
@@ -84,7 +102,9 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     line.properties.emplace_back("Ice.Default.Locator", command.source);
     app::registry_access access{line, ice::admin_client::purpose::for_reading};
     if (!access.client()) return fail(access.client().error());
-    return ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
+    auto data = ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
+    if (data) warn_of_disabled_servers(*access.client());
+    return data;
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
     return fail(errc::invalid_argument,

@@ -15,7 +15,7 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   using action = config::node_command_line::action;
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::node_help(program)); return 0;
-    case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
+    case action::show_version: print_version(program); return 0;
     case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
     case action::run: break;
   }

@@ -13,7 +13,7 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
   using action = config::registry_command_line::action;
   switch (line->requested) {
     case action::show_help: fmt::print("{}", config::registry_help(program)); return 0;
-    case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
+    case action::show_version: print_version(program); return 0;
     case action::list_properties: fmt::print("{}", config::property_reference()); return 0;
     case action::run: break;
   }

@@ -27,6 +27,8 @@ namespace muster::apps {
 /// `muster db diverged`: shows or applies the changes that a former master had accepted but did not replicate.
 [[nodiscard]] int run(const config::show_diverged_tail& command);
 
+/// Prints Muster's version. Under the name of a program of IceGrid, it also prints on standard error what that would.
+void print_version(std::string_view program);
 /// Prints one line on standard error: `program: error: message`.
 void print_error(std::string_view program, std::string_view message);
 /// Prints one line on standard error: `program: warning: message`.

@@ -31,11 +31,11 @@ BEGIN {
 
     # Folders that may use the operating system or Ice's run time. "os" includes the grid's store, processes, daemon
     # and http.
-    add_words("os apps bench fuzz tests examples", system_folders)
-    add_words("os ice runtime metrics apps bench fuzz tests", lock_folders)
-    add_words("ice apps bench fuzz tests", runtime_folders)
+    add_words("os plugins apps bench fuzz tests examples", system_folders)
+    add_words("os ice runtime metrics plugins apps bench fuzz tests", lock_folders)
+    add_words("ice plugins apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    add_words("descriptor catalog transfer locator session deployment observation registry sim ice apps bench fuzz tests message", slice_folders)
+    add_words("descriptor catalog transfer locator session deployment observation registry sim ice plugins apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
 
@@ -72,6 +72,7 @@ FNR == 1 {
     folder = kind_of(library)
     # Programs include this header to get the whole actor library.
     if (file == "muster/muster.hpp") folder = library = "runtime"
+    if (file ~ /^examples\/grid\//) folder = "tests" # the examples of the grid are plain Ice programs
     # The simulator's program, unlike the world that it simulates, has processes and a terminal.
     if (file ~ /^sim\/(main|batch)\.cpp$/) folder = "apps"
     stem = part[n]

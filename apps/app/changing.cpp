@@ -1,7 +1,9 @@
 // The subcommands of `muster app` that change the registry, and their dry runs.
 
 #include <algorithm>
+#include <map>
 #include <memory>
+#include <set>
 #include <vector>
 
 #include <fmt/ranges.h>
@@ -28,6 +30,35 @@ struct planned_change {
   const catalog::application* before{};  ///< null if the registry does not have the application
   descriptor::difference servers{};
 };
+
+/// Calls `visit` for each server that the application defines, in a template or directly.
+template <typename Visit>
+void for_each_server_descriptor(const IceGrid::ApplicationDescriptor& application, const Visit& visit) {
+  for (const auto& [id, definition] : application.serverTemplates) {
+    if (auto* server = dynamic_cast<IceGrid::ServerDescriptor*>(definition.descriptor.get())) visit(*server);
+  }
+  for (const auto& [name, node] : application.nodes) {
+    for (const auto& server : node.servers) {
+      if (server) visit(*server);
+    }
+  }
+}
+
+/// The tools of Ice 3.8 store `application-distrib="false"` for every server, where the file's default is true. Without
+/// a distribution the attribute has no effect, so the file takes the stored value.
+void adopt_defaults_of_ice_38(valid_file& file, const catalog::state& stored) {
+  const auto* before = stored.find_application(file.application->name);
+  if (before == nullptr || !file.application->distrib.icepatch.empty()) return;
+  bool has_flag = false;
+  bool has_server = false;
+  for_each_server_descriptor(before->info->descriptor, [&](const auto& server) {
+    has_server = true;
+    has_flag |= server.applicationDistrib;
+  });
+  if (has_flag || !has_server) return;
+  for_each_server_descriptor(*file.application, [](auto& server) { server.applicationDistrib = false; });
+  file.expanded = descriptor::expand_application(*file.application);
+}
 
 result<std::vector<planned_change>> plan_changes(const config::app_command_line& line,
                                                  const std::vector<valid_file>& files, const catalog::state& stored) {
@@ -105,7 +136,49 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
   using restarts = ice::admin_client::restarts;
   if (!change.after) return client.remove(change.name);
   if (!change.before) return client.add(*change.after->application);
-  return client.sync(*change.after->application, line.refuses_restarts ? restarts::refused : restarts::allowed);
+  if (line.refuses_restarts) return client.sync(*change.after->application, restarts::refused);
+  return client.sync(*change.after->application, line.restarts ? restarts::allowed : restarts::avoided);
+}
+
+/// The process ids of the running servers that the change does not restart by itself.
+std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const ice::admin_client& client) {
+  std::map<std::string, int> pids;
+  for (const auto* ids : {&servers.changed, &servers.untouched}) {
+    for (const std::string& id : *ids) {
+      if (const int pid = client.server_pid(id).value_or(0); pid != 0) pids.emplace(id, pid);
+    }
+  }
+  return pids;
+}
+
+/// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
+result<void> carry_out(const config::app_command_line& line, planned_change& change, const ice::admin_client& client) {
+  auto& servers = change.servers;
+  const auto pids = line.restarts ? remaining_pids(servers, client) : std::map<std::string, int>{};
+  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, client); !sent) return sent;
+  for (const auto& [id, pid] : pids) {
+    const bool is_restarted =
+        line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : client.server_pid(id) != pid;
+    if (!is_restarted) continue;
+    std::erase(servers.changed, id);
+    std::erase(servers.untouched, id);
+    servers.restarted.insert(std::ranges::lower_bound(servers.restarted, id), id);
+  }
+  return {};
+}
+
+void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin_client& client, report& out) {
+  const auto seen = client.seen_nodes();
+  if (!seen) return;
+  for (const valid_file& file : files) {
+    std::set<std::string> unseen;
+    for (const auto& server : file.expanded.servers) unseen.insert(server.node);
+    for (const std::string& node : *seen) unseen.erase(node);
+    for (const std::string& node : unseen) {
+      out.warn(
+          fmt::format("{}: the registry has not seen a node '{}'; its servers run once it connects", file.path, node));
+    }
+  }
 }
 
 json::array changed_values(const planned_change& change) {
@@ -152,17 +225,20 @@ void report_change(const config::app_command_line& line, const planned_change& c
 void change_applications(const config::app_command_line& line, report& out) {
   using purpose = ice::admin_client::purpose;
   registry_access access{line, line.is_dry_run ? purpose::for_reading : purpose::for_writing};
-  const auto files = read_valid_files(line.files, access.reader_options(), out);
+  auto files = read_valid_files(line.files, access.reader_options(), out);
   if (out.has_errors()) return;
   const auto stored = access.copy_applications();
   if (!stored) return out.add_error(stored.error());
-  const auto changes = plan_changes(line, files, *stored);
+  for (valid_file& file : files) adopt_defaults_of_ice_38(file, *stored);
+  auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
   check_on_copy(line, *changes, *stored, *access.client(), out);
   if (out.has_errors()) return;
-  for (const planned_change& change : *changes) {
-    const auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, *access.client());
-    if (!sent) return report_refusal(change, sent.error(), out);
+  warn_of_unseen_nodes(files, *access.client(), out);
+  for (planned_change& change : *changes) {
+    if (const auto done = carry_out(line, change, *access.client()); !done) {
+      return report_refusal(change, done.error(), out);
+    }
     report_change(line, change, out);
   }
 }

@@ -2,6 +2,8 @@
 
 #include <cstdint>
 
+#include <fmt/core.h>
+
 namespace muster {
 
 // Measures only the first character of `text`, in bytes.
@@ -30,6 +32,17 @@ std::size_t utf8_prefix_length(std::string_view text) noexcept {
   std::size_t valid_bytes = 0;
   while (const std::size_t size = utf8_length(text.substr(valid_bytes))) valid_bytes += size;
   return valid_bytes;
+}
+
+std::string escape_invalid_utf8(std::string_view text) {
+  std::string out;
+  while (true) {
+    const std::size_t valid_bytes = utf8_prefix_length(text);
+    out += text.substr(0, valid_bytes);
+    if (valid_bytes == text.size()) return out;
+    out += fmt::format("\\x{:02x}", static_cast<std::uint8_t>(text[valid_bytes]));
+    text.remove_prefix(valid_bytes + 1);
+  }
 }
 
 void append_utf8(std::string& out, char32_t character) {

@@ -27,6 +27,9 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
   if (const auto* signal = std::get_if<grid_node::signal_process>(&action.content)) {
     if (signal->signal == "SIGKILL") end_process(server, /*has_failed=*/false);
     if (signal->signal == "SIGTERM") shut_down(server);
+    if (signal->signal == "SIGKILL" || (signal->signal == "SIGTERM" && !run_.fails_by_chance())) end_leftover(server);
+  } else if (std::holds_alternative<grid_node::note_registration>(action.content)) {
+    if (processes_.contains(server)) done.pid = processes_.at(server).pid;
   } else if (const auto* install = std::get_if<grid_node::install_server>(&action.content)) {
     auto& files = directories_[server];
     files.installed_plan = install->plan;
@@ -65,15 +68,18 @@ std::vector<grid_node::found_server> machine::scan() const {
   std::vector<grid_node::found_server> found;
   found.reserve(directories_.size());
   for (const auto& [server, files] : directories_) {
-    const bool is_left_over = processes_.contains(server) && run_.defect != sabotage::overlooks_leftovers;
-    found.push_back({server, files.is_enabled, /*pid=*/is_left_over ? processes_.at(server).pid : 0});
+    std::int32_t pid = processes_.contains(server) ? processes_.at(server).pid : 0;
+    if (leftovers_.contains(server)) pid = leftovers_.at(server).pid;
+    found.push_back({server, files.is_enabled, run_.defect == sabotage::overlooks_leftovers ? 0 : pid});
   }
   return found;
 }
 
 void machine::erase_directory(const std::string& server) {
   const auto entry = directories_.extract(server);
-  if (processes_.contains(server)) run_.report_violation("{} erases the data of {} while it runs", name_, server);
+  if (processes_.contains(server) || leftovers_.contains(server)) {
+    run_.report_violation("{} erases the data of {} while it runs", name_, server);
+  }
   if (entry && entry.mapped().installed_plan && !history_.is_removed(entry.mapped().generation)) {
     run_.report_violation("{} erases the data of {}, which no administrator has removed", name_, server);
   }
@@ -86,7 +92,8 @@ std::int32_t machine::spawn(const descriptor::server_plan& plan) {
   const auto installed_plan = directories_[plan.id].installed_plan;
   if (!installed_plan) {
     run_.report_violation("{} starts {} without its files", name_, plan.id);
-  } else if (!processes_.try_emplace(plan.id, process{pid, plan.executable, setting_of(*installed_plan)}).second) {
+  } else if (leftovers_.contains(plan.id) ||
+             !processes_.try_emplace(plan.id, process{pid, plan.executable, setting_of(*installed_plan)}).second) {
     run_.report_violation("{} starts a second process of {}", name_, plan.id);
   }
   send_registration(
@@ -133,7 +140,16 @@ void machine::shut_down(const std::string& server) {
 }
 
 void machine::end_process(const std::string& server, bool has_failed) {
-  if (processes_.erase(server) != 0) on_ended_({server, has_failed, has_failed ? "exit code 1" : "exit code 0"});
+  const auto ended = processes_.extract(server);
+  if (!ended) return;
+  grid_node::process_ended report{server, has_failed, has_failed ? "exit code 1" : "exit code 0", !has_failed};
+  if (run_.fails_by_chance()) leftovers_.emplace(server, leftover{ended.mapped().pid, report});
+  report.has_leftovers = leftovers_.contains(server);
+  on_ended_(report);
+}
+
+void machine::end_leftover(const std::string& server) {
+  if (const auto ended = leftovers_.extract(server)) on_ended_(ended.mapped().report);
 }
 
 bool machine::is_running(const std::string& server, std::int32_t pid) const {

@@ -12,9 +12,10 @@ namespace muster::sim::nodes {
 
 /// Simulates the directories and server processes on a node's machine. They outlive the node's own process. Like a real
 /// Ice server, each server process asks a replica to register its `Ice::Process` object and then its adapter. It exits
-/// if a registration fails.
+/// if a registration fails. Sometimes a helper process outlives it, and ends only on a signal.
 ///
-/// The machine checks that a server never has two processes, and that only the data of removed servers is erased.
+/// The machine checks that a server starts only when all its earlier processes have ended, and that only the data of
+/// removed servers is erased.
 class machine {
  public:
   struct process {
@@ -40,19 +41,28 @@ class machine {
   [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
   [[nodiscard]] std::vector<grid_node::found_server> scan() const;
   void crash(const std::string& server) { end_process(server, /*has_failed=*/true); }
-  void lose_power() noexcept { processes_.clear(); }
+  void lose_power() noexcept {
+    processes_.clear();
+    leftovers_.clear();
+  }
 
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const std::map<std::string, process>& processes() const noexcept { return processes_; }
   [[nodiscard]] const std::map<std::string, directory>& directories() const noexcept { return directories_; }
 
  private:
+  struct leftover {
+    std::int32_t pid{0};
+    grid_node::process_ended report;
+  };
+
   void erase_directory(const std::string& server);
   [[nodiscard]] std::int32_t spawn(const descriptor::server_plan& plan);
   void send_registration(const std::string& server, std::int32_t pid, const node_protocol::command& command,
                          const std::function<void()>& on_registered);
   void shut_down(const std::string& server);
   void end_process(const std::string& server, bool has_failed);
+  void end_leftover(const std::string& server);
   [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
 
   run_state& run_;
@@ -61,6 +71,7 @@ class machine {
   std::string name_;
   std::function<void(const grid_node::process_ended&)> on_ended_;
   std::map<std::string, process> processes_;
+  std::map<std::string, leftover> leftovers_;
   std::map<std::string, directory> directories_;
   std::int32_t last_pid_;  ///< unique across machines, because a process's proxies use its pid as their port
 };

@@ -106,8 +106,9 @@ void node::input_in_order(instant& last_time, task input) {
 void node::search_replicas() {
   for (node_index peer = 0; peer < replicas_.size(); ++peer) {
     if (!replicas_[peer].is_running() || network_.cuts().is_cut(index_, peer)) continue;
-    input_at(run_.clock.now() + run_.delay(run_.settings.network_delay_max),
-             [this, peer] { core_->handle_replica_found(replicas_[peer].address(), run_.clock.now()); });
+    input_at(run_.clock.now() + run_.delay(run_.settings.network_delay_max), [this, peer] {
+      core_->handle_replica_found(replicas_[peer].address(), grid_node::found_by::configuration, run_.clock.now());
+    });
   }
 }
 

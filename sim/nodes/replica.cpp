@@ -142,15 +142,13 @@ void replica::locate(const std::string& id, const locate_done& done) {
   bytes merge_buffer;
   auto lookup = resolver_.find_adapter(view_, id, locator::encoding::v1_1, run_.random, merge_buffer);
   if (!lookup.should_wait()) {
-    for (const auto& adapter : lookup.to_activate.adapters) tracker_->handle_activate(adapter, run_.clock.now());
-    timer_.wake();
     done(proxy_of(lookup));
     return;
   }
-  const auto caller = register_call([this, id, done](bool /*has_succeeded*/) {
+  const auto caller = register_call([this, id, done, first = lookup.to_activate.chosen()](bool /*has_succeeded*/) {
     bytes buffer;
     done(proxy_of(
-        locator::resolver::find_adapter_after_waiting(view_, id, locator::encoding::v1_1, run_.random, buffer)));
+        locator::resolver::find_adapter_again(view_, id, locator::encoding::v1_1, run_.random, buffer, {first})));
   });
   tracker_->handle_locate(caller, id, std::move(lookup.to_activate), run_.clock.now());
 }

@@ -1,7 +1,8 @@
 # Tests with real processes. Each clients/<name>.cpp is a program bin/<name>_client. It is built with the stock headers
 # and libraries, like a user's client.
 add_custom_target(integration_programs)
-add_dependencies(integration_programs muster muster_power_cut test_server test_service test_member)
+add_dependencies(integration_programs muster muster_power_cut test_server test_service test_member test_filters
+    currency_filter)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
 foreach(file IN LISTS clients)
@@ -15,15 +16,21 @@ foreach(file IN LISTS clients)
   target_compile_options(${name}_client PRIVATE ${MUSTER_TEST_OPTIONS})
 endforeach()
 
-# The server and the IceBox service that nodes run. They are built without sanitizers, because tests start the server a
-# thousand times, and because the stock icebox loads the service.
+# The server and the IceBox service that nodes run, and two registry plug-ins. They are built without sanitizers, because
+# tests start the server a thousand times, and because stock programs load the libraries.
 find_library(STOCK_ICEBOX_LIBRARY IceBox++11 REQUIRED)
 add_executable(test_server servers/test_server.cpp)
 add_library(test_service MODULE servers/test_service.cpp)
+add_library(test_filters MODULE servers/test_filters.cpp)
+add_library(currency_filter MODULE ${PROJECT_SOURCE_DIR}/examples/grid/filter/currency_filter.cpp)
 target_link_libraries(test_service PRIVATE ${STOCK_ICEBOX_LIBRARY})
+target_link_libraries(test_filters PRIVATE ${STOCK_ICEGRID_LIBRARY})
+target_link_libraries(currency_filter PRIVATE ${STOCK_ICEGRID_LIBRARY})
 set_target_properties(test_service PROPERTIES
     SUFFIX "++11.so" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
-foreach(target test_server test_service)
+set_target_properties(test_filters currency_filter PROPERTIES
+    SUFFIX "++11.so.37" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
+foreach(target test_server test_service test_filters currency_filter)
   target_link_libraries(${target} PRIVATE muster_warnings muster_ice_runtime)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${target} PRIVATE -fno-sanitize=all ${MUSTER_TEST_OPTIONS})

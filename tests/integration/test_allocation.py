@@ -144,11 +144,23 @@ class SessionActivationTest(AllocationTest):
         self.assertRaises(Ice.NoEndpointException, self.seat.ice_ping)
         self.assertIn("no session owns", self.start_failure("a"))
 
+    def test_the_server_has_stopped_when_a_call_that_ends_its_allocation_returns(self) -> None:
+        self.start_grid()
+        for end in (IceGrid.SessionPrx.destroy, lambda _: self.sync(server_with("a", DESK, activation="session"))):
+            self.deploy(server_with("a", SEAT, DESK, activation="session"))
+            ann, = self.sessions("ann")
+            ann.allocateObjectById(SEAT)
+            pid = self.admin.getServerPid("a")
+            end(ann)
+            self.assertEqual((is_alive(pid), self.admin.getServerState("a")), (False, State.Inactive))
+            self.admin.removeApplication("app")
+
     def test_the_owner_keeps_its_server_through_an_update_a_stop_and_a_restart_of_the_node(self) -> None:
         self.start_and_allocate()
         self.ann.allocateObjectById(DESK)
         self.ann.releaseObject(DESK)
-        self.sync(server_with("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"}))
+        self.admin.syncApplicationWithoutRestart(application(node1=[
+            server_with("a", SEAT, DESK, activation="session", properties={"Owner": "dear ${session.id}"})]))
         self.assertEqual((owner_of(self.seat), self.admin.getServerPid("a")), ("dear ann", self.pid))
         self.admin.stopServer("a")
         self.assertEqual(owner_of(self.seat), "dear ann")

@@ -89,7 +89,7 @@ class BadValuesTest(DirectoryTest):
             self.check_refused(f"{registry}.{adapter}.Endpoints", "tcp -p 70000", "70000")
             self.check_refused(f"{registry}.{adapter}.Endpoints", "carrier-pigeon -h 127.0.0.1", "carrier-pigeon")
         self.check_refused(f"{registry}.SessionTimeout", "soon", "soon")
-        self.check_refused(f"{registry}.ReplicaSessionTimeout", "0", "0")
+        self.check_refused(f"{registry}.ReplicaSessionTimeout", "-1", "-1")
         self.check_refused(f"{registry}.DynamicRegistration", "maybe", "maybe")
         self.check_refused(f"{registry}.LMDB.MapSize", "12MB", "12MB")
         self.check_refused("Muster.Registry.LMDB.MapSizeMax", "0", "0")

@@ -8,7 +8,7 @@ import Ice
 from support.allocation_test import DESK, SEAT, TYPE, AllocationTest, granted, server_with
 from support.certificates import Authority
 from support.descriptors import adapter, server, well_known
-from support.grid import INSTANCE, suspend, wait_until
+from support.grid import INSTANCE, suspend
 from support.ice_client import IceGrid, communicator
 from test_glacier2 import ADMIN_SESSIONS, CLIENT_SESSIONS, Glacier2, Router
 
@@ -82,9 +82,9 @@ class FilterTest(AllocationTest):
         for identity in (SEAT, DESK):
             session.allocateObjectById(identity)
         self.sync(server_with("a"), self.server_b)
-        wait_until(lambda: "seat@a.Hello" not in reachable(session), "the removed object is out of reach")
+        self.assertNotIn("seat@a.Hello", reachable(session))
         session.destroy()
-        wait_until(lambda: reachable(session) == {QUERY}, "the ended session reaches no server")
+        self.assertEqual(reachable(session), {QUERY})
 
     def test_an_administrator_reaches_only_administrative_objects(self) -> None:
         self.start_and_connect(FILTERS)

@@ -22,7 +22,7 @@ PROMPT = ">>> "
 SCRIPT = """
 application add commands.xml; !application add commands.xml; application list; application describe app
 !application describe zz; application diff commands.xml colour=blue; application diff -s commands.xml colour=blue
-application update commands.xml colour=blue; application patch app; !application patch zz
+application update -n commands.xml colour=blue; application patch app; !application patch zz
 server template describe app Hello; service template describe app Service; !server template describe app zz
 server template instantiate app node1 Hello id=b; server list; server remove b; !server remove b; server describe a
 server patch a; server disable a; server state a; !server start a; server enable a; !server enable zz
@@ -127,10 +127,12 @@ class IceGridAdminTest(unittest.TestCase):
 
     def test_logs_and_files_are_followed_until_control_c(self) -> None:
         grid, terminal = self.open_terminal(is_stock=False)
-        for command in "application add commands.xml", "server start a", "application update commands.xml colour=blue":
+        for command in ("application add commands.xml", "server start a",
+                        "application update -n commands.xml colour=blue"):
             self.assertEqual(self.answer(grid, terminal, command), "")
         for follow_command, old_text, trigger_command, new_text in [
-            ("server show -f a log", "blue", f"application update {HERE}/descriptors/commands.xml colour=pink", "pink"),
+            ("server show -f a log", "blue", f"application update -n {HERE}/descriptors/commands.xml colour=pink",
+             "pink"),
             ("server show -f a stderr", "blue", "server stderr a news", "news"),
             ("node show -f node1 log", "event=serving", "server remove a", "event=server_data_erased"),
             ("registry show -f Master log", "event=slave_active", "registry shutdown slave1", "event=slave_"),

@@ -9,17 +9,18 @@ import contextlib
 import random
 import re
 import unittest
+from pathlib import Path
 from typing import Any
 
 import Ice
 from support import descriptors
 from support.grid import INSTANCE, wait_until
 from support.ice_client import IceGrid, locator_of
-from support.nodes import NodeGrid
+from support.nodes import NodeGrid, processes_configured_in
 
 SEEDS = range(1, 13)
 CALLS = 250
-SEEDS_WITH_NODE = range(1, 5)
+SEEDS_WITH_NODE = range(1, 6)
 CALLS_WITH_NODE = 150
 
 OBJECTS = ("o1", "o2", "o3", "category/o1")
@@ -105,6 +106,7 @@ class RegistryWithNode(Registry):
         # Skip the configuration files if the same process still runs: a stock node does not rewrite them then.
         files = [] if pid and pid == old_pid else (self._node.server_directory(name) / "config").glob("config*")
         return {
+            "start": self._normalize(self._start_of(name)) if pid else None,
             "state": str(self.admin.getServerState(name)),
             "is_enabled": is_enabled,
             "has_process": pid != 0,
@@ -112,14 +114,17 @@ class RegistryWithNode(Registry):
             "files": {file.name: self._normalize(self._node.server_properties(name, file.name)) for file in files},
         }
 
-    def stop_same_servers(self, stock_servers: dict[str, Any]) -> None:
-        """Stops the servers on this node that the stock node has stopped for an update.
+    def _start_of(self, name: str) -> str:
+        """The arguments, working directory and own variables of the test server, whichever script has started it."""
+        programs = [Path(f"/proc/{pid}") for pid in processes_configured_in(self._node.server_directory(name))]
+        process, = [path for path in programs if (path / "comm").read_text() != "sh\n"]
+        variables = sorted(re.findall(r"(?<![^\0])TEST_[^\0]*", (process / "environ").read_text()))
+        return repr(((process / "cmdline").read_text().split("\0"), (process / "cwd").readlink(), variables))
 
-        This hides two intended differences from the comparison: Muster keeps a server running if only its properties
-        change, and it restarts a server with manual activation after an update.
-        """
+    def stop_same_servers(self, stock_servers: dict[str, Any]) -> None:
+        """Stops the servers with manual activation that an update has restarted: IceGrid leaves those stopped."""
         for name, server in stock_servers.items():
-            if server["was_stopped"]:
+            if server["was_stopped"] and self.admin.getServerInfo(name).descriptor.activation == "manual":
                 with contextlib.suppress(IceGrid.ServerStopException):
                     self.admin.stopServer(name)
 
@@ -239,13 +244,21 @@ class RandomCallsWithNode(random.Random):
 
     SERVERS = ("plain", "plain", "box", "member1", "member2", "member3", "away", "unknown")
 
+    def __init__(self, seed: int) -> None:
+        super().__init__(seed)
+        scripts = ("exec", "foreground", "background", "background-wait", "new-session")
+        self.start = descriptors.started_by(descriptors.START_SCRIPTS[scripts[seed % len(scripts)]])
+
     def mostly(self, usual: Any, *others: Any) -> Any:
         return self.choice(others) if self.randrange(5) == 0 else usual
 
     def plain_server(self) -> IceGrid.ServerDescriptor:
         adapter = descriptors.adapter(objects=[descriptors.well_known("plain")])
         text = self.mostly("${colour}", "$${colour} #=\\ ", "${node.os} ${server.data}", "${undefined}")
-        return descriptors.server("plain", {"Text": text}, adapters=[adapter], envs=self.mostly([], ["A=b"]),
+        fields = self.mostly(self.start, {"options": ["${empty}", "two words", "", "'"]}, {"pwd": "/usr/../tmp/"})
+        envs = self.mostly([], ["TEST_A=b", "TEST_B=$TEST_A$"], ["TEST_A=", "TEST_B=${empty}$TEST_NONE x"])
+        return descriptors.server("plain", {"Text": text, "Maybe": self.mostly("", "${empty}", "1")},
+                                  adapters=[adapter], envs=envs, **fields,
                                   activation=self.mostly("on-demand", "manual", "always"))
 
     def icebox(self) -> IceGrid.IceBoxDescriptor:
@@ -267,7 +280,7 @@ class RandomCallsWithNode(random.Random):
                                     priority="${index}", activation="manual", pwd="${directory}")
         app.serverTemplates = {"Member": IceGrid.TemplateDescriptor(member, ["index", "directory"], {"directory": ""})}
         app.propertySets = {"Common": descriptors.property_set({"Colour": "${colour}"})}
-        app.variables = {"colour": self.mostly("red", "green")}
+        app.variables = {"colour": self.mostly("red", "green"), "empty": ""}
         app.nodes["n1"].serverInstances = [self.member(index) for index in self.mostly((1, 2), (2, 3))]
         return app
 

@@ -3,6 +3,7 @@
 The first argument of a load balancing policy is how many members a locate request returns; "0" means all.
 """
 
+import collections
 import os
 import subprocess
 import unittest
@@ -11,7 +12,7 @@ import Ice
 from support.descriptors import GATE, adapter, application, group, member, server, well_known
 from support.grid import PATIENCE_S, wait_until
 from support.ice_client import IceGrid
-from support.node_test import NodeTest, State
+from support.node_test import IMMEDIATE_S, NodeTest, State
 from support.ports import free_port
 
 
@@ -39,6 +40,12 @@ class GroupTest(NodeTest):
             wait_until(lambda: self.locate_members() == name, f"{name} has its turn")
         answers = [self.locate_members() for _ in range(9)]
         self.assertEqual((sorted(answers[:3]), answers), (["a", "b", "c"], answers[:3] * 3))
+
+    def test_clients_that_arrive_together_at_stopped_members_are_spread_and_get_n_replicas_endpoints(self) -> None:
+        self.deploy(*map(member, "abc"), groups=[group(IceGrid.RoundRobinLoadBalancingPolicy("2"))])
+        calls = [self.locator().findAdapterByIdAsync("group") for _ in range(30)]
+        answers = collections.Counter(tuple(map(str, call.result().ice_getEndpoints())) for call in calls)
+        self.assertEqual([(len(endpoints), count) for endpoints, count in answers.items()], [(2, 10)] * 3)
 
     def test_random_returns_every_pair_of_different_members(self) -> None:
         self.deploy(*map(member, "abc"), groups=[group(IceGrid.RandomLoadBalancingPolicy("2"))])
@@ -87,7 +94,9 @@ class GroupTest(NodeTest):
         self.deploy(member("a", {"Test.StartGate": GATE}, priority="1"), member("b", priority="2"),
                     groups=[group(IceGrid.OrderedLoadBalancingPolicy("0"))])
         self.admin.startServer("b")
-        with self.assert_duration():
+        with self.assert_duration(at_most_s=2 + IMMEDIATE_S):
+            self.assertEqual(self.locate_members(), "b")
+        with self.assert_duration(at_most_s=2):  # the slow member is not awaited again
             self.assertEqual(self.locate_members(), "b")
         self.grid.open_gate("a")
         self.wait_state("a", State.Active)
@@ -99,10 +108,6 @@ class GroupTest(NodeTest):
         self.assertEqual(self.locate_members(), "b")
         old_locator = self.locator().ice_encodingVersion(Ice.Encoding_1_0)
         self.assertEqual(len(old_locator.findAdapterById("group").ice_getEndpoints()), 2)
-
-    def test_the_master_logs_the_filter_of_a_replica_group_at_deployment(self) -> None:
-        self.deploy(member("a"), groups=[group(filter="by-currency")])
-        self.master.wait_log("by-currency")
 
     def test_find_all_replicas_gives_a_proxy_for_each_member(self) -> None:
         self.deploy(*map(member, "ab"), groups=[group(objects=[well_known("hello")])])

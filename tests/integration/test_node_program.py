@@ -8,7 +8,7 @@ import subprocess
 import unittest
 from pathlib import Path
 
-from support.descriptors import XML, server
+from support.descriptors import XML, application, server
 from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid
 from support.node_test import IMMEDIATE_S, NodeTest, State
@@ -63,6 +63,20 @@ class ProgramTest(NodeTest):
         self.master.start()
         self.node.wait_log("all ready\n")
         self.assertEqual(self.ask("a.Hello"), "a")
+
+    def test_a_deploy_that_meets_the_update_lock_leaves_the_node_serving_and_is_repeated(self) -> None:
+        self.admin.addApplication(application("other", node1=[server("b")]))
+        session = self.grid.session(self.master)
+        session.startUpdate()
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML)
+        self.node.start("--deploy", str(file), IceGrid__Node__PrintServersReady="all", IceGridAdmin__Username="test",
+                        IceGridAdmin__Password="any")
+        self.node.wait_log("all ready\n")
+        self.assertRegex(self.node.log(), "deploy_waits.*update lock")
+        self.assertEqual(self.ask("b.Hello"), "b")
+        session.finishUpdate()
+        wait_until(lambda: self.ask("a.Hello") == "a", "the file is deployed")
 
     def test_each_trace_property_adds_lines_to_the_log(self) -> None:
         def logged_events(**properties: int) -> set[str]:
@@ -143,11 +157,13 @@ class CollocatedTest(NodeTest):
         self.start("--deploy", str(self.file))
         self.assertEqual(self.ask("a.Hello"), "a")
 
-    def test_a_bad_file_for_deploy_is_named_with_its_line(self) -> None:
+    def test_a_bad_file_for_deploy_is_named_with_its_line_and_does_not_end_the_node(self) -> None:
+        self.start("--deploy", str(self.file))
+        self.node.stop()
         self.file.write_text("<icegrid>\n<application>")
-        self.node.start("--deploy", str(self.file), wait=False)
-        self.assertEqual(self.node.wait_end(), 1)
-        self.assertIn("app.xml:2:", self.node.log())
+        self.start("--deploy", str(self.file))
+        self.assertRegex(self.node.log(), "deploy_failed.*app.xml:2:")
+        self.assertEqual(self.ask("a.Hello"), "a")
 
     def test_a_read_only_registry_activates_servers_but_refuses_changes(self) -> None:
         self.start("--deploy", str(self.file))

@@ -12,6 +12,7 @@ from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.node_test import NodeTest, State
 from support.nodes import is_alive
+from support.ports import free_port
 
 
 class UpdateTest(NodeTest):
@@ -60,19 +61,31 @@ class UpdateTest(NodeTest):
                        {"IceBox.UseSharedCommunicator.Shared": "1"})])
         self.admin.addApplication(with_properties({"Changed": "0", "Removed": "0"}))
         old_pids = self.start_servers("a", "box")
-        for value, sync in (("1", self.admin.syncApplicationWithoutRestart), ("2", self.admin.syncApplication)):
-            sync(with_properties({"Changed": value, "Added": value}))
-            for adapter_id in ("a.Hello", "box.Own", "box.Shared"):
-                self.assertEqual([self.ask(adapter_id, property_name=name) for name in ("Changed", "Added", "Removed")],
-                                 [value, value, ""], adapter_id)
-            self.assertEqual(self.node.server_properties("a")["Changed"], value)
-            self.assertEqual(self.pids(*old_pids), old_pids)
+        self.admin.syncApplicationWithoutRestart(with_properties({"Changed": "1", "Added": "1"}))
+        for adapter_id in ("a.Hello", "box.Own", "box.Shared"):
+            self.assertEqual([self.ask(adapter_id, property_name=name) for name in ("Changed", "Added", "Removed")],
+                             ["1", "1", ""], adapter_id)
+        self.assertEqual(self.node.server_properties("a")["Changed"], "1")
+        self.assertEqual(self.pids(*old_pids), old_pids)
+
+    def test_a_server_whose_port_is_changed_listens_on_the_new_one(self) -> None:
+        def on(port: int) -> IceGrid.ServerDescriptor:
+            return server("a", {"Hello.Endpoints": f"tcp -h 127.0.0.1 -p {port}"}, activation="always")
+
+        def update(descriptor: IceGrid.ServerDescriptor) -> None:
+            nodes = [IceGrid.NodeUpdateDescriptor("node1", servers=[descriptor])]
+            self.admin.updateApplication(IceGrid.ApplicationUpdateDescriptor(name="app", nodes=nodes))
+        for change in (self.deploy, self.sync, update):
+            port = free_port()
+            change(on(port))
+            self.assertEqual(self.locator(self.master).findAdapterById("a.Hello").ice_getEndpoints()[0].getInfo().port,
+                             port)
 
     def test_properties_that_change_during_activation_are_delivered(self) -> None:
         self.deploy(server("a", {"Test.StartGate": GATE}))  # the server stays in activation until open_gate
         start_call = self.admin.startServerAsync("a")
         self.wait_event("a", "started")
-        sync_call = self.admin.syncApplicationAsync(
+        sync_call = self.admin.syncApplicationWithoutRestartAsync(
             application(node1=[server("a", {"Test.StartGate": GATE, "A": "1"})]))
         wait_until(lambda: self.admin.getApplicationInfo("app").revision == 2, "the update is stored")
         self.grid.open_gate("a")
@@ -99,7 +112,7 @@ class UpdateTest(NodeTest):
             replica.start()
             self.assertEqual(self.grid.admin(replica).getServerState("a"), State.Active)
             self.assertEqual(self.ask("a.Hello", replica, property_name="A"), "1")
-        self.sync(server("a", {"A": "2"}))
+        self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "2"})]))
         self.assertEqual((self.ask("a.Hello", property_name="A"), self.pids("a")), ("2", old_pids))
 
     def test_an_icebox_that_gains_an_adapter_activates_through_both_replicas(self) -> None:

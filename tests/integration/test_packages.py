@@ -94,6 +94,29 @@ class PackagesTest(unittest.TestCase):
         })
         self.assertIn("muster 0.2.0", run(self.root + "/usr/bin/muster", "--version"))
 
+    def test_an_upgrade_reloads_systemd_and_a_removal_stops_the_units(self):
+        folder = tempfile.mkdtemp(dir=self.folder)
+        run("dpkg-deb", "--control", self.packages["muster"], folder + "/control")
+        os.makedirs(folder + "/run/systemd/system")
+        with open(folder + "/systemctl", "w", encoding="utf-8") as file:
+            file.write('#!/bin/sh\necho "$2 $3"\n')
+        os.chmod(folder + "/systemctl", 0o755)
+
+        def calls(script, action, root=folder):
+            output = run(f"{folder}/control/{script}", action, env={"PATH": folder, "DPKG_ROOT": root})
+            return [line.strip() for line in output.splitlines()]
+
+        self.assertEqual(calls("prerm", "upgrade") + calls("postrm", "upgrade"), [])
+        self.assertEqual(calls("postinst", "configure"), ["daemon-reload"])
+        self.assertEqual(calls("prerm", "remove") + calls("postrm", "remove"),
+                         ["stop muster-node@*.service", "stop muster-registry@*.service", "daemon-reload"])
+        self.assertEqual(calls("prerm", "remove", root=folder + "/without-systemd"), [])
+
+    def test_the_examples_do_not_open_the_internal_endpoints_to_all_interfaces(self):
+        for name in ("master", "slave"):
+            self.assertRegex(self.read(f"/usr/share/doc/muster/examples/{name}.conf"),
+                             r"(?m)^IceGrid.Registry.Internal.Endpoints=tcp -h \S+ ")
+
     def test_the_unit_lets_the_program_find_the_addresses_of_its_machine(self):
         with open(self.root + "/usr/lib/systemd/system/muster-registry@.service", encoding="utf-8") as file:
             families = next(line for line in file if line.startswith("RestrictAddressFamilies="))

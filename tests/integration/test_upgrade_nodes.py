@@ -2,7 +2,7 @@
 
 import unittest
 
-from support.descriptors import server
+from support.descriptors import application, server
 from support.grid import MUSTER
 from support.node_test import NodeTest, State
 from test_upgrade import RELEASED
@@ -37,6 +37,15 @@ class MixedGridTest(NodeTest):
     def test_a_released_node_serves_a_current_registry(self):
         self.start_mixed(MUSTER, RELEASED)
         self.check_life_of_a_server()
+
+    def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.deploy(server("a", activation="always"))
+        pid = self.wait_new_process("a")
+        self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"}, activation="always")]))
+        self.assertEqual((self.ask("a.Hello", property_name="A"), self.admin.getServerPid("a")), ("1", pid))
+        self.sync(server("a", {"A": "2"}, activation="always"))
+        self.wait_new_process("a", pid)
 
     def test_a_current_node_serves_a_released_registry(self):
         self.start_mixed(RELEASED, MUSTER)

@@ -68,6 +68,16 @@ class VisibilityTest(unittest.TestCase):
         for slave in self.slaves:
             wait_until(lambda replica=slave: object_names(replica) == expected, f"{slave.name} has all objects")
 
+    def test_a_restarted_slave_denies_nothing_that_its_master_has_acknowledged(self):
+        slave = self.grid.replicas[1]
+        slave.stop()
+        with administration(self.master) as (client, admin):
+            for call in [admin.addObjectWithTypeAsync(dummy_proxy(client, f"o{n}"), TYPE) for n in range(3000)]:
+                call.result()
+        slave.start(wait=False)
+        with communicator(self.grid.locator_of(slave), Ice__RetryIntervals=" ".join(["5"] * 10000)) as client:
+            self.assertIsNotNone(locator_of(client).findObjectById(Ice.Identity("o2999")))
+
     def test_many_clients_change_the_same_object_and_all_replicas_agree(self):
         with administration(self.master) as (client, admin):
             admin.addObjectWithType(dummy_proxy(client, "contended"), TYPE)

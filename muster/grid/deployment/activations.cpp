@@ -5,15 +5,6 @@
 
 namespace muster::deployment {
 
-void activations::activate(const std::string& adapter) {
-  const auto& activity = grid_.current().activity;
-  const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter);
-  // The caller may have seen an outdated grid state, so check again that the adapter can be started.
-  if (deployed != nullptr && activity.startability_of(deployed->entry) == locator::startability::startable) {
-    begin_activation(deployed->entry);
-  }
-}
-
 void activations::locate(ticket caller, const std::string& id, locator::activation_candidates candidates) {
   if (waiting_locates_ >= shared_.settings.waiting_locates_max) {
     error cause{errc::limit_exceeded,
@@ -23,7 +14,10 @@ void activations::locate(ticket caller, const std::string& id, locator::activati
     return;
   }
   ++waiting_locates_;
-  const auto [found, is_new] = searches_.try_emplace(id, search{std::move(candidates), shared_.now, shared_.now});
+  std::pair key{id, candidates.chosen()};
+  const auto concurrency = candidates.wanted_count;
+  const auto [found, is_new] =
+      searches_.try_emplace(std::move(key), search{std::move(candidates), shared_.now, concurrency, shared_.now});
   found->second.callers.push_back(caller);
   if (!is_new || advance(found->second)) return;
   answer(found->second, /*outcome=*/{});
@@ -35,13 +29,15 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
   if (entry.empty()) return;
   const auto& attempt = entry.mapped();
   shared_.effects.activations.push_back({outcome.has_value(), shared_.now - attempt.start_time});
+  if (attempt.is_late || (!outcome && outcome.error().origin == failure_origin::node)) {
+    grid_.avoid_until(attempt.server, shared_.now + shared_.settings.failure_pause);
+  }
   if (outcome) return;
   shared_.log(event{severity::warning, "activation_failed"}
                   .with("adapter", adapter)
                   .with("server", attempt.server)
                   .with("node", attempt.node)
                   .with("message", outcome.error().cause.message));
-  if (outcome.error().origin == failure_origin::node) grid_.handle_failed_activation(attempt.server);
 }
 
 void activations::advance_searches() {
@@ -61,29 +57,45 @@ void activations::fail_all(const request_failure& failure) {
 }
 
 bool activations::advance(search& pending_search) {
-  auto& candidates = pending_search.candidates;
-  const auto& active_adapters = grid_.current().activity.adapters;
-  if (std::ranges::any_of(candidates.adapters, [&](const auto& id) { return active_adapters.find(id) != nullptr; })) {
-    return false;
+  const auto& [adapters, wanted_count] = pending_search.candidates;
+  const auto& settings = shared_.settings;
+  const auto is_active = [&](const auto& id) { return grid_.current().activity.adapters.find(id) != nullptr; };
+  const bool has_active = std::ranges::any_of(adapters, is_active);
+  pending_search.first_active_at = has_active ? std::min(pending_search.first_active_at, shared_.now) : instant_never;
+  if (shared_.now - pending_search.doubled_at >= settings.activation_doubling_interval) {
+    pending_search.doubled_at = shared_.now;
+    pending_search.concurrency = std::min(pending_search.concurrency * 2, adapters.size());
   }
 
-  // Start more members of the replica group over time, so that a member that hangs does not block clients.
-  if (shared_.now - pending_search.doubled_at >= shared_.settings.activation_doubling_interval) {
-    pending_search.doubled_at = shared_.now;
-    candidates.concurrency = std::min(candidates.concurrency * 2, candidates.adapters.size());
+  std::vector<std::string_view> awaited;
+  std::size_t remaining = has_active ? wanted_count : pending_search.concurrency;
+  for (const auto& adapter : adapters) {
+    if (!is_active(adapter)) {
+      if (!try_adapter(pending_search, adapter)) continue;
+      awaited.emplace_back(adapter);
+    }
+    if (--remaining == 0) break;
   }
-  std::size_t in_progress = 0;
-  for (const auto& adapter : candidates.adapters) {
-    if (try_adapter(pending_search, adapter) && ++in_progress >= candidates.concurrency) break;
+  if (!has_active || shared_.now < std::max(pending_search.start_time + settings.member_timeout,
+                                            pending_search.first_active_at + settings.member_lag_max)) {
+    return !awaited.empty();
   }
-  return in_progress != 0;
+  for (const auto adapter : awaited) mark_late(running_.find(adapter)->second);
+  return false;
+}
+
+void activations::mark_late(activation& attempt) {
+  if (!std::exchange(attempt.is_late, true)) grid_.avoid_until(attempt.server, instant_never);
 }
 
 bool activations::try_adapter(search& pending_search, const std::string& adapter) {
   const auto* deployed = shared_.replica.catalog.find_deployed_adapter(adapter);
   if (deployed == nullptr) return false;
   const auto startability = grid_.current().activity.startability_of(deployed->entry);
-  if (startability == locator::startability::none) return false;
+  const bool has_alternative = pending_search.first_active_at != instant_never;
+  if (startability == locator::startability::none || (has_alternative && !locator::starts_soon(startability))) {
+    return false;
+  }
   if (startability == locator::startability::awaited) {
     if (shared_.now - pending_search.start_time >= shared_.settings.arrival_timeout) return false;
     // Keep waiting: the adapter's node is expected to report its servers soon, in a new session. Any earlier

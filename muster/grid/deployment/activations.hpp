@@ -9,21 +9,20 @@
 namespace muster::deployment {
 
 /// Activates adapters on demand, and keeps the locate requests that wait for them. An adapter has at most one
-/// activation at a time. All requests for the same adapter or replica group share one *search*, which activates the
-/// candidate adapters until one of them is active.
+/// activation at a time. The requests for which a group's policy has chosen the same members share one *search*.
+/// It activates these members, and the next candidate for each that fails. It ends when enough members are active, when
+/// none is left to try, or when a member is late (`options::member_timeout`).
 class activations {
  public:
   activations(shared_state& shared, grid_state_builder& grid, node_requests& requests)
       : shared_{shared}, grid_{grid}, requests_{requests} {}
 
-  /// Activates the adapter if it can be started. Unlike `locate`, this keeps no request waiting for the outcome.
-  void activate(const std::string& adapter);
-  /// Adds the caller to the search for `id`, the id of an adapter or replica group. Begins the search if there is none.
+  /// Adds the caller to a search for `id`, the id of an adapter or replica group.
   void locate(ticket caller, const std::string& id, locator::activation_candidates candidates);
   /// Ends the activation of `adapter`. `outcome` is the result of the `activate_adapter` request to its node.
   void handle_outcome(const std::string& adapter, const request_outcome& outcome);
-  /// Ends each search that has found an active adapter or has no adapter left to try, and starts activations for the
-  /// other searches. The callers of an ended search learn only that the wait is over, not whether an adapter is active.
+  /// Ends the searches that are over, and starts activations for the others. The callers of an ended search learn only
+  /// that the wait is over, not whether an adapter is active.
   void advance_searches();
   void fail_all(const request_failure& failure);
 
@@ -34,14 +33,17 @@ class activations {
     std::string server;
     std::string node;
     instant start_time{};
+    bool is_late{false};  ///< later requests prefer the other members of its replica group
   };
 
   struct search {
     locator::activation_candidates candidates;
     instant start_time{};
-    /// The search activates `candidates.concurrency` adapters at once. That number doubles at intervals, so that a
-    /// server that hangs does not block the callers. This is the time of the last doubling, or else `start_time`.
+    /// While no candidate is active, the search activates this many at once. The number doubles at intervals, so that a
+    /// server that hangs does not block the callers.
+    std::size_t concurrency{};
     instant doubled_at{};
+    instant first_active_at{instant_never};
     name_set tried_adapters{};
     std::vector<ticket> callers{};
   };
@@ -50,6 +52,7 @@ class activations {
   [[nodiscard]] bool advance(search& pending_search);
   /// Activates the adapter unless the search has tried it. Returns whether the adapter may still become active.
   [[nodiscard]] bool try_adapter(search& pending_search, const std::string& adapter);
+  void mark_late(activation& attempt);
   void begin_activation(const descriptor::adapter_entry& adapter);
   void answer(const search& pending_search, const request_outcome& outcome);
 
@@ -57,7 +60,8 @@ class activations {
   grid_state_builder& grid_;
   node_requests& requests_;
   by_name<activation> running_;  ///< the activations in progress, by adapter id
-  by_name<search> searches_;     ///< by the id of the adapter or replica group
+  /// By the id of the adapter or replica group, and the chosen candidates.
+  std::map<std::pair<std::string, std::vector<std::string>>, search> searches_;
   std::size_t waiting_locates_{0};
 };
 

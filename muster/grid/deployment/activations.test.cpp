@@ -35,10 +35,9 @@ class activation : public tracker_fixture {
 };
 
 TEST_F(activation, happens_once_for_any_number_of_callers) {
-  tracker->handle_activate("a", now);
-  poll();
+  locate("a", {"a"});
   EXPECT_EQ(requested_adapters(), names{"a"});
-  for (int i = 0; i < 9; ++i) locate("a", {"a"});
+  for (int i = 0; i < 8; ++i) locate("a", {"a"});
   locate("group", {"a", "b"});
   EXPECT_EQ(requested_adapters(), names{});
   EXPECT_TRUE(answers.empty());
@@ -75,7 +74,19 @@ TEST_F(activation, of_another_member_begins_while_the_first_member_hangs) {
   pass(3s);
   EXPECT_EQ(requested_adapters(), (names{"a", "b"}));
   send_from(node, wire::report{{active("b")}});
+  pass(1100ms);
   EXPECT_TRUE(answers.contains(caller));
+}
+
+TEST_F(activation, each_caller_waits_for_the_member_that_the_policy_chose_for_it) {
+  const auto first = locate("group", {"a", "b"});
+  const auto second = locate("group", {"b", "a"});
+  send_from(node, wire::report{{active("a")}});
+  pass(1s);
+  EXPECT_TRUE(answers.contains(first));
+  EXPECT_FALSE(answers.contains(second));
+  send_from(node, wire::report{{active("b")}});
+  EXPECT_TRUE(answers.contains(second));
 }
 
 TEST_F(activation, waits_for_the_first_report_after_the_replica_has_started) {

@@ -9,8 +9,7 @@
 namespace muster::deployment {
 namespace {
 
-// If a node has more unconfirmed assignments than this, the oldest are forgotten. That is safe, because a node that
-// confirms an assignment confirms all earlier ones too.
+// If a node has more unconfirmed assignments than this, the oldest are forgotten.
 constexpr std::size_t unconfirmed_max = 1024;
 
 }  // namespace
@@ -19,8 +18,8 @@ void assignments::subscribe(const std::string& node) {
   unsubscribe(node);
   subscribers_.try_emplace(node);
   never_sent_.erase(node);
-  draft update;
-  update.message.is_complete = true;
+  draft update{.message = {.is_complete = true}, .expected = {{0, shared_.replica.status.log_position.serial}}};
+  if (auto missed = missed_.extract(node)) update.is_live = std::move(missed.mapped());
   for (const auto& server : shared_.replica.catalog.servers()) {
     if (server.entry.node == node) add_server(update, server.entry);
   }
@@ -28,8 +27,17 @@ void assignments::subscribe(const std::string& node) {
 }
 
 void assignments::unsubscribe(const std::string& node) {
-  subscribers_.erase(node);
   withheld_.erase(node);
+  const auto subscriber = subscribers_.extract(node);
+  if (!subscriber) return;
+  for (const auto& assignment : subscriber.mapped()) remember_missed(node, assignment.is_live);
+}
+
+void assignments::remember_missed(const std::string& node, const live_flags& is_live) {
+  if (is_live.empty() || (missed_.size() >= shared_.settings.nodes_max && !missed_.contains(node))) return;
+  auto& missed = missed_[node];
+  for (const auto& [server, flag] : is_live) missed.try_emplace(server, true).first->second &= flag;
+  std::erase_if(missed, [&](const auto& entry) { return shared_.replica.catalog.find_server(entry.first) == nullptr; });
 }
 
 void assignments::record_removals(const by_name<std::vector<server_change>>& changes) {
@@ -99,18 +107,30 @@ bool assignments::has_removals(std::uint64_t serial) const {
   return std::ranges::any_of(removals_, [&](const auto& entry) { return has_removals(entry.first, serial); });
 }
 
-bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes) {
-  if (!subscribers_.contains(node)) return true;
-  draft update;
+bool assignments::handle_changes(const std::string& node, const std::vector<server_change>& changes,
+                                 const update_style& style) {
+  const auto serial = shared_.replica.status.log_position.serial;
+  draft update{.expected = {{serial, serial}}};
+  for (const auto& [before, after] : changes) {
+    if (before != nullptr && after != nullptr && *before != *after) update.is_live[after->id] = style.is_live;
+  }
+  if (!subscribers_.contains(node)) {
+    remember_missed(node, update.is_live);
+    return true;
+  }
   bool has_withheld_change = false;
   auto& withheld = withheld_[node];
-  for (const auto& change : changes) {
-    const bool was_withheld = change.before != nullptr && withheld.erase(change.before->id) != 0;
-    if (change.after != nullptr) {
-      add_server(update, *change.after, was_withheld ? nullptr : change.before);
-      if (withheld.contains(change.after->id)) has_withheld_change = true;
-    } else if (change.before != nullptr) {
-      update.message.dropped.push_back(change.before->id);
+  for (const auto& [before, after] : changes) {
+    const auto waiting = withheld.extract(before != nullptr ? before->id : after->id);
+    if (after == nullptr) {
+      update.message.dropped.push_back(before->id);
+    } else {
+      add_server(update, *after, waiting ? nullptr : before, style);
+    }
+    const auto still_withheld = after != nullptr ? withheld.find(after->id) : withheld.end();
+    has_withheld_change |= still_withheld != withheld.end();
+    if (waiting) {
+      (still_withheld != withheld.end() ? still_withheld->second : update.expected.changes).extend(waiting.mapped());
     }
   }
   if (withheld.empty()) withheld_.erase(node);
@@ -122,39 +142,64 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
 void assignments::handle_owner_changed(const std::string& server) {
   const auto* deployed = shared_.replica.catalog.find_server(server);
   if (deployed == nullptr || !descriptor::has_session_activation(deployed->entry)) return;
-  (void)handle_changes(deployed->entry.node, {{/*before=*/nullptr, &deployed->entry}});
+  if (!is_subscribed(deployed->entry.node)) return;
+  draft update;
+  add_server(update, deployed->entry);
+  if (!update.message.servers.empty() || !update.message.dropped.empty()) send(deployed->entry.node, std::move(update));
 }
 
 void assignments::send_withheld() {
   for (const auto& [node, servers] : std::exchange(withheld_, {})) {
     draft update;
-    for (const auto& id : servers) add_server(update, shared_.replica.catalog.find_server(id)->entry);
+    for (const auto& [id, changes] : servers) {
+      const auto& server = shared_.replica.catalog.find_server(id)->entry;
+      if (must_withhold(server)) {
+        withheld_[node][id] = changes;
+      } else {
+        update.expected.changes.extend(changes);
+        add_server(update, server);
+      }
+    }
     if (!update.message.servers.empty() || !update.message.dropped.empty()) send(node, std::move(update));
   }
 }
 
-void assignments::add_server(draft& update, const descriptor::server_entry& server,
-                             const descriptor::server_entry* old_entry) {
+// Withhold a server that still runs on its old node, but only if we know that the new node lacks it. If the new node
+// already had the server, a complete assignment without it would make the node drop it.
+// We know that a node lacks a server if the node has reported its servers (`grid.nodes`), and this one is not among
+// them (`grid.servers`).
+bool assignments::must_withhold(const descriptor::server_entry& server) const {
   const auto& grid = grid_.current();
-  // Withhold a server that still runs on its old node, but only if we know that the new node lacks it. If the new node
-  // already had the server, a complete assignment without it would make the node drop it.
-  // We know that a node lacks a server if the node has reported its servers (`grid.nodes`), and this one is not among
-  // them (`grid.servers`).
-  const bool node_lacks_server =
-      old_entry == nullptr && grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr;
-  if (node_lacks_server && grid.leaving_servers.find(server.id) != nullptr) {
-    withheld_[server.node].insert(server.id);
+  return grid.nodes.find(server.node) != nullptr && grid.servers.find(server.id) == nullptr &&
+         grid.leaving_servers.find(server.id) != nullptr;
+}
+
+void assignments::add_server(draft& update, const descriptor::server_entry& server,
+                             const descriptor::server_entry* old_entry, const update_style& style) {
+  if (old_entry == nullptr && must_withhold(server)) {
+    withheld_[server.node][server.id].extend(update.expected.changes);
     return;
   }
   const auto& facts = sessions_.facts_of(server.node);
-  const auto owner = grid.owner_of(server.id);
+  const auto owner = grid_.current().owner_of(server.id);
   auto plan = descriptor::make_plan(server, facts, owner);
   if (!plan) {
     update.message.dropped.push_back(server.id);
-    update.failures.push_back(std::move(plan).error().message);
-  } else if (old_entry == nullptr || descriptor::make_plan(*old_entry, facts, owner) != plan) {
-    update.message.servers.push_back(*std::move(plan));
+    update.expected.failures.push_back(std::move(plan).error().message);
+    return;
   }
+  if (old_entry != nullptr) {
+    const auto old_plan = descriptor::make_plan(*old_entry, facts, owner);
+    if (old_plan == plan && !style.is_reviewed) return;
+    if (old_plan && old_plan != plan && !style.is_live && !descriptor::needs_restart(*old_plan, *plan)) {
+      update.to_restart.push_back(&server);
+    }
+  }
+  if (style.is_reviewed) {
+    update.reviewed.push_back(server.id);
+    update.is_live[server.id] = style.is_live;
+  }
+  update.message.servers.push_back(*std::move(plan));
 }
 
 void assignments::send(const std::string& node, draft update) {
@@ -162,11 +207,38 @@ void assignments::send(const std::string& node, draft update) {
   message.number = ++last_number_;
   message.log_position = shared_.replica.status.log_position;
   add_removals(node, message);
+  node_protocol::update_notice notice{.reviewed = std::move(update.reviewed)};
+  for (const auto& [server, is_live] : update.is_live) {
+    if (is_live) notice.live.push_back(server);
+  }
+  const bool knows_restarts = sessions_.version_of(node) >= node_protocol::version_with_restarts;
+  if (knows_restarts && (!notice.live.empty() || !notice.reviewed.empty())) sessions_.send(node, std::move(notice));
   auto& in_flight = subscribers_.at(node);
   if (in_flight.size() >= unconfirmed_max) in_flight.pop_front();
-  in_flight.push_back(
-      {message.number, {message.log_position.serial, withheld_.contains(node), std::move(update.failures)}});
+  in_flight.push_back({message.number, std::move(update.expected), std::move(update.is_live)});
   sessions_.send(node, std::move(message));
+  if (knows_restarts) return;
+  for (const auto* server : update.to_restart) restart_by_request(*server);
+}
+
+void assignments::restart_by_request(const descriptor::server_entry& server) {
+  const auto* reported = grid_.current().servers.find(server.id);
+  if (reported == nullptr || reported->status.pid == 0) return;
+  // No request waits under the id 0, so the replies are ignored.
+  sessions_.send(server.node, node_protocol::request{0, node_protocol::stop_server{server.id}});
+  if (!reported->status.starts_on_demand && reported->status.state != node_protocol::server_state::deactivating) {
+    sessions_.send(server.node, node_protocol::request{0, node_protocol::start_server{server.id}});
+  }
+}
+
+bool assignments::is_pending(const std::string& node, std::uint64_t serial) const {
+  const auto subscriber = subscribers_.find(node);
+  if (subscriber == subscribers_.end()) return true;
+  const auto withheld = withheld_.find(node);
+  return std::ranges::any_of(subscriber->second,
+                             [&](const auto& sent) { return sent.expected.changes.contains(serial); }) ||
+         (withheld != withheld_.end() &&
+          std::ranges::any_of(withheld->second, [&](const auto& entry) { return entry.second.contains(serial); }));
 }
 
 void assignments::add_removals(const std::string& node, node_protocol::assignment& message) {
@@ -192,21 +264,23 @@ std::optional<confirmation> assignments::handle_applied(const std::string& node,
   const auto subscriber = subscribers_.find(node);
   if (subscriber == subscribers_.end()) return std::nullopt;
   auto& in_flight = subscriber->second;
-  if (in_flight.empty() || in_flight.front().number > applied.number) return std::nullopt;
+  const auto last = std::ranges::find(in_flight, applied.number, &unconfirmed_assignment::number);
+  if (last == in_flight.end()) return std::nullopt;
+  const auto first = sessions_.version_of(node) >= node_protocol::version_with_restarts ? last : in_flight.begin();
+  const auto first_number = first->number;
 
   confirmation confirmed{.failures = applied.failures};
-  for (; !in_flight.empty() && in_flight.front().number <= applied.number; in_flight.pop_front()) {
-    auto& expected = in_flight.front().expected;
-    confirmed.serial = expected.serial;
-    confirmed.is_partial = expected.is_partial;
-    std::ranges::move(expected.failures, std::back_inserter(confirmed.failures));
+  for (auto assignment = first; assignment != std::next(last); ++assignment) {
+    confirmed.changes.extend(assignment->expected.changes);
+    std::ranges::move(assignment->expected.failures, std::back_inserter(confirmed.failures));
   }
+  in_flight.erase(first, std::next(last));
   for (const auto& failure : confirmed.failures) {
     shared_.log(event{severity::warning, "server_not_installed"}.with("node", node).with("message", failure));
   }
   if (const auto pending = removals_.find(node); pending != removals_.end()) {
     std::erase_if(pending->second, [&](const auto& removal) {
-      return removal.assignment_number != 0 && removal.assignment_number <= applied.number;
+      return removal.assignment_number >= first_number && removal.assignment_number <= applied.number;
     });
   }
   return confirmed;

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <deque>
+#include <limits>
 #include <optional>
 #include <string>
 #include <vector>
@@ -9,13 +11,24 @@
 #include "muster/grid/deployment/grid_state_builder.hpp"
 #include "muster/grid/deployment/node_sessions.hpp"
 #include "muster/grid/deployment/server_changes.hpp"
+#include "muster/grid/deployment/update_style.hpp"
 
 namespace muster::deployment {
 
-/// Says that a node has applied the catalog's changes up to the one with the number `serial`.
+/// Consecutive changes of the catalog; by default none.
+struct serial_range {
+  std::uint64_t first{std::numeric_limits<std::uint64_t>::max()};
+  std::uint64_t last{0};
+
+  [[nodiscard]] bool contains(std::uint64_t serial) const noexcept { return first <= serial && serial <= last; }
+  void extend(const serial_range& other) noexcept {
+    *this = {std::min(first, other.first), std::max(last, other.last)};
+  }
+};
+
+/// Says that a node has carried out an assignment, which belonged to these changes.
 struct confirmation {
-  std::uint64_t serial{0};
-  bool is_partial{false};  ///< the node has yet to get some servers, which still run on their former nodes
+  serial_range changes{};
   std::vector<std::string> failures{};
 };
 
@@ -24,6 +37,9 @@ struct confirmation {
 ///
 /// A server that moves is withheld from its new node while it still runs on its old one
 /// (`grid_state::leaving_servers`).
+///
+/// A node restarts a server whose properties change, unless the change is *live*. Only the master that has made a
+/// change knows that it is live, and remembers it for a node that is away.
 ///
 /// A *removal* tells a node to delete the data of a removed server or service. A failed update must delete nothing, so
 /// a removal is *held* until `release_removals` sends it or `cancel_removals` discards it. A released removal is kept
@@ -44,10 +60,15 @@ class assignments {
   /// Forgets the removals that are held for the change with this serial, and returns whether there were any. Tells the
   /// nodes a second time to drop the removed servers, which makes each node log a warning that it keeps their data.
   bool cancel_removals(std::uint64_t serial);
-  void forget_removals() noexcept { removals_.clear(); }
+  /// Call it when this replica is not the master that has made the earlier changes.
+  void forget_own_changes() noexcept {
+    removals_.clear();
+    missed_.clear();
+  }
   /// Sends the changed servers to the node, if it is subscribed. Returns whether the changes may affect the node, which
   /// is always true for a node that is not subscribed.
-  [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes);
+  [[nodiscard]] bool handle_changes(const std::string& node, const std::vector<server_change>& changes,
+                                    const update_style& style);
   /// Call it when a client allocates or releases the server. Resends the server's plan if `activation="session"`.
   void handle_owner_changed(const std::string& server);
   /// Handles a node's confirmation of an assignment. Returns nullopt if no assignment was waiting for it.
@@ -57,20 +78,31 @@ class assignments {
   void send_withheld();
 
   [[nodiscard]] bool is_subscribed(const std::string& node) const { return subscribers_.contains(node); }
+  /// True until the node has confirmed all that belongs to the change with this serial.
+  [[nodiscard]] bool is_pending(const std::string& node, std::uint64_t serial) const;
   /// True until the node has confirmed the removals of the change with this serial.
   [[nodiscard]] bool has_removals(const std::string& node, std::uint64_t serial) const;
   /// True until all nodes have confirmed the removals of the change with this serial.
   [[nodiscard]] bool has_removals(std::uint64_t serial) const;
 
  private:
+  /// For each server with a changed plan, whether all these changes were live.
+  using live_flags = by_name<bool>;
+
   struct draft {
-    node_protocol::assignment message;
-    std::vector<std::string> failures;  ///< the errors of the servers for which no plan could be made
+    node_protocol::assignment message{};
+    /// What `handle_applied` returns when the node confirms the message. It has the errors of the servers for which no
+    /// plan could be made.
+    confirmation expected{};
+    live_flags is_live{};
+    std::vector<std::string> reviewed{};
+    std::vector<const descriptor::server_entry*> to_restart{};  ///< only their properties change, and not live
   };
 
   struct unconfirmed_assignment {
     std::uint64_t number{0};
-    confirmation expected;  ///< what `handle_applied` returns when the node confirms this assignment
+    confirmation expected;
+    live_flags is_live;
   };
 
   struct pending_removal {
@@ -80,10 +112,14 @@ class assignments {
     std::uint64_t assignment_number{0};  ///< 0 until it is sent
   };
 
-  /// Adds the server to the draft, unless it is withheld or its plan equals that of `old_entry`.
+  [[nodiscard]] bool must_withhold(const descriptor::server_entry& server) const;
+  /// Adds the server to the draft, unless it is withheld, or is not reviewed and has the plan of `old_entry`.
   void add_server(draft& update, const descriptor::server_entry& server,
-                  const descriptor::server_entry* old_entry = nullptr);
+                  const descriptor::server_entry* old_entry = nullptr, const update_style& style = {});
   void send(const std::string& node, draft update);
+  /// A node with version 2 of the protocol delivers all properties live.
+  void restart_by_request(const descriptor::server_entry& server);
+  void remember_missed(const std::string& node, const live_flags& is_live);
   /// Adds the node's released removals to the message. If the message drops servers (takes them off the node), also
   /// sends a `removal_notice` that lists the servers whose removals are still held. Without the notice, the node would
   /// warn that it keeps their data.
@@ -93,7 +129,8 @@ class assignments {
   node_sessions& sessions_;
   const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
-  by_name<name_set> withheld_;                      ///< by node; no set is empty
+  by_name<by_name<serial_range>> withheld_;  ///< by node and server: the changes that wait for it; no map is empty
+  by_name<live_flags> missed_;  ///< by node: the changes that it may have missed while it was not subscribed
   by_name<std::vector<pending_removal>> removals_;  ///< by node
   /// By node: the servers that were added while the node was not subscribed. Removing such a server deletes no data:
   /// this registry never sent it to the node, so any data under its id belongs to another registry.

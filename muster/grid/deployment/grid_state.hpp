@@ -47,6 +47,8 @@ using reported_server_map = catalog::persistent_map<catalog::by_id<reported_serv
 /// The nodes and their servers, as one replica knows them at one moment. Copies are cheap, and any thread may read one.
 struct grid_state {
   catalog::persistent_map<catalog::by_id<active_node>> nodes;
+  /// The nodes that have been active since this replica started, as they were at first.
+  catalog::persistent_map<catalog::by_id<active_node>> seen_nodes;
   /// The servers that active nodes have reported. A server is listed only if its application deploys it on the node
   /// that has reported it.
   reported_server_map servers;

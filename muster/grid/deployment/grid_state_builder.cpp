@@ -108,7 +108,7 @@ void grid_state_builder::handle_applications_changed() {
   current_.activity.servers = {};
   current_.activity.adapters = {};
   current_.activity.disabled_servers = 0;
-  failed_to_start_.clear();  // the change may have repaired the servers that failed to start
+  avoided_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
     for (const auto& server : node.servers) add_server(node, server);
   }
@@ -123,14 +123,14 @@ void grid_state_builder::handle_owner_changed(const std::string& server, const d
   }
 }
 
-void grid_state_builder::handle_failed_activation(const std::string& server) {
-  failed_to_start_[server] = shared_.now + shared_.settings.failure_pause;
+void grid_state_builder::avoid_until(const std::string& server, instant time) {
+  avoided_[server] = time;
   refresh_server(server);
 }
 
 void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
-  for (const auto& server : take_expired(failed_to_start_, shared_.now)) refresh_server(server);
+  for (const auto& server : take_expired(avoided_, shared_.now)) refresh_server(server);
 }
 
 // --- The grid state ---
@@ -140,7 +140,11 @@ void grid_state_builder::update_node(const std::string& name) {
   auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    current_.nodes.set(make_record<active_node>(node.facts, node.address, node.load));
+    const auto record = make_record<active_node>(node.facts, node.address, node.load);
+    current_.nodes.set(record);
+    if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
+      current_.seen_nodes.set(record);
+    }
     const auto presence = node.is_silent ? node_presence::silent : node_presence::responsive;
     node_activities.set(make_record<locator::node_activity>(name, presence, node.load));
     return;
@@ -163,7 +167,7 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
     if (may_be_running && !node.is_silent) current_.leaving_servers.set(&server);
     return;
   }
-  if (status.state == server_state::active) failed_to_start_.erase(status.id);
+  if (status.state == server_state::active) avoided_.erase(status.id);
   current_.servers.set(&server);
   current_.activity.servers.set(make_record<locator::server_activity>(
       status.id, status.is_enabled, startability_of(status), load_factor_of(deployed->entry.load_factor, node.facts)));
@@ -211,7 +215,7 @@ locator::startability grid_state_builder::startability_of(const node_protocol::s
   const bool is_starting = status.state == server_state::activating;
   const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
   if (!is_starting && !can_start) return startability::none;
-  if (failed_to_start_.contains(status.id)) return startability::last_resort;
+  if (avoided_.contains(status.id) || status.state == server_state::deactivating) return startability::last_resort;
   return is_starting ? startability::starting : startability::startable;
 }
 

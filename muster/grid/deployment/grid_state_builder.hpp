@@ -33,15 +33,15 @@ class grid_state_builder {
   void handle_applications_changed();
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
-  /// For the next `options::failure_pause`, a replica group's other members are started in preference to this server.
-  void handle_failed_activation(const std::string& server);
+  /// Until then, or until it is active, a replica group's other members are preferred to this server.
+  void avoid_until(const std::string& server, instant time);
   void tick();
 
   [[nodiscard]] const grid_state& current() const noexcept { return current_; }
   /// Whether the grid state has changed since the last `take_change`.
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
-  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !failed_to_start_.empty(); }
+  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !avoided_.empty(); }
   /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
   /// The longest deactivation timeout among the servers that the node has reported.
@@ -66,8 +66,8 @@ class grid_state_builder {
 
   shared_state& shared_;
   by_name<connected_node> nodes_;
-  by_name<instant> awaited_;          ///< by node: the time when the wait for its first report ends
-  by_name<instant> failed_to_start_;  ///< by server: the time when its `failure_pause` ends
+  by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
+  by_name<instant> avoided_;  ///< by server: see `avoid_until`
   grid_state current_;
   bool has_changed_{false};
 };

@@ -53,7 +53,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
   const auto& replica = shared_.replica;
   const bool applications_changed = !previous.catalog.applications().is_same_as(replica.catalog.applications());
   if (applications_changed) grid_.handle_applications_changed();
-  if (!stays_master_in_term(previous, replica)) assignments_.forget_removals();
+  if (!stays_master_in_term(previous, replica)) assignments_.forget_own_changes();
   if (!replica.is_serving) {
     sessions_.close_all("this replica is no longer serving");
   } else if (!previous.is_serving) {
@@ -67,12 +67,14 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
 
 void node_tracker::handle_applications_changed(const replica_state& previous) {
   const bool is_own_change = stays_master_in_term(previous, shared_.replica);
-  const auto changes = changes_between(previous.catalog, shared_.replica.catalog);
+  const auto style = is_own_change ? next_style_ : update_style{};
+  auto changes = changes_between(previous.catalog, shared_.replica.catalog);
   if (is_own_change) assignments_.record_removals(changes);
+  if (style.is_reviewed) add_unchanged(changes, shared_.replica.catalog, style.application);
   name_set affected_nodes;
   for (const auto& [node, node_changes] : changes) {
     if (shared_.settings.logs_servers) log_changes(node_changes, shared_);
-    if (assignments_.handle_changes(node, node_changes)) affected_nodes.insert(node);
+    if (assignments_.handle_changes(node, node_changes, style)) affected_nodes.insert(node);
   }
   if (is_own_change) rollouts_.begin(previous.status.log_position.serial + 1, std::move(affected_nodes));
 }
@@ -168,11 +170,6 @@ void node_tracker::handle_locate(ticket caller, const std::string& id, locator::
   } else {
     activations_.locate(caller, id, std::move(candidates));
   }
-}
-
-void node_tracker::handle_activate(const std::string& adapter, instant now) {
-  shared_.now = now;
-  activations_.activate(adapter);
 }
 
 void node_tracker::handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now) {

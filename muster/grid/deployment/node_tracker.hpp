@@ -27,16 +27,16 @@ class node_tracker final : private node_sessions::observer {
   /// tracker follows the nodes as they carry out the change, and then lets them delete the data of removed servers. A
   /// change counts as this replica's own if both calls show a master that accepts changes, in the same term.
   void handle_replica_state(replica_state current, instant now);
+  /// Applies to this replica's own changes until the next call. Meanwhile only `style.application` may change.
+  void set_update_style(update_style style) { next_style_ = std::move(style); }
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 
   /// Sends the command to the node. The answer comes in `ready::answers`.
   void handle_request(ticket caller, const std::string& node, node_protocol::command command, instant now);
   /// Activates `candidates` for a client that asks for `id`, an adapter or replica group. The answer comes in
-  /// `ready::answers`, once one candidate is active or none is left to try.
+  /// `ready::answers` when the wait is over; see `activations`.
   void handle_locate(ticket caller, const std::string& id, locator::activation_candidates candidates, instant now);
-  /// Activates the adapter if it can be started. No caller waits for the outcome.
-  void handle_activate(const std::string& adapter, instant now);
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner, instant now);
   /// Answers in `ready::rollouts` when the rollout of the change with this serial (its number in the replication log)
@@ -69,6 +69,7 @@ class node_tracker final : private node_sessions::observer {
   activations activations_{shared_, grid_, requests_};
   assignments assignments_{shared_, sessions_, grid_};
   rollouts rollouts_{shared_, grid_, assignments_};
+  update_style next_style_;
   instant next_timeout_check_{};
   bool is_stopped_{false};
 };

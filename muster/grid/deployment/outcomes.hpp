@@ -29,7 +29,7 @@ using request_outcome = tl::expected<node_protocol::inspection_result, request_f
 /// How the nodes have carried out a change of applications. A node that was already down is in neither list: it gets
 /// its servers when it connects.
 struct rollout_outcome {
-  std::vector<std::string> failures{};     ///< a message for each server that could not be installed
+  std::vector<std::string> failures{};     ///< a message for each server that could not be installed or updated
   std::vector<std::string> unconfirmed{};  ///< the names of nodes that disconnected or did not answer in time
   bool has_kept_data{false};               ///< the data of removed servers and services was not deleted
 };

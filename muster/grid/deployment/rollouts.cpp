@@ -36,14 +36,14 @@ void rollouts::await(ticket caller, std::uint64_t serial) {
 
 void rollouts::handle_confirmation(const std::string& node, const confirmation& confirmed) {
   for (auto& change : running_) {
-    if (change.last_serial > confirmed.serial || !change.pending_nodes.contains(node)) continue;
+    if (!change.pending_nodes.contains(node)) continue;
     if (change.is_deletion_decided) {
       if (!assignments_.has_removals(node, change.last_serial)) change.pending_nodes.erase(node);
       continue;
     }
+    if (!confirmed.changes.contains(change.last_serial)) continue;
     std::ranges::copy(confirmed.failures, std::back_inserter(change.outcome.failures));
-    // After a partial confirmation, the node has yet to get servers that still run on their former nodes.
-    if (!confirmed.is_partial) change.pending_nodes.erase(node);
+    if (!assignments_.is_pending(node, change.last_serial)) change.pending_nodes.erase(node);
   }
   advance_all();
 }

@@ -37,6 +37,18 @@ by_name<std::vector<server_change>> changes_between(const catalog::state& before
   return changes;
 }
 
+void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::state& state,
+                   const std::string& application) {
+  std::set<const descriptor::server_entry*> changed;
+  for (const auto& [node, node_changes] : changes) {
+    for (const auto& change : node_changes) changed.insert(change.after);
+  }
+  for (const auto& server : state.servers()) {
+    const auto& entry = server.entry;
+    if (entry.application == application && !changed.contains(&entry)) changes[entry.node].push_back({&entry, &entry});
+  }
+}
+
 std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& old_entry,
                                                 const catalog::state& state) {
   const auto* application = state.find_application(old_entry.application);

@@ -17,6 +17,10 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
+/// Adds the servers of this application that `changes` lacks, each with `before` equal to `after`.
+void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::state& state,
+                   const std::string& application);
+
 /// Finds the data that a node should delete for `old_entry`, a server from an earlier state of the catalog. If `state`
 /// lacks the server, returns one removal for the whole server. Otherwise returns one for each IceBox service that the
 /// server has lost. Returns nothing if the server has moved to another node. Also returns nothing if the application

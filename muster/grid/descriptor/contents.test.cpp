@@ -120,18 +120,17 @@ TEST(contents, take_a_whole_identity_from_a_variable) {
   EXPECT_EQ(objects.at(1).id, (Ice::Identity{"a/b", ""}));
 }
 
-TEST(contents, warn_about_a_distribution_a_filter_a_database_and_an_id_that_needs_quotes) {
+TEST(contents, warn_about_a_distribution_a_database_and_an_id_that_needs_quotes) {
   auto application = sample::application("app");
   EXPECT_TRUE(expand_application(application).warnings.empty());
   application.distrib.icepatch = "patcher";
-  application.replicaGroups[0].filter = "near";
   application.nodes["node1"].servers[0]->adapters[0].id = "a b";
   application.nodes["node1"].servers[0]->dbEnvs.emplace_back().name = "db";
   const auto expanded = expand_application(application);
   EXPECT_TRUE(expanded.problems.empty());
-  ASSERT_EQ(expanded.warnings.size(), 4U);
+  ASSERT_EQ(expanded.warnings.size(), 3U);
   auto warning = expanded.warnings.begin();
-  for (const auto* part : {"not distributed", "filter `near'", "escape the id `a b'", "dbenv `db'"}) {
+  for (const auto* part : {"not distributed", "escape the id `a b'", "dbenv `db'"}) {
     EXPECT_NE((warning++)->find(part), std::string::npos) << part;
   }
 }

@@ -128,9 +128,6 @@ replica_group_entry expand_group(const descriptor_scope& application_scope,
   const auto options = expand_proxy_options(scope, group.proxyOptions);
   entry.proxy_options = without_escapes(options);
   entry.filter = without_escapes(scope.text(group.filter, "filter"));
-  if (!entry.filter.empty()) {
-    scope.warn(fmt::format("the filter {} is not implemented, so all members are eligible", quote_value(entry.filter)));
-  }
   entry.description = without_escapes(scope.description(group.description));
   entry.objects = entries_of(expand_objects(scope, group.objects, options));
   return entry;

@@ -105,6 +105,8 @@ class variables::substitution {
       if (parameter != scope_.parameters_->end()) return append(parameter->second, /*sees_parameters=*/false);
     }
     const auto* value = scope_.find(name);
+    // Only Ice 3.8 has this variable, so a file that uses it was written for that version's libraries.
+    if (value == nullptr && name == "node.ice.soversion") return append("38", /*sees_parameters=*/false);
     if (value == nullptr) return fail(errc::invalid_argument, "undefined variable {}", quote_value(name));
     if (name == "session.id") return leave_for_second_pass(name);
     if (auto entered = enter_variable(path_, name); !entered) return entered;

@@ -3,13 +3,15 @@
 #include <boost/json/object.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "muster/base/utf8.hpp"
+
 namespace muster::os {
 
 namespace {
 
 boost::json::value text_or_null(const std::string& text) {
   if (text.empty()) return nullptr;
-  return boost::json::value(text);  // Braces would make a list with one string.
+  return boost::json::value(escape_invalid_utf8(text));  // Braces would make a list with one string.
 }
 
 }  // namespace
@@ -17,7 +19,7 @@ boost::json::value text_or_null(const std::string& text) {
 http_response to_http(const health& replica) {
   const boost::json::object body{
       {"status", replica.is_serving ? "serving" : "not serving"},
-      {"replica", replica.replica},
+      {"replica", escape_invalid_utf8(replica.replica)},
       {"role", replica.role},
       {"phase", replica.phase},
       {"master", text_or_null(replica.master)},

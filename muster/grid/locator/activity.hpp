@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -14,14 +15,21 @@ namespace muster::locator {
 
 /// Whether an inactive object adapter can become active, so that a locate request for it can be answered.
 enum class startability : std::uint8_t {
-  startable,    ///< its server starts on demand
-  starting,     ///< its server is being activated
-  awaited,      ///< its node is expected to connect and report its servers soon
-  last_resort,  ///< its server has just failed to start, or its node misses pings or has not reported that server
+  startable,  ///< its server starts on demand
+  starting,   ///< its server is being activated
+  awaited,    ///< its node is expected to connect and report its servers soon
+  /// Its server is stopping, is slow to start or has just failed to. Or its node misses pings, or has not reported that
+  /// server.
+  last_resort,
   /// It cannot become active: its node is down, or its server is disabled, or the server does not start on demand, or
   /// the server already runs without this adapter.
   none,
 };
+
+/// Whether a client should wait for such a member of a replica group although other members are active.
+[[nodiscard]] constexpr bool starts_soon(startability value) noexcept {
+  return value == startability::startable || value == startability::starting;
+}
 
 enum class node_presence : std::uint8_t {
   awaited,     ///< the node is expected to connect and report its servers soon
@@ -75,10 +83,15 @@ struct activity {
 /// The load that Ice 3.7 assumes if the real load is unknown.
 inline constexpr float assumed_load = 1.0F;
 
-/// The adapters that could answer a locate request once they are active.
+/// The adapters that could answer a locate request, of which some are not active yet.
 struct activation_candidates {
-  std::vector<std::string> adapters{};  ///< the preferred one first
-  std::size_t concurrency{1};           ///< how many of them to activate at the same time
+  std::vector<std::string> adapters{};  ///< in the order of the policy
+  std::size_t wanted_count{1};          ///< how many of them the answer should have
+
+  /// The adapters that form the answer if all goes well.
+  [[nodiscard]] std::vector<std::string> chosen() const {
+    return {adapters.begin(), adapters.begin() + static_cast<std::ptrdiff_t>(std::min(wanted_count, adapters.size()))};
+  }
 };
 
 }  // namespace muster::locator

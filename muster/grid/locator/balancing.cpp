@@ -14,9 +14,11 @@ using descriptor::load_balancing;
 struct candidate {
   const descriptor::adapter_entry* adapter{};
   catalog::proxy_view proxy{};  // null unless the adapter is active
-  bool is_startable{false};
+  bool starts_soon{false};
   float load{0};
   std::uint64_t tie_breaker{0};  // random; decides between equal loads
+
+  [[nodiscard]] std::string_view id() const noexcept { return adapter->id; }
 };
 
 using candidates = boost::container::small_vector<candidate, 8>;
@@ -39,7 +41,7 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
     } else if (const auto start = activity.startability_of(adapter); start == startability::last_resort) {
       members.last_resort.push_back({&adapter});
     } else if (start != startability::none) {
-      members.preferred.push_back({.adapter = &adapter, .is_startable = start == startability::startable});
+      members.preferred.push_back({.adapter = &adapter, .starts_soon = starts_soon(start)});
     }
   }
   return members;
@@ -98,38 +100,56 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
   }
 }
 
+usable_members ordered_members_of(const catalog::replica_group& group, const activity& activity, encoding requested,
+                                  round_robin_counters* counters, prng& random) {
+  auto members = usable_members_of(group, activity, requested);
+  if (members.preferred.empty() && members.last_resort.empty()) return members;
+  const auto& settings = settings_of(group);
+  const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
+  const std::uint64_t rotation = uses_counter ? counters->next(group.id()) : random();
+  order_by_policy(members.preferred, settings, activity, rotation, random);
+  order_by_policy(members.last_resort, settings, activity, rotation, random);
+  return members;
+}
+
+std::vector<std::string> ids_of(const usable_members& members) {
+  std::vector<std::string> ids;
+  ids.reserve(members.preferred.size() + members.last_resort.size());
+  for (const auto& member : members.preferred) ids.emplace_back(member.id());
+  for (const auto& member : members.last_resort) ids.emplace_back(member.id());
+  return ids;
+}
+
 }  // namespace
 
 selection select_members(const catalog::replica_group& group, const activity& activity, encoding requested,
-                         round_robin_counters* counters, prng& random) {
-  const auto& settings = settings_of(group);
-  const auto wanted_count = settings.n_replicas == 0 ? group.deployed_members.size()
-                                                     : static_cast<std::size_t>(std::max(settings.n_replicas, 1));
-  auto members = usable_members_of(group, activity, requested);
+                         round_robin_counters* counters, prng& random, const member_preference& preference) {
+  const auto n_replicas = settings_of(group).n_replicas;
+  const auto wanted_count =
+      n_replicas == 0 ? group.deployed_members.size() : static_cast<std::size_t>(std::max(n_replicas, 1));
+  auto members = ordered_members_of(group, activity, requested, counters, random);
   selection selected;
-  if (members.preferred.empty() && members.last_resort.empty()) return selected;
-  const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
-  const std::uint64_t rotation = uses_counter ? counters->next(group.id()) : random();
-
   for (auto* list : {&members.preferred, &members.last_resort}) {
-    if (!selected.proxies.empty()) break;
-    order_by_policy(*list, settings, activity, rotation, random);
+    apply_preference(*list, preference);
+    if (!selected.proxies.empty()) continue;
     for (const auto& member : *list) {
       if (!member.proxy.is_null() && selected.proxies.size() < wanted_count) selected.proxies.push_back(member.proxy);
     }
   }
 
-  auto& to_activate = selected.to_activate;
-  to_activate.concurrency = wanted_count;
-  if (selected.proxies.empty()) {
-    for (const auto& member : members.preferred) to_activate.adapters.push_back(member.adapter->id);
-    for (const auto& member : members.last_resort) to_activate.adapters.push_back(member.adapter->id);
-    return selected;
+  bool waits = selected.proxies.empty();
+  std::size_t remaining = wanted_count;
+  for (const auto& member : members.preferred) {
+    waits |= member.starts_soon;
+    if ((member.starts_soon || !member.proxy.is_null()) && --remaining == 0) break;
   }
-  for (std::size_t i = 0; i < std::min(wanted_count, members.preferred.size()); ++i) {
-    if (members.preferred[i].is_startable) to_activate.adapters.push_back(members.preferred[i].adapter->id);
-  }
+  if (waits) selected.to_activate = {ids_of(members), wanted_count};
   return selected;
+}
+
+std::vector<std::string> order_members(const catalog::replica_group& group, const activity& activity,
+                                       encoding requested, round_robin_counters& counters, prng& random) {
+  return ids_of(ordered_members_of(group, activity, requested, &counters, random));
 }
 
 }  // namespace muster::locator

@@ -1,5 +1,11 @@
 #pragma once
 
+#include <algorithm>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <vector>
+
 #include <boost/container/small_vector.hpp>
 
 #include "muster/base/prng.hpp"
@@ -19,15 +25,39 @@ namespace muster::locator {
 struct selection {
   /// The active members that form the answer. Their number is at most the group's `n-replicas`.
   boost::container::small_vector<catalog::proxy_view, 8> proxies;
-  /// The inactive members that start on demand and that the load-balancing policy puts among the first `n-replicas`. If
-  /// `proxies` is empty, this lists all members that may become active.
+  /// Empty unless the request should wait for a member that is not active.
   activation_candidates to_activate;
 };
 
+/// An order that overrides a group's policy: an earlier choice of that policy, or the result of a user's filter.
+struct member_preference {
+  std::vector<std::string> first{};  ///< adapter ids
+  bool excludes_others{false};
+};
+
+/// Reorders `members`, whose elements have a function `id`.
+template <typename Members>
+void apply_preference(Members& members, const member_preference& preference) {
+  if (preference.first.empty() && !preference.excludes_others) return;
+  std::unordered_map<std::string_view, std::size_t> ranks;
+  for (const auto& id : preference.first) ranks.emplace(id, ranks.size());
+  const auto rank_of = [&](const auto& member) {
+    const auto found = ranks.find(member.id());
+    return found != ranks.end() ? found->second : ranks.size();
+  };
+  std::ranges::stable_sort(members, {}, rank_of);
+  if (preference.excludes_others) members.erase(std::ranges::find(members, ranks.size(), rank_of), members.end());
+}
+
 /// Orders the members that are active or may become active by the group's load-balancing policy, and selects the first
-/// active ones. Members whose node has missed several pings, or whose server has just failed to start, are a last
-/// resort. If `counters` is null, round robin begins at a random member.
+/// active ones. Members whose node has missed several pings, or whose `startability` says so, are a last resort. If
+/// `counters` is null, round robin begins at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
-                                       encoding requested, round_robin_counters* counters, prng& random);
+                                       encoding requested, round_robin_counters* counters, prng& random,
+                                       const member_preference& preference);
+
+/// The ids of all those members, in that order.
+[[nodiscard]] std::vector<std::string> order_members(const catalog::replica_group& group, const activity& activity,
+                                                     encoding requested, round_robin_counters& counters, prng& random);
 
 }  // namespace muster::locator

@@ -59,14 +59,13 @@ float load_of(const view& current, byte_view proxy, load_sample sample) {
   return lowest_load;
 }
 
-// Returns the object of `type` for which `rank_of` is lowest, and breaks ties at random. Skips the objects of disabled
-// servers.
-template <typename Rank>
-byte_view pick_lowest(const view& current, std::string_view type, prng& random, const Rank& rank_of) {
+// Returns the proxy for which `rank_of` is lowest, and breaks ties at random. `for_each` visits the proxies.
+template <typename ForEach, typename Rank>
+byte_view pick_lowest(const ForEach& for_each, prng& random, const Rank& rank_of) {
   byte_view picked = null_proxy;
   float lowest = unreachable_load;
   std::size_t tie_count = 0;
-  for_each_enabled(current, type, [&](byte_view proxy) {
+  for_each([&](byte_view proxy) {
     const float rank = rank_of(proxy);
     if (rank > lowest) return;
     if (rank < lowest) tie_count = 0;
@@ -89,7 +88,8 @@ byte_view find_object_of_type(const view& current, std::string_view type, prng& 
   if (index >= stored_count) return builtin_proxies[index - stored_count];
   if (const auto& object = stored->nth(index); is_enabled_object(current, object)) return object.proxy();
   // That object's server is disabled. Pick again among the enabled objects, by giving them all the same rank.
-  return pick_lowest(current, type, random, [](byte_view) { return 0.0F; });
+  return pick_lowest([&](const auto& visit) { for_each_enabled(current, type, visit); }, random,
+                     [](byte_view) { return 0.0F; });
 }
 
 byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria, prng& random) {
@@ -97,8 +97,14 @@ byte_view find_object_of_type_on_least_loaded_node(const view& current, const ty
   if (current.state.deployed_adapters().empty() && current.state.applications().empty()) {
     return find_object_of_type(current, criteria.type, random);
   }
-  return pick_lowest(current, criteria.type, random,
+  return pick_lowest([&](const auto& visit) { for_each_enabled(current, criteria.type, visit); }, random,
                      [&](byte_view proxy) { return load_of(current, proxy, criteria.sample); });
+}
+
+byte_view pick_on_least_loaded_node(const view& current, std::span<const byte_view> proxies, load_sample sample,
+                                    prng& random) {
+  return pick_lowest([&](const auto& visit) { std::ranges::for_each(proxies, visit); }, random,
+                     [&](byte_view proxy) { return load_of(current, proxy, sample); });
 }
 
 std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type) {
@@ -117,17 +123,15 @@ std::vector<byte_view> find_all_objects_of_type(const view& current, std::string
   return proxies;
 }
 
+catalog::proxy_view with_adapter_id(const view& current, const catalog::proxy_view& proxy) {
+  if (proxy.is_null() || !proxy.adapter_id.empty()) return proxy;
+  if (const builtin_object* builtin = current.builtins->find(proxy.identity)) return builtin->proxy.view();
+  const auto* object = current.state.find_object(proxy.identity);
+  return object != nullptr ? catalog::trusted_view(object->proxy()) : proxy;
+}
+
 std::vector<bytes> find_all_replicas(const view& current, const catalog::proxy_view& proxy) {
-  if (proxy.is_null()) return {};
-  catalog::proxy_view replicated = proxy;
-  if (replicated.adapter_id.empty()) {
-    // This may be the proxy of a well-known object. The registered proxy then decides whether it is replicated.
-    if (const builtin_object* builtin = current.builtins->find(proxy.identity); builtin != nullptr) {
-      replicated = builtin->proxy.view();
-    } else if (const auto* object = current.state.find_object(proxy.identity); object != nullptr) {
-      replicated = catalog::trusted_view(object->proxy());
-    }
-  }
+  const catalog::proxy_view replicated = with_adapter_id(current, proxy);
   const auto* group = current.state.find_replica_group(replicated.adapter_id);
   if (replicated.adapter_id.empty() || group == nullptr) return {};
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <span>
 #include <string_view>
 #include <vector>
 
@@ -25,12 +26,19 @@ namespace muster::locator {
 [[nodiscard]] byte_view find_object_of_type_on_least_loaded_node(const view& current, const type_and_sample& criteria,
                                                                  prng& random);
 
+/// The same choice among these proxies.
+[[nodiscard]] byte_view pick_on_least_loaded_node(const view& current, std::span<const byte_view> proxies,
+                                                  load_sample sample, prng& random);
+
 /// `find_all_objects_of_type` sorts at most this many objects. More would block Ice's dispatch thread for too long.
 inline constexpr std::size_t ordered_objects_max = 10'000;
 
 /// All objects of a type. Unless they are too many to sort, they are in the same order as in the reply to
 /// `Admin::getObjectInfosByType` (see `list_objects_of_type` in listing.hpp).
 [[nodiscard]] std::vector<byte_view> find_all_objects_of_type(const view& current, std::string_view type);
+
+/// The proxy itself, or the registered proxy if it is that of a well-known object. Its `adapter_id` may name a group.
+[[nodiscard]] catalog::proxy_view with_adapter_id(const view& current, const catalog::proxy_view& proxy);
 
 /// For the proxy of a replicated object: one indirect proxy for each member of its replica group, with the member's
 /// adapter id. Empty for a proxy that is null, unknown or not replicated.

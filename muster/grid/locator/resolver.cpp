@@ -60,14 +60,30 @@ locate_result found_with_dummy_identity(const proxy_view& proxy, bytes& out) {
   return found(out);
 }
 
-locate_result merge_dynamic_members(const catalog::replica_group& group, encoding requested, bytes& buffer) {
-  boost::container::small_vector<const catalog::adapter*, 32> members;
-  for (const auto& member : group.members) members.push_back(&member);
+// An application's adapter may name a group that no application defines. Such a group is treated as deployed.
+bool is_dynamic(const catalog::replica_group& group) { return !group.is_deployed() && group.deployed_members.empty(); }
+
+struct dynamic_member {
+  const catalog::adapter* adapter{};
+
+  [[nodiscard]] std::string_view id() const noexcept { return adapter->id(); }
+};
+
+boost::container::small_vector<dynamic_member, 32> dynamic_members_of(const catalog::replica_group& group) {
+  boost::container::small_vector<dynamic_member, 32> members;
+  for (const auto& member : group.members) members.push_back({&member});
   std::sort(members.begin(), members.end(),
-            [](const auto* left, const auto* right) { return key_less(left->id(), right->id()); });
+            [](const auto& left, const auto& right) { return key_less(left.id(), right.id()); });
+  return members;
+}
+
+locate_result merge_dynamic_members(const catalog::replica_group& group, encoding requested, bytes& buffer,
+                                    const member_preference& preference) {
+  auto members = dynamic_members_of(group);
+  apply_preference(members, preference);
   endpoint_merger merger{buffer};
-  for (const auto* member : members) {
-    const proxy_view proxy = catalog::trusted_view(member->proxy());
+  for (const auto& member : members) {
+    const proxy_view proxy = catalog::trusted_view(member.adapter->proxy());
     if (supports_encoding(proxy, requested)) merger.add(proxy);
   }
   return merger.finish();
@@ -85,10 +101,10 @@ locate_result merge_deployed_members(std::span<const proxy_view> members, bytes&
 }
 
 locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
-                         round_robin_counters* counters, prng& random, bytes& buffer) {
-  // An application's adapter may name a group that no application defines. Such a group is treated as deployed.
-  if (!group.is_deployed() && group.deployed_members.empty()) return merge_dynamic_members(group, requested, buffer);
-  auto selected = select_members(group, current.activity, requested, counters, random);
+                         round_robin_counters* counters, prng& random, bytes& buffer,
+                         const member_preference& preference) {
+  if (is_dynamic(group)) return merge_dynamic_members(group, requested, buffer, preference);
+  auto selected = select_members(group, current.activity, requested, counters, random, preference);
   auto answer = merge_deployed_members({selected.proxies.data(), selected.proxies.size()}, buffer);
   answer.to_activate = std::move(selected.to_activate);
   return answer;
@@ -109,13 +125,14 @@ locate_result find_deployed(const view& current, const descriptor::adapter_entry
 }
 
 locate_result find_adapter_or_group(const view& current, std::string_view id, encoding requested,
-                                    round_robin_counters* counters, prng& random, bytes& buffer) {
+                                    round_robin_counters* counters, prng& random, bytes& buffer,
+                                    const member_preference& preference) {
   // A dynamic adapter's proxy is returned exactly as its server registered it, even if it does not support the
   // `requested` encoding.
   if (const auto* adapter = current.state.find_adapter(id); adapter != nullptr) return found(adapter->proxy());
 
   if (const auto* group = current.state.find_replica_group(id); group != nullptr) {
-    locate_result answer = find_group(current, *group, requested, counters, random, buffer);
+    locate_result answer = find_group(current, *group, requested, counters, random, buffer, preference);
     answer.is_group = true;
     return answer;
   }
@@ -136,12 +153,27 @@ locate_result resolver::find_object(const view& current, catalog::identity_view 
 
 locate_result resolver::find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                      bytes& buffer) {
-  return find_adapter_or_group(current, id, requested, &counters_, random, buffer);
+  return find_adapter_or_group(current, id, requested, &counters_, random, buffer, /*preference=*/{});
 }
 
-locate_result resolver::find_adapter_after_waiting(const view& current, std::string_view id, encoding requested,
-                                                   prng& random, bytes& buffer) {
-  return find_adapter_or_group(current, id, requested, /*counters=*/nullptr, random, buffer);
+locate_result resolver::find_adapter_again(const view& current, std::string_view id, encoding requested, prng& random,
+                                           bytes& buffer, const member_preference& preference) {
+  return find_adapter_or_group(current, id, requested, /*counters=*/nullptr, random, buffer, preference);
+}
+
+std::optional<std::string_view> resolver::filter_of(const view& current, std::string_view id) noexcept {
+  const auto* group = current.state.find_replica_group(id);
+  if (group == nullptr) return std::nullopt;
+  return group->is_deployed() ? std::string_view{group->deployment->entry.filter} : std::string_view{};
+}
+
+std::vector<std::string> resolver::list_members(const view& current, std::string_view group, encoding requested,
+                                                prng& random) {
+  const auto& found = *current.state.find_replica_group(group);
+  if (!is_dynamic(found)) return order_members(found, current.activity, requested, counters_, random);
+  std::vector<std::string> ids;
+  for (const auto& member : dynamic_members_of(found)) ids.emplace_back(member.id());
+  return ids;
 }
 
 }  // namespace muster::locator

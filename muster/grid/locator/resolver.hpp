@@ -1,11 +1,15 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <string_view>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/identity.hpp"
+#include "muster/grid/locator/balancing.hpp"
 #include "muster/grid/locator/ice_encoding.hpp"
 #include "muster/grid/locator/round_robin_counters.hpp"
 #include "muster/grid/locator/view.hpp"
@@ -25,10 +29,10 @@ struct locate_result {
   /// proxy if the status is `unavailable`, and empty if the status is `unknown`.
   byte_view proxy;
   bool is_group{false};  ///< the requested id names a replica group
-  /// The adapters to activate. If the status is `unavailable`, the request should wait for them.
+  /// If these are not empty, the request should wait for them and then ask again. The rest is the answer without that.
   activation_candidates to_activate{};
 
-  [[nodiscard]] bool should_wait() const noexcept { return !is_found() && !to_activate.adapters.empty(); }
+  [[nodiscard]] bool should_wait() const noexcept { return !to_activate.adapters.empty(); }
   [[nodiscard]] bool is_found() const noexcept { return status == status_code::found; }
 };
 
@@ -55,10 +59,17 @@ class resolver {
   [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                            bytes& buffer);
 
-  /// Like `find_adapter`, for a request that has waited for adapters to become active. The first attempt has already
-  /// advanced the group's round-robin counter, so this function does not advance it again.
-  [[nodiscard]] static locate_result find_adapter_after_waiting(const view& current, std::string_view id,
-                                                                encoding requested, prng& random, bytes& buffer);
+  /// Like `find_adapter`, for a request that has waited for adapters to become active, or for a filter. The group's
+  /// round-robin counter has already advanced for that request, so this function does not advance it again.
+  [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
+                                                        prng& random, bytes& buffer,
+                                                        const member_preference& preference);
+
+  /// The id of the filter that applies if `id` is a replica group. It is empty for a dynamic group.
+  [[nodiscard]] static std::optional<std::string_view> filter_of(const view& current, std::string_view id) noexcept;
+  /// The input of such a filter: the members that may answer, in the order of the policy.
+  [[nodiscard]] std::vector<std::string> list_members(const view& current, std::string_view group, encoding requested,
+                                                      prng& random);
 
  private:
   round_robin_counters counters_;

@@ -266,16 +266,16 @@ TEST(find_adapter, waits_only_for_an_adapter_that_may_become_active) {
   EXPECT_FALSE(client.adapter("m2").should_wait());
 }
 
-TEST(find_adapter, answers_with_an_active_member_and_activates_the_inactive_one_that_round_robin_chose) {
+TEST(find_adapter, waits_for_the_inactive_member_that_round_robin_chose_although_another_is_active) {
   auto registry = three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"), {1});
   registry.node("n", node_presence::responsive)
       .reported("m2", startability::startable)
       .reported("m3", startability::starting);
   resolver_client client{registry};
-  for (const auto& activated : {ids{}, ids{"m2"}, ids{}}) {  // round robin chooses m1, then m2, then m3
+  for (const auto& activated : {ids{}, ids{"m2"}, ids{"m3"}}) {  // round robin chooses m1, then m2, then m3
     const auto answer = client.adapter("G");
     EXPECT_EQ(ports_of(answer.proxy), std::vector{1});
-    EXPECT_EQ(answer.to_activate.adapters, activated);
+    EXPECT_EQ(answer.to_activate.chosen(), activated);
   }
 }
 

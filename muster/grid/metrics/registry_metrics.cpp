@@ -6,6 +6,8 @@
 
 #include <prometheus/text_serializer.h>
 
+#include "muster/base/utf8.hpp"
+
 namespace muster::metrics {
 namespace {
 
@@ -74,6 +76,7 @@ class family_list {
   void add(double value, labels sample_labels) {
     prometheus::ClientMetric metric;
     metric.label = std::move(sample_labels);
+    for (auto& label : metric.label) label.value = escape_invalid_utf8(label.value);
     (families_.back().type == prometheus::MetricType::Counter ? metric.counter.value : metric.gauge.value) = value;
     families_.back().metric.push_back(std::move(metric));
   }

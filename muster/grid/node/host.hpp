@@ -7,11 +7,16 @@
 #include <variant>
 
 #include "muster/base/error.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/descriptor/server_plan.hpp"
 
 /// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
 /// node requests and the events that the host reports. For each server, the host performs the actions in order and
 /// reports the events in order.
+///
+/// A server is all the processes that its start has produced. One of them is *the server's process*: the one that has
+/// registered. Without one it is the node's child, or a descendant if the child has exited with 0. The processes that
+/// outlive it are its *leftovers*.
 namespace muster::grid_node {
 
 using shared_plan = std::shared_ptr<const descriptor::server_plan>;
@@ -36,23 +41,38 @@ struct spawn_process {
   shared_plan plan;
 };
 
-/// Sends a signal to the server's process, if it has one. Fails with `invalid_argument` for an unknown signal.
+enum class signal_scope : std::uint8_t {
+  server,   ///< the server's process, if it has one; but SIGKILL goes to all
+  helpers,  ///< the leftovers, except a start script that still runs and what it has started lately
+  all,
+};
+
+/// Fails with `invalid_argument` for an unknown signal.
 struct signal_process {
   std::string signal;  ///< "SIGTERM", "TERM" or "15"
+  signal_scope scope{signal_scope::server};
+};
+
+/// One of the server's processes registers this proxy.
+struct note_registration {
+  catalog::encoded_proxy proxy;
+  /// The server needs no further registration to be active, so that process becomes the server's process. Until then a
+  /// start script may run other Ice programs first.
+  bool is_last{false};
 };
 
 /// The host answers each action with one `action_done`.
 struct host_action {
   std::string server;
   std::uint64_t ticket{0};
-  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process> content;
+  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration> content;
 };
 
 struct action_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::int32_t pid{0};  ///< the result of `spawn_process`
+  std::int32_t pid{0};  ///< the server's process after `spawn_process` and `note_registration`
 };
 
 /// The host reports a process's end only after the `action_done` for its start.
@@ -60,6 +80,15 @@ struct process_ended {
   std::string server;
   bool has_failed{false};  ///< an exit code other than 0, or a signal that means a crash
   std::string cause{};     ///< "exit code 3", "signal SIGSEGV"
+  bool has_exited_with_0{false};
+  /// A second report follows when the leftovers have ended. It may know more about the cause.
+  bool has_leftovers{false};
+};
+
+/// The server's process has ended, and the server goes on in another of its processes.
+struct process_replaced {
+  std::string server;
+  std::int32_t pid{0};
 };
 
 /// A server's directory, as the node finds it when the node starts.

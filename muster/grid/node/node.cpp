@@ -15,9 +15,9 @@ node::node(options settings, const std::vector<found_server>& directories, prng&
 
 // --- Replicas ---
 
-void node::handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now) {
+void node::handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin, instant now) {
   shared_.now = now;
-  sessions_.handle_replica_found(internal_proxy);
+  sessions_.handle_replica_found(internal_proxy, origin);
 }
 
 void node::handle_connected(link_id link, instant now) {
@@ -67,9 +67,17 @@ void node::receive(link_id link, const node_protocol::removal_notice& message) {
   if (sessions_.may_remove(link)) announced_removals_ = {message.servers.begin(), message.servers.end()};
 }
 
+void node::receive(link_id link, node_protocol::update_notice& message) {
+  if (sessions_.is_source(link)) announced_update_ = std::move(message);
+}
+
 void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
+  const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};
   if (!sessions_.accept(link, message)) return;
+  const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
+  std::set<std::string> live{notice.live.begin(), notice.live.end()};
+  std::set<std::string> reviewed{notice.reviewed.begin(), notice.reviewed.end()};
   std::set<std::string> changed;
   const auto modify_server = [&](const std::string& id) -> server& {
     changed.insert(id);
@@ -95,8 +103,11 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   for (auto& plan : message.servers) {
     auto configured_plan =
         std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
-    dropped.erase(configured_plan->id);
-    modify_server(configured_plan->id).assign(configured_plan);
+    const auto& id = configured_plan->id;
+    dropped.erase(id);
+    const bool is_live = are_all_live || live.contains(id);
+    modify_server(id).assign(configured_plan, is_live);
+    if (reviewed.contains(id)) modify_server(id).review(is_live);
   }
   for (const auto& id : dropped) {
     modify_server(id).assign(nullptr);
@@ -112,7 +123,8 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     advance(id);
   }
   undecided_removals_.merge(announced);
-  assignments_.push_back({link, {message.number}, std::move(changed)});
+  assignments_.push_back(
+      {link, {message.number}, std::move(changed), message.is_complete, std::move(live), std::move(reviewed)});
 }
 
 template <typename Command>
@@ -173,6 +185,7 @@ void node::pass_to_server(const Input& input, instant now) {
 void node::handle_action_done(const action_done& done, instant now) { pass_to_server(done, now); }
 void node::handle_call_done(const call_done& done, instant now) { pass_to_server(done, now); }
 void node::handle_process_ended(const process_ended& ended, instant now) { pass_to_server(ended, now); }
+void node::handle_process_replaced(const process_replaced& replaced, instant now) { pass_to_server(replaced, now); }
 
 void node::handle_stop(instant now) {
   shared_.now = now;
@@ -210,23 +223,28 @@ ready node::poll_ready(instant now) {
   return std::exchange(shared_.effects, {});
 }
 
-/// Answers an assignment once all its servers have carried it out. The answer lists the installations that failed.
+/// Answers an assignment once all its servers have carried it out. The answer lists the servers that have failed to.
 void node::settle_assignments() {
-  for (auto& [link, answer, unsettled_servers] : assignments_) {
+  for (auto& assignment : assignments_) {
     for (const auto& id : dirty_servers_) {
       const auto& life_cycle = servers_.at(id).life_cycle;
-      if (!life_cycle.is_settled() || unsettled_servers.erase(id) == 0 || life_cycle.install_failure().empty()) {
-        continue;
+      if (!life_cycle.is_settled() || assignment.unsettled_servers.erase(id) == 0) continue;
+      auto failure = life_cycle.install_failure();
+      if (failure.empty() && assignment.live_servers.contains(id)) {
+        failure = life_cycle.delivery_failure(/*is_strict=*/assignment.reviewed_servers.contains(id));
       }
-      answer.failures.push_back(fmt::format("server '{}': {}", id, life_cycle.install_failure()));
+      if (!failure.empty()) assignment.answer.failures.push_back(fmt::format("server '{}': {}", id, failure));
     }
   }
-  std::erase_if(assignments_, [&](const auto& assignment) { return !sessions_.has_link(assignment.link); });
-  // Assignments are answered in order, so an answer also confirms all earlier assignments.
-  while (!assignments_.empty() && assignments_.front().unsettled_servers.empty()) {
-    shared_.answers.push_back({assignments_.front().link, std::move(assignments_.front().answer)});
-    assignments_.erase(assignments_.begin());
-    has_applied_assignment_ = true;
+  for (auto& assignment : std::exchange(assignments_, {})) {
+    if (!sessions_.has_link(assignment.link)) continue;
+    const bool keeps_order = sessions_.version_of(assignment.link) < node_protocol::version_with_restarts;
+    if (!assignment.unsettled_servers.empty() || (keeps_order && !assignments_.empty())) {
+      assignments_.push_back(std::move(assignment));
+    } else {
+      shared_.answers.push_back({assignment.link, std::move(assignment.answer)});
+      has_applied_assignment_ |= assignment.is_complete;
+    }
   }
 }
 

@@ -23,7 +23,7 @@ class node {
   node& operator=(const node&) = delete;
 
   /// The driver has found a replica; see `ready::wants_search`.
-  void handle_replica_found(const catalog::encoded_proxy& internal_proxy, instant now);
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin, instant now);
   void handle_connected(link_id link, instant now);
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
@@ -34,6 +34,7 @@ class node {
   void handle_action_done(const action_done& done, instant now);
   void handle_call_done(const call_done& done, instant now);
   void handle_process_ended(const process_ended& ended, instant now);
+  void handle_process_replaced(const process_replaced& replaced, instant now);
   /// The driver has finished an `inspection_job`.
   void handle_inspected(outgoing reply, instant now);
 
@@ -65,6 +66,9 @@ class node {
     link_id link;
     node_protocol::applied answer;
     std::set<std::string> unsettled_servers;  ///< still carrying out the assignment
+    bool is_complete{false};
+    std::set<std::string> live_servers;  ///< see `update_notice`
+    std::set<std::string> reviewed_servers;
   };
 
   void receive(link_id link, const node_protocol::refusal& message);
@@ -74,6 +78,7 @@ class node {
   void receive(link_id link, node_protocol::assignment& message);
   void receive(link_id link, const node_protocol::request& message);
   void receive(link_id link, const node_protocol::removal_notice& message);
+  void receive(link_id link, node_protocol::update_notice& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);
@@ -99,7 +104,8 @@ class node {
   std::set<std::string> found_on_disk_;       ///< the servers found at startup; the first assignment clears this
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
   std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
-  std::vector<link_id> reported_links_;       ///< the links on which the node has sent its first report
+  node_protocol::update_notice announced_update_;  ///< any assignment clears this
+  std::vector<link_id> reported_links_;            ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};
   bool has_stopped_{false};

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -65,6 +66,13 @@ struct new_link {
   catalog::encoded_proxy replica;
 };
 
+/// The kind of locator that has named a replica.
+enum class found_by : std::uint8_t {
+  configuration,  ///< at an endpoint of Ice.Default.Locator, or in this process
+  discovery,      ///< IceLocatorDiscovery
+  hearsay,        ///< at an endpoint that another locator has named
+};
+
 struct outgoing {
   link_id link;
   node_protocol::to_replica message;
@@ -84,6 +92,11 @@ struct ready {
   /// If true, the driver asks the locators for the registry's replicas, and passes each replica to
   /// `node::handle_replica_found`.
   bool wants_search{false};
+  /// With `wants_search`: the internal endpoints, as text, of the replicas with which the node has sessions. The driver
+  /// may believe their locators about further locators.
+  std::set<std::string> connected_replicas;
+  /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
+  std::set<std::string> strangers;
 };
 
 }  // namespace muster::grid_node

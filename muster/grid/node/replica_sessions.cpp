@@ -34,8 +34,12 @@ replica_sessions::replica_sessions(context& shared)
 
 // --- Inputs ---
 
-void replica_sessions::handle_replica_found(const catalog::encoded_proxy& internal_proxy) {
-  if (auto* peer = find_or_add(internal_proxy)) peer->is_found = true;
+void replica_sessions::handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin) {
+  auto* peer = find_or_add(internal_proxy);
+  if (peer == nullptr) return;
+  peer->is_found = true;
+  // Any process on the network can answer a discovery, so only a starting node lets the answer choose its grid.
+  if (origin == found_by::configuration || (origin == found_by::discovery && !database_)) peer->is_named = true;
 }
 
 void replica_sessions::handle_closed(link_id link, const std::string& reason) {
@@ -60,7 +64,9 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
     return close(peer,
                  fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
   }
+  if (is_stranger(peer, message.status)) return dismiss(peer, message.status.log_position.database);
   peer.is_open = true;
+  peer.version = message.version;
   peer.name = message.replica;
   peer.session_timeout = message.session_timeout;
   peer.retry_backoff.reset();
@@ -138,8 +144,12 @@ void replica_sessions::advance() {
       replicas_.erase(it);
     }
   }
-  search_if_due();
   choose_source();
+  for (auto& [endpoints, peer] : replicas_) {
+    const auto database = peer.status.log_position.database;
+    if (peer.is_open && database_ && database != *database_) dismiss(peer, database);
+  }
+  search_if_due();
 }
 
 void replica_sessions::close(replica& peer, const std::string& reason) {
@@ -155,9 +165,28 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   }
   if (source_ == peer.link) source_.reset();
   shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
-  peer.is_open = false;
+  peer.is_open = peer.is_named = false;
   peer.status = {};
   peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);
+}
+
+/// A master of another database may be the node's own grid, set up anew. But an address proves nothing about which grid
+/// answers there, unless the operator has named it.
+bool replica_sessions::is_stranger(const replica& peer, const node_protocol::replica_status& status) const {
+  if (!database_ || status.log_position.database == *database_) return false;
+  const auto is_own_master = [&](const auto& entry) {
+    return entry.second.status.is_master && entry.second.status.log_position.database == *database_;
+  };
+  return !status.is_master || !peer.is_named || std::ranges::any_of(replicas_, is_own_master);
+}
+
+void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
+  shared_.effects.strangers.insert(endpoints_of(peer.internal_proxy));
+  close(peer,
+        fmt::format("it has database {}, and this node's grid has {}; the node changes its grid only for a master "
+                    "that Ice.Default.Locator names, or when it starts",
+                    other_database, *database_));
+  peer.is_found = peer.is_just_lost = false;
 }
 
 void replica_sessions::close_all() {
@@ -175,6 +204,9 @@ void replica_sessions::search_if_due() {
   if (shared_.now < search_at_) return;
   const bool has_master = source_ && replica_of(*source_).status.is_master;
   shared_.effects.wants_search = true;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (peer.is_open) shared_.effects.connected_replicas.insert(endpoints);
+  }
   search_at_ =
       shared_.now + search_backoff_.next(has_master ? search_delay_with_master : retry_delay_max, shared_.random);
   if (!warn_at_ || shared_.now < *warn_at_) return;
@@ -187,7 +219,7 @@ void replica_sessions::search_if_due() {
 // --- The source: the replica that tells this node which servers to run ---
 
 bool replica_sessions::may_be_source(const replica& peer) const {
-  if (!peer.is_open) return false;
+  if (!peer.is_open || is_stranger(peer, peer.status)) return false;
   const auto& position = peer.status.log_position;
   if (peer.status.is_master) {
     // Accept a master even if it is behind the node's last assignment: its database may be new, or from a backup. But
@@ -197,9 +229,8 @@ bool replica_sessions::may_be_source(const replica& peer) const {
       return other_position.database == position.database && other_position.term > position.term;
     });
   }
-  if (applied_position_) {
-    return position.database == applied_position_->database &&
-           std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
+  if (applied_position_ && applied_position_->database == database_) {
+    return std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
   }
   // A starting node waits briefly for links that are still opening, because one may lead to the master.
   const auto is_connecting = [](const auto& entry) { return entry.second.link && !entry.second.is_open; };
@@ -209,14 +240,15 @@ bool replica_sessions::may_be_source(const replica& peer) const {
 void replica_sessions::choose_source() {
   const auto rank = [&](const replica& peer) {
     const auto& position = peer.status.log_position;
-    const bool has_same_database = applied_position_ && position.database == applied_position_->database;
-    return std::tuple{peer.status.is_master, has_same_database, position.term, position.serial, peer.link == source_};
+    const bool is_preferred = database_ ? position.database == *database_ : peer.is_named;
+    return std::tuple{peer.status.is_master, is_preferred, position.term, position.serial, peer.link == source_};
   };
   const replica* best = nullptr;
   for (const auto& [endpoints, peer] : replicas_) {
     if (may_be_source(peer) && (best == nullptr || rank(peer) > rank(*best))) best = &peer;
   }
   const auto new_source = best != nullptr ? best->link : std::nullopt;
+  if (best != nullptr) database_ = best->status.log_position.database;
   if (new_source == source_) return;
   if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/false}});
   if (new_source) shared_.effects.messages.push_back({*new_source, node_protocol::subscription{/*is_wanted=*/true}});

@@ -12,13 +12,14 @@
 namespace muster::grid_node {
 
 /// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
-/// *source*: the replica that tells the node which servers to run. docs/internals/protocols/nodes.md has the rules.
+/// *source*: the replica that tells the node which servers to run. It closes the links to *strangers*, the replicas of
+/// another database. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   explicit replica_sessions(context& shared);
 
   /// The driver has found a replica; see `ready::wants_search`.
-  void handle_replica_found(const catalog::encoded_proxy& internal_proxy);
+  void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin);
   void handle_closed(link_id link, const std::string& reason);
 
   [[nodiscard]] bool has_link(link_id link) const { return find(link) != nullptr; }
@@ -37,6 +38,9 @@ class replica_sessions {
   [[nodiscard]] bool may_remove(link_id link) const;
   /// The replica has sent `welcome`.
   [[nodiscard]] bool is_open(link_id link) const { return find(link)->is_open; }
+  [[nodiscard]] bool is_source(link_id link) const { return source_ == link; }
+  /// The version of the protocol on an open link.
+  [[nodiscard]] std::uint32_t version_of(link_id link) const { return find(link)->version; }
 
   /// Opens and closes links, searches for replicas, and subscribes to the source's assignments. Call it after each
   /// batch of inputs.
@@ -53,10 +57,12 @@ class replica_sessions {
     backoff retry_backoff;
     bool is_found{false};      ///< a search has found it since the last attempt to connect
     bool is_just_lost{false};  ///< a session with it has ended since the last attempt to connect
+    bool is_named{false};      ///< the node's configuration has led to it since its last link closed
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
     bool is_open{false};
+    std::uint32_t version{0};
     std::string name{};
     duration session_timeout{};
     node_protocol::replica_status status{};
@@ -70,6 +76,8 @@ class replica_sessions {
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
+  [[nodiscard]] bool is_stranger(const replica& peer, const node_protocol::replica_status& status) const;
+  void dismiss(replica& peer, const uuid& other_database);
   void search_soon();
   void search_if_due();
   [[nodiscard]] bool may_be_source(const replica& peer) const;
@@ -82,6 +90,7 @@ class replica_sessions {
   instant search_at_;
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
+  std::optional<uuid> database_;  ///< of the grid that the node belongs to
   std::optional<link_id> source_;
   /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
   /// arrive before that one belong to an earlier subscription, and are ignored.

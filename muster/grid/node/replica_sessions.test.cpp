@@ -99,6 +99,17 @@ TEST(source, a_node_deletes_no_data_for_a_deposed_master_even_if_no_other_replic
   EXPECT_EQ(node.take_steps(), "install");
 }
 
+TEST(source, a_running_node_obeys_a_master_of_another_database_only_if_its_configuration_names_it) {
+  for (const auto origin : {found_by::hearsay, found_by::discovery, found_by::configuration}) {
+    test_node node;
+    node.assign(test_plan());
+    node.core.handle_closed(node.link, "restart", node.now);
+    const auto other = node.connect(/*port=*/2, {.is_master = true, .log_position = {.database = uuid{{7}}}},
+                                    /*session_timeout=*/{}, origin);
+    EXPECT_EQ(node.subscribes_to(other), origin == found_by::configuration);
+  }
+}
+
 TEST(source, a_starting_node_waits_briefly_for_the_master_that_a_slave_names) {
   test_node node;
   const auto slave = node.connect(/*port=*/2, {.replicas = {{"Master", proxy_at(1)}}});

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
-#include "muster/grid/node/property_changes.hpp"
 
 namespace muster::grid_node {
 namespace {
@@ -13,11 +12,6 @@ using descriptor::activation_mode;
 
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
-/// If a process has run this long before it ends, the restart delay goes back to `restart_delay_first`.
-constexpr duration stable_uptime = std::chrono::seconds{10};
-/// How long after the end of a process its registrations may still arrive. A replica holds back a registration while it
-/// cannot reach the node, but for less than this time.
-constexpr duration registration_delay_max = std::chrono::seconds{10};
 
 std::string_view name_of(node_protocol::server_state state) {
   using enum node_protocol::server_state;
@@ -57,21 +51,32 @@ server::server(const found_server& directory, context& shared)
   ask_process_to_end();
 }
 
-void server::assign(shared_plan plan) {
+void server::assign(shared_plan plan, bool is_live) {
   if (plan && desired_plan_ && *plan == *desired_plan_) return;
-  const bool needs_new_process = !plan || !desired_plan_ || descriptor::needs_restart(*desired_plan_, *plan);
+  const bool needs_new_process = !plan || !desired_plan_ || descriptor::needs_restart(*desired_plan_, *plan) ||
+                                 (!is_live && !property_changes(*desired_plan_, *plan).empty());
   desired_plan_ = std::move(plan);
   // The server's new settings may have removed the cause of earlier failures.
   disabled_until_.reset();
   restart_at_.reset();
   restart_backoff_.reset();
-  if (!needs_new_process) return;
-  if (running_plan_) is_outdated_ = true;
-  if (is_running() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
-  adapters_.clear();
+  if (needs_new_process) require_new_process();
   if (desired_plan_) return;
   installed_plan_.reset();
   install_failure_.clear();
+}
+
+void server::review(bool is_live) {
+  if (!install_failure_.empty()) installed_plan_.reset();
+  if (!started_plan_) return;
+  repeats_delivery_ = !undelivered_.empty();
+  if (!is_live && !property_changes(*started_plan_, *desired_plan_).empty()) require_new_process();
+}
+
+void server::require_new_process() {
+  if (running_plan_) is_outdated_ = true;
+  if (is_running() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
+  adapters_.clear();
 }
 
 void server::remove_data(std::string service) {
@@ -100,15 +105,10 @@ void server::handle_deadlines() {
     log(severity::info, "server_enabled");
   }
   if (now >= ask_to_end_at_) ask_process_to_end();
+  if (ending_) handle_leftover_deadlines();
   if (now < deadline_) return;
   deadline_ = instant_never;
-  if (state_ == state::deactivating) {
-    log(severity::warning, "server_killed")
-        .with("pid", pid_)
-        .with("message", "the server did not stop within " + to_duration_text(deactivation_timeout_));
-    send_to_host(signal_process{"SIGKILL"});
-    return;
-  }
+  if (state_ == state::deactivating) return kill_processes();
   const auto missing_adapter = std::ranges::find_if(running_plan_->adapters, [&](const auto& adapter) {
     return adapter.has_server_lifetime && !adapters_.contains(adapter.id);
   });
@@ -119,22 +119,6 @@ void server::handle_deadlines() {
   log(severity::warning, "server_activation_timed_out").with("message", message);
   set_state(state::activation_timed_out);
   fail_start({errc::timed_out, message});
-}
-
-void server::stop_if_due() {
-  const bool must_stop = is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
-  if (must_stop && std::exchange(is_stopping_itself_, false)) ask_process_to_end();
-  if (!must_stop || !is_running() || step_ == step::spawning) return;
-  // Callers that still wait for the activation get a new process after the stop.
-  if (!start_waiters_.empty()) is_start_requested_ = true;
-  // A server that is still starting gets time to register its process object, so that the node can shut it down through
-  // that object.
-  if (state_ == state::activating && running_plan_->registers_process && process_.is_null()) {
-    ask_to_end_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
-  } else {
-    ask_process_to_end();
-  }
-  begin_deactivation();
 }
 
 void server::take_next_step() {
@@ -156,7 +140,7 @@ void server::take_next_step() {
     step_ticket_ = call_remote(map_user{desired_plan_->user});
   } else if (wants_start()) {
     spawn();
-  } else if (state_ == state::active && running_plan_ != desired_plan_ && delivery_tickets_.empty()) {
+  } else if (state_ == state::active && has_properties_to_deliver() && delivery_tickets_.empty()) {
     deliver_properties();
   }
 }
@@ -183,7 +167,7 @@ void server::fail_install(const error& cause) {
 void server::spawn() {
   is_start_requested_ = false;
   restart_at_.reset();
-  running_plan_ = desired_plan_;
+  started_plan_ = running_plan_ = desired_plan_;
   deactivation_timeout_ = timeout_or_default(running_plan_->deactivation_timeout_s);
   adapters_.clear();
   ever_registered_adapters_.clear();
@@ -209,10 +193,7 @@ void server::finish_spawn(const action_done& done) {
 
 void server::check_activation() {
   if (pid_ == 0 || state_ == state::active || !is_running() || is_outdated_ || !stop_waiters_.empty()) return;
-  if (running_plan_->registers_process && process_.is_null()) return;
-  for (const auto& adapter : running_plan_->adapters) {
-    if (adapter.has_server_lifetime && !adapters_.contains(adapter.id)) return;
-  }
+  if (!has_all_registrations(/*incoming=*/nullptr)) return;
   deadline_ = instant_never;
   set_state(state::active);
   for (const auto& [requester, adapter] : std::exchange(start_waiters_, {})) {
@@ -222,53 +203,6 @@ void server::check_activation() {
       shared_.answer(requester, fail(errc::unavailable, "the server has started without adapter '{}'", adapter));
     }
   }
-}
-
-void server::deliver_properties() {
-  auto changes = property_changes(*running_plan_, *desired_plan_);
-  running_plan_ = desired_plan_;
-  if (changes.empty()) return;
-  if (process_.is_null()) {
-    log(severity::warning, "properties_not_delivered")
-        .with("message", "the server has no process object; restart it to give it the changed properties");
-    return;
-  }
-  for (auto& [facet, values] : changes) {
-    delivery_tickets_.insert(call_remote(set_properties{process_, facet, std::move(values)}));
-  }
-}
-
-// --- Stopping ---
-
-void server::begin_deactivation() {
-  adapters_.clear();
-  deadline_ = shared_.now + deactivation_timeout_;
-  set_state(state::deactivating);
-}
-
-void server::ask_process_to_end() {
-  ask_to_end_at_ = instant_never;
-  if (process_.is_null()) {
-    send_to_host(signal_process{"SIGTERM"});
-  } else {
-    shutdown_ticket_ = call_remote(shut_down_process{process_, deactivation_timeout_});
-  }
-}
-
-void server::become_inactive() {
-  if (!stop_waiters_.empty() || shared_.now - start_time_ >= stable_uptime) restart_backoff_.reset();
-  if (running_plan_ && !is_outdated_) delay_restart();
-  running_plan_.reset();
-  is_outdated_ = is_stopping_itself_ = false;
-  pid_ = 0;
-  process_ = {};
-  adapters_.clear();
-  delivery_tickets_.clear();
-  shutdown_ticket_ = 0;
-  rival_exit_deadline_ = {};
-  deadline_ = ask_to_end_at_ = instant_never;
-  set_state(state::inactive);
-  for (const auto& requester : std::exchange(stop_waiters_, {})) shared_.answer(requester, {});
 }
 
 void server::fail_start(const error& cause) {
@@ -297,6 +231,10 @@ void server::handle(const action_done& done) {
     if (new_is_enabled && !done.failure) set_enabled(*new_is_enabled);
     return shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
   }
+  if (held_registration_ && held_registration_->ticket == done.ticket) {
+    if (done.pid != 0) pid_ = done.pid;
+    return release_registration();
+  }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished_step == step::spawning) return finish_spawn(done);
   // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` now, not when the erasure
@@ -313,33 +251,17 @@ void server::handle(const call_done& done) {
     step_ = step::none;
     return done.failure ? fail_install(*done.failure) : install(done.account);
   }
-  const bool is_delivery = delivery_tickets_.erase(done.ticket) != 0;
-  if (!done.failure) return;
-  if (done.ticket == shutdown_ticket_) send_to_host(signal_process{"SIGTERM"});
-  if (is_delivery) {
-    log(severity::warning, "properties_not_delivered")
-        .with("message", done.failure->message + "; restart the server to give it the changed properties");
-  }
-}
-
-void server::handle(const process_ended& ended) {
-  const bool is_expected = state_ == state::deactivating;
-  log(is_expected && !ended.has_failed ? severity::info : severity::warning, "server_ended")
-      .with("pid", pid_)
-      .with("cause", ended.cause);
-  if (!is_expected) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
-  // Registrations from the ended process may still arrive, so refuse them for a while. The exception is a process that
-  // exited successfully without being asked to: it may be a script that has started the real server in the background.
-  late_registrations_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
-  if (ended.has_failed) disable_after_failure();
-  become_inactive();
+  if (delivery_tickets_.erase(done.ticket) != 0) finish_delivery(done);
+  if (done.failure && done.ticket == shutdown_ticket_) send_to_host(signal_process{"SIGTERM"});
 }
 
 // --- State ---
 
 instant server::next_deadline() const noexcept {
-  return std::min(
-      {deadline_, ask_to_end_at_, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+  const auto leftovers_at =
+      ending_ ? std::min(ending_->terminate_helpers_at, ending_->terminate_all_at) : instant_never;
+  return std::min({deadline_, ask_to_end_at_, leftovers_at, restart_at_.value_or(instant_never),
+                   disabled_until_.value_or(instant_never)});
 }
 
 node_protocol::server_status server::status() const {
@@ -358,8 +280,8 @@ node_protocol::server_status server::status() const {
 
 bool server::is_settled() const noexcept {
   const bool changes_files = step_ != step::none && step_ != step::spawning;
-  return installed_plan_ == desired_plan_ && !changes_files && !is_outdated_ && data_to_erase_.empty() &&
-         delivery_tickets_.empty();
+  const bool delivers = !delivery_tickets_.empty() || (state_ == state::activating && has_properties_to_deliver());
+  return installed_plan_ == desired_plan_ && !changes_files && !is_outdated_ && data_to_erase_.empty() && !delivers;
 }
 
 bool server::is_idle() const noexcept {

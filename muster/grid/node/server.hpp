@@ -5,11 +5,13 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
 #include "muster/base/result.hpp"
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/property_changes.hpp"
 
 namespace muster::grid_node {
 
@@ -19,8 +21,9 @@ namespace muster::grid_node {
 ///     stop the process -> erase removed data -> map the user -> install -> start, or set changed properties
 ///
 /// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
-/// operating system account for the `user` in the server's descriptor. server.cpp implements the steps, and
-/// server_commands.cpp handles the requests of replicas.
+/// operating system account for the `user` in the server's descriptor. server.cpp implements the steps,
+/// server_stopping.cpp the end of a process, server_properties.cpp the delivery of properties, and server_commands.cpp
+/// the requests of replicas.
 class server {
  public:
   /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. Stops
@@ -28,8 +31,10 @@ class server {
   server(const found_server& directory, context& shared);
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
-  /// data stays.
-  void assign(shared_plan plan);
+  /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
+  void assign(shared_plan plan, bool is_live = false);
+  /// Checks an assigned server again; see `update_notice::reviewed`.
+  void review(bool is_live);
   /// Erases the data of an IceBox service. An empty name erases all data of the server.
   void remove_data(std::string service);
 
@@ -46,6 +51,7 @@ class server {
   void handle(const action_done& done);
   void handle(const call_done& done);
   void handle(const process_ended& ended);
+  void handle(const process_replaced& replaced) { pid_ = replaced.pid; }
 
   /// Call it after each input, and at `next_deadline`.
   void advance();
@@ -59,6 +65,9 @@ class server {
   /// The last `assign` and `remove_data` have been carried out, or have failed (see `install_failure`).
   [[nodiscard]] bool is_settled() const noexcept;
   [[nodiscard]] const std::string& install_failure() const noexcept { return install_failure_; }
+  /// Why the running process lacks changed properties; empty if it has them. A server without a process object cannot
+  /// get any, which counts only if `is_strict` is set.
+  [[nodiscard]] std::string delivery_failure(bool is_strict) const;
   /// The server has no process, and no `host_action` (an operation on files or processes) is pending for it.
   [[nodiscard]] bool is_idle() const noexcept;
 
@@ -78,7 +87,26 @@ class server {
     std::optional<bool> new_is_enabled{};  ///< the value that a `store_enabled` action stores
   };
 
+  using registration = std::variant<node_protocol::register_adapter, node_protocol::register_process>;
+
+  /// The registration that makes the server active. It waits until the host has found the process that sent it.
+  struct held_registration {
+    std::uint64_t ticket{0};
+    registration command;
+    caller requester;
+  };
+
+  /// The server's process has ended, and its leftovers have not.
+  struct ending {
+    bool was_expected{false};
+    instant time{};
+    instant terminate_helpers_at{instant_never};
+    instant terminate_all_at{instant_never};
+  };
+
   void handle_deadlines();
+  void handle_leftover_deadlines();
+  void require_new_process();
   void stop_if_due();
   void take_next_step();
   void install(const std::string& account);
@@ -87,8 +115,11 @@ class server {
   void finish_spawn(const action_done& done);
   void check_activation();
   void deliver_properties();
+  void finish_delivery(const call_done& done);
   void begin_deactivation();
   void ask_process_to_end();
+  void wait_for_leftovers();
+  void kill_processes();
   void become_inactive();
   void fail_start(const error& cause);
   void disable_after_failure();
@@ -97,6 +128,9 @@ class server {
   void set_state(state next);
 
   void wait_for_start(start_waiter waiter);
+  /// Tells the host of the registration. Returns true if the registration is held, and answered later.
+  [[nodiscard]] bool hold_until_identified(const registration& command, const caller& requester);
+  void release_registration();
   [[nodiscard]] result<void> may_start() const;
   [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
   [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
@@ -105,6 +139,12 @@ class server {
   [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
+  [[nodiscard]] bool must_stop() const noexcept {
+    return is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
+  }
+  [[nodiscard]] bool has_properties_to_deliver() const noexcept;
+  /// Whether the process has registered all that an active server needs, if `incoming` (may be null) is counted too.
+  [[nodiscard]] bool has_all_registrations(const registration* incoming) const;
   /// The server's process is starting or running, and has not begun to stop.
   [[nodiscard]] bool is_running() const noexcept { return state_ != state::inactive && state_ != state::deactivating; }
   [[nodiscard]] duration timeout_or_default(std::int32_t seconds) const noexcept;
@@ -135,12 +175,16 @@ class server {
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan running_plan_;      ///< null if the process was started before the node restarted
+  shared_plan started_plan_;      ///< null if the process was started before the node restarted
+  shared_plan running_plan_;      ///< `started_plan_`, or the plan whose properties were last sent to the process
   bool is_outdated_{false};       ///< the process must stop: the plan has changed, or its data is to be erased
   /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
   /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
+  bool is_identified_{false};  ///< the host has been told to make the registering process the server's process
+  std::optional<held_registration> held_registration_;
+  std::optional<ending> ending_;
   catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
   std::map<std::string, catalog::encoded_proxy> adapters_;
   std::set<std::string> ever_registered_adapters_;  ///< all adapters that the last process has registered
@@ -151,6 +195,9 @@ class server {
   /// deregisters its adapters. So the node ignores deregistrations until this time.
   instant rival_exit_deadline_{};
   std::set<std::uint64_t> delivery_tickets_;  ///< the tickets of unanswered `set_properties` calls
+  properties_by_facet undelivered_;           ///< the changes that the process has not confirmed
+  std::string delivery_failure_;
+  bool repeats_delivery_{false};
   std::uint64_t shutdown_ticket_{0};
   duration deactivation_timeout_{};
   instant start_time_{};

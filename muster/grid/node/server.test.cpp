@@ -79,6 +79,30 @@ TEST(activation, an_always_server_that_crashes_restarts_with_growing_delays) {
   }
 }
 
+TEST(activation, an_always_server_that_exits_with_0_after_a_second_gets_no_growing_pause) {
+  test_node node;
+  node.run_server(test_plan(activation_mode::always));
+  for (int round = 0; round < 5; ++round) {
+    node.advance_time(1s);
+    node.end_process(/*exit_code=*/0);
+    node.advance_time(500ms);
+    ASSERT_EQ(node.take_steps(), "spawn") << round;
+    node.register_server();
+  }
+}
+
+TEST(activation, leftovers_get_ever_stronger_signals_and_the_server_restarts_only_after_their_end) {
+  test_node node;
+  node.run_server(test_plan(activation_mode::always));
+  node.end_process(/*exit_code=*/1, /*has_leftovers=*/true);
+  node.advance_time(5s);
+  EXPECT_EQ(node.take_steps(), "SIGTERM:helpers SIGTERM:all SIGKILL");
+  EXPECT_EQ(node.reported().state, server_state::deactivating);
+  node.end_process(/*exit_code=*/1);
+  node.advance_time(500ms);
+  EXPECT_EQ(node.take_steps(), "spawn");
+}
+
 TEST(activation, a_failed_server_is_disabled_and_the_error_says_for_how_long) {
   test_node node{{.disable_on_failure = 30s}};
   node.run_server(test_plan());
@@ -213,12 +237,22 @@ TEST(deactivation, a_stopping_node_ends_its_servers_and_reports_before_it_closes
   EXPECT_TRUE(node.core.has_stopped());
 }
 
+TEST(update, changed_properties_restart_the_server_unless_the_update_is_live) {
+  test_node node;
+  auto plan = test_plan(activation_mode::always);
+  node.run_server(plan);
+  plan.communicators[0].properties = {{"Port", "2"}};
+  node.assign(plan);
+  node.end_process();
+  EXPECT_EQ(node.take_steps(), "shutdown install spawn");
+}
+
 TEST(update, changed_properties_reach_the_running_server_before_the_assignment_is_answered) {
   test_node node;
   auto plan = test_plan();
   node.run_server(plan);
   plan.communicators[0].properties = {{"Size", "2"}};
-  node.assign(plan);
+  node.assign_live(plan);
   EXPECT_EQ(node.take_steps(), "install properties");
   EXPECT_EQ(std::get<set_properties>(node.calls.back().content).changes,
             (std::map<std::string, std::string>{{"Color", ""}, {"Size", "2"}}));

@@ -103,6 +103,7 @@ void server::set_enabled(bool is_enabled) {
 }
 
 void server::handle(const node_protocol::register_adapter& command, const caller& requester) {
+  if (find_adapter(command.adapter) != nullptr && hold_until_identified(command, requester)) return;
   const auto outcome = set_adapter(command);
   if (outcome && shared_.settings.traces_adapters) {
     log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
@@ -167,6 +168,7 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 }
 
 void server::handle(const node_protocol::register_process& command, const caller& requester) {
+  if (hold_until_identified(command, requester)) return;
   // An active server keeps its `Ice::Process` proxy, so that a rival cannot replace it.
   if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
   if (state_ == state::deactivating && process_.is_null()) {
@@ -175,6 +177,32 @@ void server::handle(const node_protocol::register_process& command, const caller
   }
   check_activation();
   shared_.answer(requester, {});
+}
+
+bool server::hold_until_identified(const registration& command, const caller& requester) {
+  const auto proxy = std::visit([](const auto& content) { return content.proxy; }, command);
+  if (is_identified_ || !is_running() || proxy.is_null()) return false;
+  is_identified_ = has_all_registrations(&command);
+  const auto ticket = send_to_host(note_registration{proxy, /*is_last=*/is_identified_});
+  if (is_identified_) held_registration_ = {ticket, command, requester};
+  return is_identified_;
+}
+
+void server::release_registration() {
+  const auto held = *std::exchange(held_registration_, std::nullopt);
+  if (!is_assigned()) return shared_.answer(held.requester, may_start());
+  std::visit([&](const auto& command) { handle(command, held.requester); }, held.command);
+}
+
+bool server::has_all_registrations(const registration* incoming) const {
+  const bool has_process = !process_.is_null() || std::get_if<node_protocol::register_process>(incoming) != nullptr;
+  const auto* incoming_adapter = std::get_if<node_protocol::register_adapter>(incoming);
+  const auto is_missing = [&](const descriptor::adapter_plan& adapter) {
+    return adapter.has_server_lifetime && !adapters_.contains(adapter.id) &&
+           (incoming_adapter == nullptr || incoming_adapter->adapter != adapter.id);
+  };
+  return (has_process || !running_plan_->registers_process) &&
+         std::ranges::none_of(running_plan_->adapters, is_missing);
 }
 
 const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {

@@ -38,8 +38,8 @@ class test_node {
 
   /// Opens a session with the replica at `port`, which is the master by default. Sets `link` to the new connection.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
-                  duration session_timeout = {}) {
-    core.handle_replica_found(proxy_at(port), now);
+                  duration session_timeout = {}, found_by origin = found_by::configuration) {
+    core.handle_replica_found(proxy_at(port), origin, now);
     turn();
     link = new_links.back().link;
     core.handle_connected(link, now);
@@ -69,8 +69,14 @@ class test_node {
     register_server();
     steps_.clear();
   }
-  void end_process(int exit_code = 0) {
-    core.handle_process_ended({"s", exit_code != 0, fmt::format("exit code {}", exit_code)}, now);
+  /// Assigns the plan as `syncApplicationWithoutRestart` does.
+  void assign_live(descriptor::server_plan plan) {
+    receive(node_protocol::update_notice{.live = {plan.id}});
+    assign(std::move(plan));
+  }
+  void end_process(int exit_code = 0, bool has_leftovers = false) {
+    core.handle_process_ended(
+        {"s", exit_code != 0, fmt::format("exit code {}", exit_code), exit_code == 0, has_leftovers}, now);
     turn();
   }
   /// Completes the node's latest remote call. For a `map_user` call, `account` is the answer: the operating system
@@ -143,13 +149,16 @@ class test_node {
 
  private:
   void perform(const host_action& action) {
-    std::string step = std::array{"install", "erase", "store", "spawn", ""}[action.content.index()];
+    std::string step = std::array{"install", "erase", "store", "spawn", "", ""}[action.content.index()];
     action_done done{.server = action.server, .ticket = action.ticket, .pid = 4711};
-    if (const auto* signal = std::get_if<signal_process>(&action.content)) step = signal->signal;
+    if (const auto* signal = std::get_if<signal_process>(&action.content)) {
+      step = signal->signal + std::array{"", ":helpers", ":all"}[static_cast<std::size_t>(signal->scope)];
+    }
     if (const auto* erase = std::get_if<erase_data>(&action.content)) step += ":" + erase->service;
     if (const auto* spawn = std::get_if<spawn_process>(&action.content); spawn && !spawn->plan->user.empty()) {
       step += ":" + spawn->plan->user;
     }
+    if (step.empty()) return core.handle_action_done(done, now);  // `note_registration`
     if (step == failing_step) done.failure = error{errc::io_error, "cannot " + step};
     steps_.push_back(step);
     core.handle_action_done(done, now);

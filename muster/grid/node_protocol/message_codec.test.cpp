@@ -95,6 +95,10 @@ TEST(wire, version_2_adds_the_removal_notice) {
   expect_golden_bytes<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
 }
 
+TEST(wire, version_3_adds_the_update_notice) {
+  expect_golden_bytes<to_node>("nodes-3", {{"update_notice", update_notice{{"s"}, {"t"}}}}, decode_to_node);
+}
+
 TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {
   EXPECT_FALSE(decode_to_replica(encode(pong{{std::numeric_limits<float>::quiet_NaN(), 0, 0}})));
   EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = -1s})));

@@ -21,7 +21,10 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 2;
+inline constexpr std::uint32_t version_newest = 3;
+/// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
+/// answers assignments in any order.
+inline constexpr std::uint32_t version_with_restarts = 3;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -107,10 +110,10 @@ struct subscription {
 };
 
 /// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
-/// new and changed servers.
+/// new and changed servers. Before version 3 this also confirms all earlier assignments.
 struct applied {
   std::uint64_t number{0};              ///< `assignment::number`
-  std::vector<std::string> failures{};  ///< a message for each server that could not be installed
+  std::vector<std::string> failures{};  ///< a message for each server that could not be installed or updated
 };
 
 /// The answer to a `request`. If the request has changed a server's status, the node sends a `report` before the reply.
@@ -182,6 +185,17 @@ struct removal_notice {
   std::vector<std::string> servers{};
 };
 
+/// Says how to carry out the next assignment.
+struct update_notice {
+  static constexpr std::uint32_t since_version = version_with_restarts;
+
+  std::vector<std::string> live{};  ///< these keep running if only their properties change, and get the new values
+  /// The node checks these even if their plans have not changed, and reports all that does not match the plan. It
+  /// repeats a failed installation or delivery. Unless a server is also `live`, the node restarts a process that was
+  /// started with other properties.
+  std::vector<std::string> reviewed{};
+};
+
 /// Starts the server if its activation mode allows that. Answered when the adapter has registered. Fails with
 /// `unavailable` or `timed_out`.
 struct activate_adapter {
@@ -247,6 +261,7 @@ struct request {
   command content{};
 };
 
-using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice>;
+using to_node =
+    std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice>;
 
 }  // namespace muster::node_protocol

@@ -10,12 +10,12 @@ namespace {
 
 /// `$NAME` or `${NAME}`.
 struct variable_reference {
-  std::string_view name;  ///< empty if there is no reference
-  std::size_t length{};   ///< including `$` and braces
+  std::string_view name;  ///< as in IceGrid, it may be empty
+  std::size_t length{};   ///< including `$` and braces; 0 if there is no reference
 };
 
 variable_reference reference_at_start(std::string_view text) {
-  if (!text.starts_with('$')) return {};
+  if (!text.starts_with('$') || text.size() == 1) return {};
   if (text.starts_with("${")) {
     const std::size_t closing = text.find('}');
     if (closing == std::string_view::npos) return {};
@@ -58,7 +58,8 @@ std::string environment::expanded(std::string_view text) const {
   std::string out;
   while (!text.empty()) {
     const auto [name, length] = reference_at_start(text);
-    if (name.empty()) {
+    if (length == 0 && text.starts_with("${")) return out.append(text);
+    if (length == 0) {
       out += text.front();
       text.remove_prefix(1);
     } else {

@@ -15,7 +15,8 @@ class environment {
   [[nodiscard]] static environment inherited();
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value
-  /// are expanded from the unchanged environment; an unset variable expands to the empty string.
+  /// are expanded from the unchanged environment; an unset variable expands to the empty string, and so does a `$`
+  /// that no name follows, except at the end.
   [[nodiscard]] environment with_changes(std::span<const std::string> changes) const;
 
   /// `NAME=value` for each variable.

@@ -9,8 +9,10 @@ using texts = std::vector<std::string>;
 
 TEST(environment, expands_variables_in_a_change_to_their_old_values) {
   const environment variables = environment{}.with_changes(texts{"A=1", "B_2=x", "GONE=1"});
-  EXPECT_EQ(variables.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A 5$", "GONE"}).entries(),
-            (texts{"A=0:1", "B_2=x", "C=1bxx/", "D=$ ${A 5$"}));
+  EXPECT_EQ(
+      variables.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A $A", "E=a${}b$$NONE$-5$", "GONE"})
+          .entries(),
+      (texts{"A=0:1", "B_2=x", "C=1bxx/", "D= ${A $A", "E=ab-5$"}));
 }
 
 TEST(environment, searches_the_path_only_for_a_bare_name) {

@@ -21,7 +21,9 @@ result<file_descriptor> lock_for_node(const directory& state_dir) {
                 state_dir.read("lock", /*bytes_max=*/16));
   }
   const std::string pid = std::to_string(::getpid());
-  if (::ftruncate(lock.get(), 0) != 0 || ::write(lock.get(), pid.data(), pid.size()) < 0) {
+  // The pid is only for the message above, so the node starts even if the disk has no room for it.
+  if (::ftruncate(lock.get(), 0) != 0 ||
+      (::write(lock.get(), pid.data(), pid.size()) < 0 && errno != ENOSPC && errno != EDQUOT)) {
     return state_dir.failure("write", "lock");
   }
   return lock;

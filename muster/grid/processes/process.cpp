@@ -2,13 +2,13 @@
 
 #include <poll.h>
 #include <sys/syscall.h>
-#include <sys/wait.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <cerrno>
-#include <csignal>
+#include <sstream>
+#include <utility>
 
-#include "muster/grid/processes/process_list.hpp"
 #include "muster/grid/processes/signal_names.hpp"
 
 namespace muster::os {
@@ -22,45 +22,42 @@ result<process> process::open(pid_t pid) {
               system_message(errno));
 }
 
+result<process> process::open(const process_id& id) {
+  // Open first, and compare then: if the process still has the pid now, the pidfd is its own.
+  auto opened = open(id.pid);
+  if (!opened) return opened;
+  if (const auto listed = read_process(id.pid); listed && listed->id() == id) return opened;
+  return fail(errc::not_found, "the process {} has ended", id.pid);
+}
+
+result<void> process::check_support() {
+  const file_descriptor self{static_cast<int>(::syscall(SYS_pidfd_open, ::getpid(), 0))};
+  if (self && ::syscall(SYS_pidfd_send_signal, self.get(), 0, nullptr, 0) == 0) return {};
+  const int errno_value = errno;
+  utsname system{};
+  ::uname(&system);
+  std::pair version{0, 0};
+  char dot{};
+  std::istringstream{system.release} >> version.first >> dot >> version.second;
+  std::string cause;
+  if (version < std::pair{5, 3}) {
+    cause = fmt::format("; the kernel is Linux {}, and a node needs 5.3 or later", system.release);
+  } else if (errno_value == ENOSYS || errno_value == EPERM || errno_value == EACCES) {
+    cause = "; a seccomp filter forbids it, so update the container's run time or allow the call in SystemCallFilter";
+  }
+  return fail(errc::unsupported, "cannot watch servers with {}: {}{}", self ? "pidfd_send_signal" : "pidfd_open",
+              system_message(errno_value), cause);
+}
+
 bool process::has_ended() const {
   pollfd ready{fd(), POLLIN, 0};
   return ::poll(&ready, 1, /*timeout=*/0) > 0;
 }
 
 result<void> process::signal(int number) const {
-  const auto send = [&](int signo) { return ::syscall(SYS_pidfd_send_signal, fd(), signo, nullptr, 0) == 0; };
-  // Signal 0 tests that the process exists. As long as it exists, no other process group can get the id `group_`.
-  if (number == SIGKILL && send(0)) ::killpg(group_, SIGKILL);
-  if (send(number) || errno == ESRCH) return {};
+  if (::syscall(SYS_pidfd_send_signal, fd(), number, nullptr, 0) == 0 || errno == ESRCH) return {};
   const std::string reason = system_message(errno);
   return fail(errc::permission_denied, "cannot send {} to the process {}: {}", signal_name(number), pid_, reason);
-}
-
-process_exit process::reap() const {
-  siginfo_t info{};
-  if (::waitid(P_PIDFD, static_cast<id_t>(fd()), &info, WEXITED) != 0) {
-    return {/*has_failed=*/false, "an unknown exit status"};
-  }
-  const int status = info.si_status;
-  if (info.si_code == CLD_EXITED) return {status != 0, fmt::format("exit code {}", status)};
-  // Like IceGrid's icegridnode, count only these signals as failures.
-  const bool is_crash =
-      status == SIGABRT || status == SIGBUS || status == SIGFPE || status == SIGILL || status == SIGSEGV;
-  return {is_crash, "signal " + signal_name(status)};
-}
-
-std::optional<process> process::terminate_next_in_group() const {
-  if (::killpg(group_, 0) != 0) return std::nullopt;
-  for (const listed_process& listed : list_processes()) {
-    if (listed.group != group_) continue;
-    auto member = open(listed.pid);
-    // getpgid takes a pid, which another process may reuse once `member` has ended. So check `has_ended` afterwards: if
-    // `member` still runs, getpgid has returned the group of `member`.
-    if (!member || ::getpgid(listed.pid) != group_ || member->has_ended()) continue;
-    member->group_ = group_;
-    if (member->signal(SIGTERM)) return *std::move(member);
-  }
-  return std::nullopt;
 }
 
 }  // namespace muster::os

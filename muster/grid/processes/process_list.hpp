@@ -2,19 +2,44 @@
 
 #include <sys/types.h>
 
+#include <compare>
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
 #include <vector>
 
 namespace muster::os {
+
+/// Identifies a process until the machine restarts. Older processes sort first.
+struct process_id {
+  std::uint64_t start_ticks{};
+  pid_t pid{};
+
+  friend auto operator<=>(const process_id&, const process_id&) = default;
+};
 
 struct listed_process {
   pid_t pid{};
   pid_t parent{};
   pid_t group{};
   std::string name{};  ///< the first 15 bytes of its program's file name
+  std::uint64_t start_ticks{};
+  std::size_t thread_count{};
+  bool has_ended{false};  ///< it is a zombie
+  std::uint64_t mark{};   ///< see process_mark.hpp; only `list_processes` reads it
+
+  [[nodiscard]] process_id id() const { return {start_ticks, pid}; }
 };
 
-/// Returns the processes that are visible in /proc, by ascending pid. Any of them may have ended when this returns.
+/// The content of /proc/<pid>/<name>, up to 4 KiB. Empty if it cannot be read.
+[[nodiscard]] std::string read_proc_file(pid_t pid, std::string_view name);
+/// Parses the content of /proc/<pid>/stat.
+[[nodiscard]] std::optional<listed_process> parse_process(const std::string& stat_line);
+[[nodiscard]] std::optional<listed_process> read_process(pid_t pid);
+
+/// Returns the living processes that are visible in /proc, the oldest first. Any of them may have ended when this
+/// returns. If a process forks and ends during the call, the list has the process or its child.
 [[nodiscard]] std::vector<listed_process> list_processes();
 
 /// Returns an empty list if the process has ended. The kernel reads the command line from that process's memory, so the

@@ -1,22 +1,25 @@
 #pragma once
 
+#include <chrono>
 #include <functional>
 #include <map>
+#include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
+#include <vector>
 
-#include "muster/grid/processes/process.hpp"
+#include "muster/grid/processes/process_family.hpp"
 #include "muster/os/thread_group.hpp"
 
 namespace muster::os {
 
-/// Holds the process of each running server, and has one thread that waits for any of them to end. Calls for different
-/// servers may run concurrently.
+/// Holds the processes of each running server, and has one thread that waits for any of them to end. Calls for
+/// different servers may run concurrently.
 class process_table {
  public:
-  /// The table's thread calls this once for each process that ends. The process stays in the table until `reap`.
-  using end_handler = std::function<void(const std::string& server)>;
+  using time_point = std::chrono::steady_clock::time_point;
+  /// The table's thread calls this when the watched process of a family may have ended, before `time`.
+  using end_handler = std::function<void(const std::string& server, time_point time)>;
 
   process_table() = default;
   process_table(const process_table&) = delete;
@@ -28,38 +31,43 @@ class process_table {
   /// Ends the thread. The table stays usable.
   void stop();
 
-  /// The server must not be in the table yet. If the process fails, `reap` appends `failure_hint` to
-  /// `process_exit::cause`.
-  [[nodiscard]] result<void> add(const std::string& server, process running, std::string failure_hint);
-  /// Returns null if the server has no process. The pointer is valid until `reap`.
-  [[nodiscard]] const process* find(const std::string& server) const;
+  [[nodiscard]] child_reaper& reaper() { return reaper_; }
+  /// The server must not be in the table yet.
+  [[nodiscard]] result<void> add(const std::string& server, process_family family);
+  /// Returns null if the server has no process. The pointer is valid until `remove`.
+  [[nodiscard]] process_family* find(const std::string& server);
+  /// Call it when the family watches another process.
+  [[nodiscard]] result<void> watch(const std::string& server);
+  void remove(const std::string& server);
   [[nodiscard]] std::size_t size() const;
-  /// Does nothing if the server has no process.
-  [[nodiscard]] result<void> signal(const std::string& server, int number);
-  /// Removes the server's process and returns how it ended. Call it after the table has called the `end_handler`.
-  /// SIGTERM ends a wrapper script without reaching the program that the script runs. So after a SIGTERM, `reap` looks
-  /// for another process in the same process group. If it finds one, it sends that process SIGTERM too, stores it as
-  /// the server's process, and returns nothing.
-  [[nodiscard]] std::optional<process_exit> reap(const std::string& server);
+
+  /// The result of a `list_processes` that began after `time`. Servers that end together share one.
+  [[nodiscard]] std::shared_ptr<const std::vector<listed_process>> processes_after(time_point time);
 
  private:
   struct entry {
-    process running;
-    std::string failure_hint;
-    bool was_sent_sigterm{false};
-    /// How the server's original process ended. Set only if `reap` has replaced that process with `running`.
-    std::optional<process_exit> original_exit{};
+    process_family family;
+    std::uint64_t key{};  ///< its key in `servers_by_key_`, and in the events of `poller_`
   };
-  using entry_map = std::map<std::string, entry>;
+  static constexpr std::uint64_t stop_key = 0;
+  static constexpr std::uint64_t child_key = 1;
 
-  [[nodiscard]] result<void> insert(const std::string& server, entry new_entry);
-  [[nodiscard]] bool watch(int fd, entry_map::value_type* table_entry) const;
-  void report_ends(const end_handler& on_end) const;
+  [[nodiscard]] bool poll_for(int fd, std::uint64_t key, std::uint32_t events) const;
+  void report_ends(const end_handler& on_end);
 
   file_descriptor poller_;
   file_descriptor stop_event_;
-  mutable std::mutex mutex_;
-  entry_map entries_;  ///< guarded by the mutex
+  child_reaper reaper_;
+
+  mutable std::mutex mutex_;  ///< guards the next three
+  std::map<std::string, entry> entries_;
+  std::map<std::uint64_t, std::string> servers_by_key_;
+  std::uint64_t last_key_{child_key};
+
+  std::mutex list_mutex_;  ///< guards the next two
+  std::shared_ptr<const std::vector<listed_process>> list_;
+  time_point list_time_{};
+
   thread_group thread_{"server-watch"};
 };
 

@@ -1,13 +1,16 @@
 #include "muster/grid/processes/server_host.hpp"
 
-#include <sys/wait.h>
+#include <unistd.h>
 
+#include <algorithm>
 #include <csignal>
 #include <map>
+#include <set>
 
 #include "muster/base/invariant.hpp"
 #include "muster/grid/processes/job_queues.hpp"
 #include "muster/grid/processes/node_directory.hpp"
+#include "muster/grid/processes/process_mark.hpp"
 #include "muster/grid/processes/process_records.hpp"
 #include "muster/grid/processes/process_table.hpp"
 #include "muster/grid/processes/server_files.hpp"
@@ -18,14 +21,15 @@ namespace muster::os {
 namespace {
 
 /// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. `lane_of` chooses the lane of
-/// each action. The quick lane is for jobs that never block.
-constexpr const char* quick_lane = "quick";
+/// each action. The jobs of the process lane read only /proc.
+constexpr const char* process_lane = "processes";
 
 std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
 std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
 std::string lane_of(const grid_node::erase_data&) { return "erase"; }
 std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
-std::string lane_of(const grid_node::signal_process&) { return quick_lane; }
+std::string lane_of(const grid_node::signal_process&) { return process_lane; }
+std::string lane_of(const grid_node::note_registration&) { return process_lane; }
 
 tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
                                      const error& cause) {
@@ -52,8 +56,9 @@ class server_host::parts {
 
   result<void> start() {
     if (auto started = jobs_.start(); !started) return started;
-    auto watching = processes_.start(
-        [this](const std::string& server) { jobs_.post(server, quick_lane, [this, id = server] { report_end(id); }); });
+    auto watching = processes_.start([this](const std::string& server, process_table::time_point time) {
+      jobs_.post(server, process_lane, [this, id = server, time] { handle_end(id, time); });
+    });
     if (!watching) return watching;
     empty_trash();
     return find_servers();
@@ -77,23 +82,48 @@ class server_host::parts {
     if (!installed) return fail(installed.error());
     const auto disabled = node_.disabled.names();
     if (!disabled) return fail(disabled.error());
-    auto survivors = records_.survivors();
-    if (!survivors) return fail(survivors.error());
+    const auto recorded = node_.processes.names();
+    if (!recorded) return fail(recorded.error());
 
     std::map<std::string, grid_node::found_server> by_id;
     for (const std::string& id : *installed) {
       if (node_.servers.open_child(id)) by_id.try_emplace(id);
     }
     for (const std::string& id : *disabled) by_id[id].is_enabled = false;
-    for (surviving_process& survivor : *survivors) {
-      by_id[survivor.server].pid = survivor.process.pid();
-      by_id[survivor.server].deactivation_timeout_s = survivor.deactivation_timeout_s;
-      if (auto added = processes_.add(survivor.server, std::move(survivor.process), /*failure_hint=*/""); !added) {
-        return added;
+    std::set<std::string> ids{recorded->begin(), recorded->end()};
+    for (const auto& [id, server] : by_id) ids.insert(id);
+    const auto running = list_processes();
+    for (const std::string& id : ids) {
+      auto family = find_survivors(id, running);
+      if (!family && family.error().code != errc::not_found) return fail(family.error());
+      if (!family) {
+        records_.remove(id);
+        continue;
       }
+      by_id[id].pid = family->watched().pid();
+      by_id[id].deactivation_timeout_s = family->server().deactivation_timeout_s;
+      if (auto added = processes_.add(id, *std::move(family)); !added) return added;
     }
     for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
     return {};
+  }
+
+  /// The processes that an earlier node process has started for the server. Fails with `not_found` if none is left.
+  result<process_family> find_survivors(const std::string& server, const std::vector<listed_process>& running) {
+    const auto record = records_.read(server);
+    const process_family::description described{.mark = mark_for(node_.servers, server),
+                                                .deactivation_timeout_s = record ? record->deactivation_timeout_s : 0};
+    const auto is_recorded = [&](const listed_process& listed) { return record && listed.id() == record->process; };
+    const auto is_marked = [&](const listed_process& listed) {
+      return described.mark != 0 && listed.mark == described.mark && listed.pid != ::getpid() &&
+             ::kill(listed.pid, 0) == 0;
+    };
+    auto first = std::ranges::find_if(running, is_recorded);
+    if (first == running.end()) first = std::ranges::find_if(running, is_marked);
+    if (first == running.end()) return fail(errc::not_found, "the server '{}' has no process", server);
+    auto opened = process::open(first->id());
+    if (opened) return process_family{*std::move(opened), described, processes_.reaper(), is_recorded(*first)};
+    return opened.error().code == errc::not_found ? find_survivors(server, list_processes()) : fail(opened.error());
   }
 
   grid_node::action_done execute(const grid_node::host_action& action) {
@@ -102,8 +132,9 @@ class server_host::parts {
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
     if (!outcome) {
       done.failure = outcome.error();
-    } else if (std::holds_alternative<grid_node::spawn_process>(action.content)) {
-      done.pid = processes_.find(action.server)->pid();
+    } else if (std::holds_alternative<grid_node::spawn_process>(action.content) ||
+               std::holds_alternative<grid_node::note_registration>(action.content)) {
+      if (const auto* family = processes_.find(action.server)) done.pid = family->watched().pid();
     }
     return done;
   }
@@ -129,47 +160,75 @@ class server_host::parts {
   result<void> run(const std::string& server, const grid_node::signal_process& action) {
     const auto number = signal_number(action.signal);
     if (!number) return fail(number.error());
-    return processes_.signal(server, *number);
+    auto* family = processes_.find(server);
+    return family != nullptr ? family->signal(*number, action.scope) : result<void>{};
+  }
+
+  result<void> run(const std::string& server, const grid_node::note_registration& action) {
+    auto* family = processes_.find(server);
+    if (family == nullptr) return {};
+    const pid_t old_pid = family->watched().pid();
+    family->note_registration(action);
+    if (family->watched().pid() != old_pid) follow(server, *family);
+    return {};
   }
 
   result<void> run(const std::string& server, const grid_node::spawn_process& action) {
     const descriptor::server_plan& plan = *action.plan;
     MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
-    if (const process* running = processes_.find(server)) {
-      return fail(errc::conflict, "the server's process {} is still running", running->pid());
+    if (const auto* running = processes_.find(server)) {
+      return fail(errc::conflict, "the server's process {} is still running", running->watched().pid());
     }
     if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
-    auto record = records_.create(server, plan.deactivation_timeout_s);
-    if (!record) return fail(record.error());
 
-    const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), *std::move(record));
-    auto outcome = child ? watch_or_kill(server, *child) : fail(child.error());
-    if (!outcome) records_.remove(server);
-    return outcome;
-  }
-
-  result<void> watch_or_kill(const std::string& server, const spawned_process& child) {
-    std::string hint;  // appended to the reported cause if the process later fails
-    const std::string configuration = files_.configuration_path(server);
-    if (!child.can_read_configuration) {
-      hint = fmt::format(" (its user cannot read '{}')", configuration);
-    } else if (configuration.find_first_of(",\"'") != std::string::npos) {
-      hint = fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
+    const auto mark = mark_for(node_.servers, server);
+    const auto protection = processes_.reaper().protect_new_child();
+    const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), mark);
+    if (!child) return fail(child.error());
+    auto outcome = process::open(child->pid).and_then([&](process running) {
+      const process_family::description described{mark, failure_hint(server, *child), plan.deactivation_timeout_s};
+      return processes_.add(server, {std::move(running), described, processes_.reaper()});
+    });
+    if (outcome) {
+      records_.write(server, child->pid, plan.deactivation_timeout_s);
+    } else {
+      ::killpg(child->pid, SIGKILL);
     }
-    auto running = process::open(child.pid);
-    auto outcome = running ? processes_.add(server, *std::move(running), std::move(hint)) : fail(running.error());
-    if (!outcome && ::kill(child.pid, SIGKILL) == 0) ::waitpid(child.pid, nullptr, 0);
     return outcome;
   }
 
-  void report_end(const std::string& server) {
-    auto exit_status = processes_.reap(server);
-    if (!exit_status) return;  // Another process in the server's process group still runs.
-    records_.remove(server);
-    handlers_.ended({.server = server, .has_failed = exit_status->has_failed, .cause = std::move(exit_status->cause)});
+  std::string failure_hint(const std::string& server, const spawned_process& child) const {
+    const std::string configuration = files_.configuration_path(server);
+    if (!child.can_read_configuration) return fmt::format(" (its user cannot read '{}')", configuration);
+    if (configuration.find_first_of(",\"'") == std::string::npos) return {};
+    return fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
+  }
+
+  /// Watches and records the process that the family has turned to.
+  void follow(const std::string& server, const process_family& family) {
+    // The old process's place in the kernel's list of watched files has just become free.
+    MUSTER_INVARIANT(processes_.watch(server).has_value(), "a family can always watch one process");
+    records_.write(server, family.watched().pid(), family.server().deactivation_timeout_s);
+  }
+
+  void handle_end(const std::string& server, process_table::time_point time) {
+    using enum process_family::progress;
+    auto* family = processes_.find(server);
+    if (family == nullptr || !family->watched().has_ended()) return;
+    const auto progress = family->handle_end(*processes_.processes_after(time));
+    const auto status = family->exit_status();
+    if (progress == all_ended) {
+      processes_.remove(server);
+      records_.remove(server);
+    } else {
+      follow(server, *family);
+    }
+    if (progress == replaced) return handlers_.replaced({server, family->watched().pid()});
+    if (progress == still_ending) return;
+    handlers_.ended({server, status.has_failed, status.cause, status.has_exited_with_0, progress == server_ended});
   }
 
   void empty_trash() {
@@ -193,6 +252,7 @@ class server_host::parts {
 };
 
 result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks handlers) {
+  if (auto supported = process::check_support(); !supported) return fail(supported.error());
   auto node = node_directory::open(settings.data_directory);
   if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
   std::string output;

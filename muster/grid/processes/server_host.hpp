@@ -26,6 +26,7 @@ class server_host {
     std::function<void(grid_node::action_done)> done;
     /// For a server in `found_servers`, this may be called before `open` returns.
     std::function<void(grid_node::process_ended)> ended;
+    std::function<void(grid_node::process_replaced)> replaced{};
     /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
     /// next `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
@@ -33,7 +34,7 @@ class server_host {
 
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.
   /// Raises this process's soft limit of open files, because each running server needs a file descriptor. The servers
-  /// themselves get the original limit.
+  /// themselves get the original limit. A process has one host at a time, which reaps its children (child_reaper.hpp).
   [[nodiscard]] static result<std::unique_ptr<server_host>> open(const options& settings, callbacks handlers);
 
   server_host(const server_host&) = delete;

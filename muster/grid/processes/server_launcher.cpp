@@ -4,8 +4,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
-#include <csignal>
+#include <iterator>
 
 #include "muster/grid/node/configuration.hpp"
 
@@ -17,8 +18,6 @@ server_launcher::server_launcher(std::string output_directory) : output_director
   ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
   const rlimit raised{server_file_limit_.rlim_max, server_file_limit_.rlim_max};
   node_file_limit_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : server_file_limit_.rlim_cur;
-  // If SIGCHLD is ignored, the kernel discards exit statuses.
-  ::signal(SIGCHLD, SIG_DFL);
 }
 
 result<void> server_launcher::check_open_file_limit(std::size_t running_servers) const {
@@ -44,8 +43,11 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
   const auto logs = directory::open_or_make(output_directory_);
   if (!logs) return fail(logs.error());
   file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
-  // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself.
-  if (!out && errno != ELOOP && errno != ENXIO) return logs->failure("open", name);
+  // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself. A
+  // full disk need not stop a server that does not use Ice.
+  if (!out && errno != ELOOP && errno != ENXIO && errno != ENOSPC && errno != EDQUOT) {
+    return logs->failure("open", name);
+  }
   // The server also opens the file itself if it is not a regular file, or has several hard links. A hard link may lead
   // to another user's file, whose owner must not be changed below.
   struct stat status {};
@@ -61,7 +63,7 @@ result<file_descriptor> server_launcher::open_output(const descriptor::server_pl
 }
 
 result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                                const std::string& configuration, file_descriptor record) const {
+                                                const std::string& configuration, std::uint64_t mark) const {
   if (plan.executable.empty()) return fail(errc::invalid_argument, "the descriptor names no executable");
   auto output = open_output(plan, "Ice.StdOut", user);
   if (!output) return fail(output.error());
@@ -69,7 +71,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
   if (!errors) return fail(errors.error());
 
   std::vector<std::string> arguments{plan.executable};
-  arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+  std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
   arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
   const environment variables = environment_.with_changes(plan.environment);
   return spawn({
@@ -82,7 +84,7 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .standard_output = *std::move(output),
       .standard_error = *std::move(errors),
       .open_files = server_file_limit_,
-      .record = std::move(record),
+      .mark = mark,
       .configuration = configuration,
   });
 }

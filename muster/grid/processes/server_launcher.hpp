@@ -17,17 +17,16 @@ namespace muster::os {
 /// files. Any thread may call the launcher.
 class server_launcher {
  public:
-  /// Prepares this process for having many children: raises its limit of open files, and stops ignoring SIGCHLD.
+  /// Prepares this process for having many children: raises its limit of open files.
   /// `output_directory` is absolute or empty.
   explicit server_launcher(std::string output_directory);
 
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
 
-  /// `configuration` is the path for --Ice.Config. The new process appends its /proc/self/stat to the file `record`,
-  /// so that a restarted node can find the process again.
+  /// `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
-                                               const std::string& configuration, file_descriptor record) const;
+                                               const std::string& configuration, std::uint64_t mark) const;
 
  private:
   /// Opens the file that `property` (Ice.StdOut or Ice.StdErr) names. The server inherits the open file, so even

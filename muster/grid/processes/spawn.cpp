@@ -1,5 +1,6 @@
 #include "muster/grid/processes/spawn.hpp"
 
+#include <dirent.h>
 #include <fcntl.h>
 #include <sys/prctl.h>
 #include <sys/syscall.h>
@@ -17,7 +18,7 @@
 namespace muster::os {
 namespace {
 
-enum class spawn_step { record, streams, user, working_directory, configuration, execute };
+enum class spawn_step { streams, user, working_directory, configuration, execute };
 
 /// The child sends this to the parent through a pipe. After vfork the two share their memory, but the child cannot rely
 /// on that, because ThreadSanitizer turns vfork into fork.
@@ -55,11 +56,12 @@ class child_setup {
  private:
   [[noreturn, gnu::noinline]] void run() const {
     ::syscall(SYS_setpgid, 0, 0);
+    if (const rlimit mark{request_.mark, RLIM_INFINITY}; request_.mark != 0) ::setrlimit(RLIMIT_LOCKS, &mark);
+    if (!redirect_output()) give_up(spawn_step::streams);
     // The next two steps each open a file. Closing stdin frees a file descriptor, even if the parent has none left.
     ::syscall(SYS_close, STDIN_FILENO);
-    if (!write_stat_to_record_file()) give_up(spawn_step::record);
-    if (!set_streams()) give_up(spawn_step::streams);
     close_other_files();
+    if (::syscall(SYS_openat, AT_FDCWD, "/dev/null", O_RDONLY) != STDIN_FILENO) give_up(spawn_step::streams);
     ::setrlimit(RLIMIT_NOFILE, &request_.open_files);
     if (request_.user && !switch_user()) give_up(spawn_step::user);
     const std::string& working_directory = request_.working_directory;
@@ -74,32 +76,31 @@ class child_setup {
     give_up(spawn_step::execute);
   }
 
-  bool write_stat_to_record_file() const {
-    const long in = ::syscall(SYS_openat, AT_FDCWD, "/proc/self/stat", O_RDONLY);
-    if (in < 0) return false;
-    std::array<char, 1024> line{};
-    const long length = ::syscall(SYS_read, in, line.data(), line.size());
-    ::syscall(SYS_close, in);
-    return length > 0 && ::syscall(SYS_write, request_.record.get(), line.data(), length) == length;
-  }
-
-  bool set_streams() const {
+  bool redirect_output() const {
     const auto redirect = [](int stream, const file_descriptor& to) {
       return !to || ::syscall(SYS_dup3, to.get(), stream, 0) == stream;
     };
-    return ::syscall(SYS_openat, AT_FDCWD, "/dev/null", O_RDONLY) == STDIN_FILENO &&
-           redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
+    return redirect(STDOUT_FILENO, request_.standard_output) && redirect(STDERR_FILENO, request_.standard_error);
   }
 
   /// Leaves `report_fd_` (the pipe for failures) open. A successful exec closes that pipe.
   void close_other_files() const {
-    constexpr int first = STDERR_FILENO + 1;
-    ::syscall(SYS_close_range, first, report_fd_ - 1, 0);
+    ::syscall(SYS_close_range, STDERR_FILENO + 1, report_fd_ - 1, 0);
     if (::syscall(SYS_close_range, report_fd_ + 1, ~0U, 0) == 0) return;
-    // Linux before 5.9 has no close_range.
-    for (long fd = ::sysconf(_SC_OPEN_MAX) - 1; fd >= first; --fd) {
-      if (fd != report_fd_) ::syscall(SYS_close, fd);
+    // Linux before 5.9 has no close_range. The limit of open files may be a billion, so close only what is open.
+    const long listing = ::syscall(SYS_openat, AT_FDCWD, "/proc/self/fd", O_RDONLY | O_DIRECTORY);
+    if (listing < 0) give_up(spawn_step::streams);
+    alignas(dirent64) std::array<char, 4096> entries{};
+    for (long length = 0; (length = ::syscall(SYS_getdents64, listing, entries.data(), entries.size())) > 0;) {
+      for (long offset = 0; offset < length;) {
+        const auto* entry = reinterpret_cast<const dirent64*>(entries.data() + offset);
+        offset += entry->d_reclen;
+        long fd = 0;
+        for (const char* digit = entry->d_name; *digit >= '0'; ++digit) fd = fd * 10 + (*digit - '0');
+        if (fd > STDERR_FILENO && fd != report_fd_) ::syscall(SYS_close, fd);
+      }
     }
+    ::syscall(SYS_close, listing);
   }
 
   bool switch_user() const {
@@ -154,7 +155,6 @@ class child_setup {
 std::string describe_step(spawn_step step, const spawn_request& request) {
   const std::string as_user = request.user ? fmt::format(" as the user '{}'", request.user->name) : "";
   switch (step) {
-    case spawn_step::record: return "record the process from /proc/self/stat";
     case spawn_step::streams: return "set up the standard streams";
     case spawn_step::user: return "run" + as_user;
     case spawn_step::working_directory:

@@ -3,6 +3,7 @@
 #include <sys/resource.h>
 #include <sys/types.h>
 
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <vector>
@@ -24,10 +25,9 @@ struct spawn_request {
   file_descriptor standard_output{};  ///< if not open, it is inherited from this process
   file_descriptor standard_error{};   ///< if not open, it is inherited from this process
   rlimit open_files{};                ///< the child's RLIMIT_NOFILE
-  /// The child appends its /proc/self/stat to this file, so that the parent (the node daemon) can find the child after
-  /// a restart. The child inherits the daemon's lock on the data directory, and holds it until this file is
-  /// complete. So even if the daemon is killed during `spawn`, the next daemon never reads the file too early.
-  file_descriptor record{};
+  /// See process_mark.hpp; 0 for none. The child inherits the node daemon's lock on the data directory, and holds it
+  /// until it has its mark. So even if the daemon is killed during `spawn`, the next daemon finds the child.
+  std::uint64_t mark{};
   std::string configuration{};  ///< path of the configuration file; the child tests whether it can read the file
 };
 

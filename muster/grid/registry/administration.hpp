@@ -17,8 +17,19 @@
 
 namespace muster::registry {
 
-/// Whether a change of an application may stop servers (restart_check.hpp).
-enum class restarts : std::uint8_t { allowed, refused };
+/// Whether a change of an application stops servers.
+enum class restarts : std::uint8_t {
+  allowed,  ///< also a server whose properties alone change
+  avoided,  ///< such a server keeps running, and gets the new values
+  refused,  ///< likewise, and a change that would stop a server is refused (restart_check.hpp)
+};
+
+struct update_policy {
+  registry::restarts restarts{restarts::allowed};
+  /// The change fails unless each connected node confirms that all of the application's servers match the descriptor.
+  /// With `restarts::allowed`, that includes the properties with which their processes were started.
+  bool is_reviewed{false};
+};
 
 struct node_description {
   descriptor::node_facts facts;
@@ -78,12 +89,13 @@ class administration : public std::enable_shared_from_this<administration> {
   void finish_update(const requester& caller, done answer);
 
   /// These five answer once the connected nodes have applied the change. The change succeeds even if a node is
-  /// disconnected or does not answer. If a node cannot install a server, the change stays stored, and the answer is an
-  /// error that says so.
-  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer);
-  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application, restarts policy,
+  /// disconnected or does not answer. If a node cannot install or update a server, the change stays stored, and the
+  /// answer is an error that says so.
+  void add_application(const requester& caller, IceGrid::ApplicationDescriptor application, update_policy policy,
+                       done answer);
+  void sync_application(const requester& caller, IceGrid::ApplicationDescriptor application, update_policy policy,
                         done answer);
-  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update, restarts policy,
+  void update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update, update_policy policy,
                           done answer);
   void remove_application(const requester& caller, const std::string& name, done answer);
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
@@ -115,6 +127,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// The connected nodes and the nodes that occur in an application, sorted.
   [[nodiscard]] std::vector<std::string> node_names() const;
+  /// The nodes that have been connected since this replica started, or that it still expects, sorted.
+  [[nodiscard]] std::vector<std::string> seen_node_names() const;
   /// If the node is connected, answers with its last report. Otherwise calls `query_node_load`, which waits for a node
   /// that is expected to connect soon, and fails for any other.
   void describe_node(const std::string& name, admin_answer<node_description> answer) const;
@@ -137,6 +151,7 @@ class administration : public std::enable_shared_from_this<administration> {
   struct application_request {
     requester caller;
     std::string application;
+    update_policy policy;
     change_queue::kind kind;
     std::function<result<catalog::change>(const published_state&)> make_change;
     done answer;
@@ -150,12 +165,12 @@ class administration : public std::enable_shared_from_this<administration> {
   [[nodiscard]] result<void> may_change_object(const catalog::encoded_proxy& proxy, std::string_view verb) const;
 
   [[nodiscard]] catalog::edit_stamp make_edit_stamp(const requester& caller) const;
-  void change_application(const requester& caller, const std::string& name, catalog::change change, restarts policy,
-                          done answer);
+  void change_application(const requester& caller, const std::string& name, catalog::change change,
+                          update_policy policy, done answer);
   void enqueue(application_request request);
   // These two run on the strand.
   void begin_change(const application_request& request);
-  void await_rollout(const std::string& application, replication::serial serial, done answer);
+  void await_rollout(const std::string& application, update_policy policy, replication::serial serial, done answer);
 
   /// Wraps `answer`, so that the command is recorded in the `audit_trail` unless it is refused.
   [[nodiscard]] done with_audit(audit_record record, done answer) const;

@@ -3,6 +3,7 @@
 #include "muster/grid/descriptor/expand_server.hpp"
 #include "muster/grid/descriptor/update.hpp"
 #include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/restart_check.hpp"
 
 // Requests about applications, and the update lock, which lets one session keep others from changing applications.
@@ -44,6 +45,18 @@ admin_result<void> check_no_distribution(const std::string& application, bool ap
                 admin_failure::not_patched);
 }
 
+admin_result<void> verdict_of(const std::string& application, const deployment::rollout_outcome& outcome) {
+  if (outcome.failures.empty()) return {};
+  // The change is not undone: removing the servers that it added would delete any data that they already have.
+  auto reason =
+      fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
+                  application, join_truncated(outcome.failures, "\n"));
+  if (outcome.has_kept_data) {
+    reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
+  }
+  return refuse({errc::conflict, std::move(reason)});
+}
+
 }  // namespace
 
 // --- The update lock ---
@@ -70,25 +83,26 @@ catalog::edit_stamp administration::make_edit_stamp(const requester& caller) con
   return {ports_.wall_clock_ms(), caller.user};
 }
 
-void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application, done answer) {
+void administration::add_application(const requester& caller, IceGrid::ApplicationDescriptor application,
+                                     update_policy policy, done answer) {
   const catalog::add_application change{ports_.make_uuid(), make_edit_stamp(caller), share(std::move(application))};
-  change_application(caller, change.descriptor->name, change, restarts::allowed, std::move(answer));
+  change_application(caller, change.descriptor->name, change, policy, std::move(answer));
 }
 
 void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
-                                      restarts policy, done answer) {
+                                      update_policy policy, done answer) {
   const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
   change_application(caller, change.descriptor->name, change, policy, std::move(answer));
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
-                                        restarts policy, done answer) {
+                                        update_policy policy, done answer) {
   const catalog::update_application change{make_edit_stamp(caller), share(std::move(update))};
   change_application(caller, change.update->name, change, policy, std::move(answer));
 }
 
 void administration::remove_application(const requester& caller, const std::string& name, done answer) {
-  change_application(caller, name, catalog::remove_application{name}, restarts::allowed, std::move(answer));
+  change_application(caller, name, catalog::remove_application{name}, /*policy=*/{}, std::move(answer));
 }
 
 void administration::instantiate_server(const requester& caller, const std::string& application,
@@ -102,18 +116,20 @@ void administration::instantiate_server(const requester& caller, const std::stri
     if (!update) return fail(update.error());
     return catalog::update_application{stamp, share(*std::move(update))};
   };
-  enqueue({caller, application, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
+  enqueue(
+      {caller, application, /*policy=*/{}, change_queue::kind::reads_state, std::move(make_change), std::move(answer)});
 }
 
 void administration::change_application(const requester& caller, const std::string& name, catalog::change change,
-                                        restarts policy, done answer) {
+                                        update_policy policy, done answer) {
   auto make_change = [name, change = std::move(change),
                       policy](const published_state& state) -> result<catalog::change> {
-    if (policy == restarts::allowed) return change;
+    if (policy.restarts != restarts::refused) return change;
     return check_no_restart(state, name, change).map([&] { return change; });
   };
-  const auto kind = policy == restarts::allowed ? change_queue::kind::independent : change_queue::kind::reads_state;
-  enqueue({caller, name, kind, std::move(make_change), std::move(answer)});
+  const bool is_plain = policy.restarts == restarts::allowed && !policy.is_reviewed;
+  const auto kind = is_plain ? change_queue::kind::independent : change_queue::kind::exclusive;
+  enqueue({caller, name, policy, kind, std::move(make_change), std::move(answer)});
 }
 
 void administration::enqueue(application_request request) {
@@ -135,9 +151,17 @@ void administration::begin_change(const application_request& request) {
     request.answer(refuse_access(allowed.error()));
     return queue_.finish();
   }
-  auto on_decided = [self = shared_from_this(), name = request.application,
+  // The nodes learn of a change from the committed state, which does not say how it was asked for.
+  const bool has_style = request.kind == change_queue::kind::exclusive;
+  if (has_style) {
+    ports_.service.nodes().set_update_style({.application = request.application,
+                                             .is_live = request.policy.restarts != restarts::allowed,
+                                             .is_reviewed = request.policy.is_reviewed});
+  }
+  auto on_decided = [self = shared_from_this(), name = request.application, policy = request.policy, has_style,
                      answer = request.answer](const result<replication::serial>& outcome) {
-    outcome ? self->await_rollout(name, *outcome, answer) : answer(refuse_application(name, outcome.error()));
+    if (has_style) self->ports_.service.nodes().set_update_style({});
+    outcome ? self->await_rollout(name, policy, *outcome, answer) : answer(refuse_application(name, outcome.error()));
     self->queue_.finish();
   };
   auto change = request.make_change(*ports_.service.current());
@@ -145,7 +169,8 @@ void administration::begin_change(const application_request& request) {
   propose(request.caller, *std::move(change), std::move(on_decided));
 }
 
-void administration::await_rollout(const std::string& application, replication::serial serial, done answer) {
+void administration::await_rollout(const std::string& application, update_policy policy, replication::serial serial,
+                                   done answer) {
   const auto state = ports_.service.current();
   if (const auto* stored = state->view.state.find_application(application)) {
     // `owned` is the expanded application, without the entries whose names were already taken.
@@ -154,23 +179,19 @@ void administration::await_rollout(const std::string& application, replication::
           event{severity::warning, "application_warning"}.with("application", application).with("message", warning));
     }
   }
-  auto on_applied = [&log = ports_.log, application,
-                     answer = std::move(answer)](const deployment::rollout_outcome& outcome) {
+  auto on_applied = [&log = ports_.log, &replica = ports_.service, application, policy, serial,
+                     answer = std::move(answer)](deployment::rollout_outcome outcome) {
     for (const auto& node : outcome.unconfirmed) {
       log.write(event{severity::warning, "change_unconfirmed"}
                     .with("application", application)
                     .with("node", node)
                     .with("message", "the node has not confirmed the change; it applies it when it answers again"));
+      if (policy.is_reviewed && replica.current()->nodes.nodes.find(node) != nullptr) {
+        outcome.failures.push_back(fmt::format("node '{}' is connected, but has not confirmed the change", node));
+      }
     }
-    if (outcome.failures.empty()) return answer({});
-    // The change is not undone: removing the servers that it added would delete any data that they already have.
-    auto reason =
-        fmt::format("the change of application `{}' is stored, but not all of its servers could be installed:\n{}",
-                    application, join_truncated(outcome.failures, "\n"));
-    if (outcome.has_kept_data) {
-      reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
-    }
-    answer(refuse({errc::conflict, std::move(reason)}));
+    replica.allocation_service().await_change(
+        serial, [answer, verdict = verdict_of(application, outcome)] { answer(verdict); });
   };
   ports_.service.nodes().await_applied(serial, std::move(on_applied));
 }

@@ -148,6 +148,14 @@ std::vector<std::string> administration::node_names() const {
   return {names.begin(), names.end()};
 }
 
+std::vector<std::string> administration::seen_node_names() const {
+  const auto state = ports_.service.current();
+  std::set<std::string> names;
+  for (const auto& node : state->nodes.seen_nodes) names.emplace(node.id());
+  for (const auto& node : state->nodes.activity.nodes) names.emplace(node.id());
+  return {names.begin(), names.end()};
+}
+
 void administration::describe_node(const std::string& name, admin_answer<node_description> answer) const {
   const auto description = describe_active(*ports_.service.current(), name);
   description ? answer(description) : query_node_load(name, std::move(answer));

@@ -1,5 +1,6 @@
 #include "muster/grid/registry/allocations.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "muster/grid/registry/allocatables.hpp"
@@ -44,15 +45,34 @@ void allocations::stop() {
 
 // --- Sessions ---
 
-void allocations::handle_created(session::session_id id, std::string user, std::function<void()> on_change) {
+void allocations::handle_created(session::session_id id, std::string user, change_handler on_change) {
   clients_.emplace(id, client{std::move(user), std::move(on_change)});
 }
 
 void allocations::handle_ended(session::session_id id) {
   if (clients_.erase(id) == 0) return;
   table_.handle_ended(id);
-  perform_effects();
+  const auto pending = std::make_shared<pending_effects>();
+  std::erase_if(pending_ends_, [](const auto& entry) { return entry.second.expired(); });
+  pending_ends_.emplace(id, pending);
+  perform_effects(pending);
   if (clients_.empty()) offered_state_.reset();
+}
+
+void allocations::await_end(session::session_id id, const std::function<void()>& done) {
+  const bool is_posted = ports_.strand.post([this, id, done] {
+    const auto found = pending_ends_.find(id);
+    const auto pending = found != pending_ends_.end() ? found->second.lock() : nullptr;
+    pending ? pending->waiters.push_back(done) : done();
+  });
+  if (!is_posted) done();
+}
+
+void allocations::await_change(replication::serial serial, std::function<void()> done) {
+  const auto found = std::ranges::find_if(
+      pending_changes_, [&](const pending_change& change) { return change.after < serial && serial <= change.up_to; });
+  const auto pending = found != pending_changes_.end() ? found->effects.lock() : nullptr;
+  pending ? pending->waiters.push_back(std::move(done)) : done();
 }
 
 result<void> allocations::check_session_and_refresh(session::session_id id) {
@@ -92,26 +112,37 @@ void allocations::refresh_table() {
   if (!previous || !have_same_offer(previous->view, offered_state_->view)) {
     table_.handle_offer(offer_of(offered_state_->view));
   }
-  perform_effects();
-  if (!previous || previous->view.state.applications().is_same_as(offered_state_->view.state.applications())) return;
+  if (!previous || previous->view.state.applications().is_same_as(offered_state_->view.state.applications())) {
+    return perform_effects();
+  }
+  const auto pending = std::make_shared<pending_effects>();
+  std::erase_if(pending_changes_, [](const pending_change& change) { return change.effects.expired(); });
+  pending_changes_.push_back({previous->serial, offered_state_->serial, pending});
+  perform_effects(pending);
   // The applications have changed, so the adapters of an allocated server may have changed too. `table_` does not
   // track adapters and cannot say which sessions are affected, so notify every session.
   for (const auto& [id, entry] : clients_) {
-    if (entry.on_change) entry.on_change();
+    if (entry.on_change) entry.on_change(pending);
   }
 }
 
-void allocations::perform_effects() {
+void allocations::perform_effects(const std::shared_ptr<pending_effects>& pending) {
   const auto effects = table_.poll_effects(ports_.strand.now());
   ports_.metrics.allocated_objects.set_count(table_.held_count());
   ports_.metrics.allocations_waiting.set_count(table_.waiting_count());
   for (const auto& [server, owner] : effects.owner_changes) {
+    // The node would stop the server anyway when it learns that the owner has changed, but only the reply to
+    // `stop_server` shows when the server has stopped. That command must come before the next owner's start.
+    const bool was_owned = owned_servers_.erase(server) != 0;
+    const auto* entry = was_owned && pending ? find_session_server(offered_state_->view.state, server) : nullptr;
+    if (entry != nullptr) ports_.nodes.send(entry->node, node_protocol::stop_server{server}, [pending](const auto&) {});
+    if (owner) owned_servers_.insert(server);
     ports_.nodes.set_owner(server, owner ? descriptor::server_owner{clients_.at(*owner).user, ++last_allocation_}
                                          : descriptor::server_owner{});
   }
   for (const auto id : effects.changed_sessions) {
     const auto found = clients_.find(id);
-    if (found != clients_.end() && found->second.on_change) found->second.on_change();
+    if (found != clients_.end() && found->second.on_change) found->second.on_change(/*effects=*/nullptr);
   }
   for (const auto& [ticket, caller, outcome] : effects.answers) {
     auto done = std::move(requests_.at(ticket));
@@ -161,18 +192,10 @@ result<bytes> allocations::finish_start(session::session_id caller, const Ice::I
 
 void allocations::release_now(session::session_id holder, const Ice::Identity& id, const release_done& done) {
   if (const auto checked = check_session_and_refresh(holder); !checked) return done(checked);
-  const auto frees_server = table_.handle_release(holder, id);
-  if (!frees_server) return done(fail(frees_server.error()));
-  const auto* server = *frees_server ? find_session_server(offered_state_->view.state, table_.server_of(id)) : nullptr;
-  // The node would stop the server anyway when it learns that the owner has changed, but only the reply to
-  // `stop_server` shows when the server has stopped. Send that command before `perform_effects`, which may start the
-  // server for the next owner.
-  if (server != nullptr) {
-    ports_.nodes.send(server->node, node_protocol::stop_server{server->id},
-                      [done](const deployment::request_outcome&) { done({}); });
-  }
-  perform_effects();
-  if (server == nullptr) done({});
+  if (const auto released = table_.handle_release(holder, id); !released) return done(released);
+  const auto pending = std::make_shared<pending_effects>();
+  pending->waiters.emplace_back([done] { done({}); });
+  perform_effects(pending);
 }
 
 }  // namespace muster::registry

@@ -5,7 +5,9 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
+#include <vector>
 
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
@@ -32,6 +34,8 @@ class allocations {
   };
   using allocate_done = std::function<void(const result<bytes>& proxy)>;
   using release_done = std::function<void(const result<void>&)>;
+  /// The handler keeps a copy of `effects` until it has done its part. A caller may be waiting for that.
+  using change_handler = std::function<void(const std::shared_ptr<void>& effects)>;
 
   allocations(ports dependencies, std::uint64_t seed)
       : ports_{dependencies}, table_{seed}, last_allocation_{seed / 2} {}
@@ -44,12 +48,17 @@ class allocations {
   void release(session::session_id holder, Ice::Identity id, release_done done);
   /// Fails all waiting requests, and ends all client sessions. Any thread may call it, also more than once.
   void stop();
+  /// Calls `done` when the effects of a session's end hold: its servers with `activation="session"` have stopped, and
+  /// each `change_handler` is done.
+  void await_end(session::session_id id, const std::function<void()>& done);
 
   // The rest is for callers on the strand.
 
   /// Adds a client session. `on_change`, if set, runs whenever the result of `allowed_entries_of` may have changed.
-  void handle_created(session::session_id id, std::string user, std::function<void()> on_change);
+  void handle_created(session::session_id id, std::string user, change_handler on_change);
   void handle_ended(session::session_id id);
+  /// Like `await_end`, for the allocations that the change with this serial has ended.
+  void await_change(replication::serial serial, std::function<void()> done);
   /// What the session's Glacier2 filters must allow: the objects that it has allocated, and all adapters and objects of
   /// the servers that it holds exclusively.
   [[nodiscard]] session::filter_entries allowed_entries_of(session::session_id holder) const;
@@ -62,13 +71,31 @@ class allocations {
  private:
   struct client {
     std::string user;
-    std::function<void()> on_change;
+    change_handler on_change;
+  };
+
+  /// Each effect in progress holds a pointer to this, so the last one to finish runs the callbacks.
+  struct pending_effects {
+    pending_effects() = default;
+    pending_effects(const pending_effects&) = delete;
+    pending_effects& operator=(const pending_effects&) = delete;
+    ~pending_effects() {
+      for (const auto& done : waiters) done();
+    }
+
+    std::vector<std::function<void()>> waiters;
+  };
+
+  struct pending_change {
+    replication::serial after;  ///< the effects belong to the changes between these two
+    replication::serial up_to;
+    std::weak_ptr<pending_effects> effects;
   };
 
   void end_all_sessions(const std::string& reason);
   void refresh_table();
   [[nodiscard]] result<void> check_session_and_refresh(session::session_id id);
-  void perform_effects();
+  void perform_effects(const std::shared_ptr<pending_effects>& pending = nullptr);
   void start_server(session::session_id caller, const Ice::Identity& id, allocate_done done);
   [[nodiscard]] result<bytes> finish_start(session::session_id caller, const Ice::Identity& id,
                                            const deployment::request_outcome& outcome);
@@ -81,6 +108,9 @@ class allocations {
   std::shared_ptr<const published_state> offered_state_;
   std::map<session::session_id, client> clients_;
   std::map<session::allocation_ticket, allocate_done> requests_;
+  std::set<std::string> owned_servers_;
+  std::map<session::session_id, std::weak_ptr<pending_effects>> pending_ends_;
+  std::vector<pending_change> pending_changes_;
   /// The number of the last allocation. It starts at a random value, so that a node can distinguish this master's
   /// allocations from those of the previous master.
   std::uint64_t last_allocation_;

@@ -24,7 +24,9 @@ void change_queue::finish() {
 void change_queue::start_next() {
   // Prevents recursion: a change that is refused immediately calls `finish`, which calls this function again.
   if (std::exchange(is_starting_, true)) return;
-  while (!waiting_.empty() && (running_count_ == 0 || waiting_.front().change_kind == kind::independent)) {
+  while (!waiting_.empty() && (running_count_ == 0 || (waiting_.front().change_kind == kind::independent &&
+                                                       last_started_ != kind::exclusive))) {
+    last_started_ = waiting_.front().change_kind;
     auto start = std::move(waiting_.front().start);
     waiting_.pop_front();
     ++running_count_;

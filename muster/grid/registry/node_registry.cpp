@@ -83,11 +83,8 @@ void node_registry::await_active(std::string id, locator::activation_candidates 
                });
 }
 
-void node_registry::activate(std::vector<std::string> adapters) {
-  // If the strand is too busy, drop the activation. A later locate request asks for it again.
-  (void)strand_.try_post([this, adapters = std::move(adapters)] {
-    for (const auto& adapter : adapters) tracker_->handle_activate(adapter, strand_.now());
-  });
+void node_registry::set_update_style(deployment::update_style style) {
+  strand_.post([this, style = std::move(style)] { tracker_->set_update_style(style); });
 }
 
 void node_registry::await_applied(replication::serial serial, rollout_done done) {

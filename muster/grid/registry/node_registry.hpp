@@ -13,6 +13,7 @@
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/deployment/options.hpp"
 #include "muster/grid/deployment/outcomes.hpp"
+#include "muster/grid/deployment/update_style.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/node_transport.hpp"
 #include "muster/grid/registry/published_state.hpp"
@@ -62,15 +63,15 @@ class node_registry {
   /// configuration (`server_plan`) before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
+  /// Applies to the changes that are proposed from now until the next call. Only `style.application` may change.
+  void set_update_style(deployment::update_style style);
   /// Waits until the nodes affected by a change have carried it out. `serial` is the change's number, from
   /// `service::propose`.
   void await_applied(replication::serial serial, rollout_done done);
 
-  /// Activates these adapters, unless their activation is already in progress. Failures are logged.
-  void activate(std::vector<std::string> adapters);
-  /// Activates adapters from `candidates`, and waits until one is active or none is left to try. `id` is the adapter
-  /// or replica group that a client wants to locate. The call fails only if this replica is stopping or has too many
-  /// requests (`failure_origin::replica`).
+  /// Activates adapters from `candidates`, and waits as `deployment::activations` says. `id` is the adapter or replica
+  /// group that a client wants to locate. The call fails only if this replica is stopping or has too many requests
+  /// (`failure_origin::replica`).
   void await_active(std::string id, locator::activation_candidates candidates, request_done done);
 
   // `registry::service` calls these on the strand.

@@ -84,8 +84,12 @@ registration_outcome registrar::may_forward(const adapter_registration& registra
 
 void registrar::register_adapter(adapter_registration registration, registration_done done) {
   auto log_and_answer = [this, id = registration.adapter_id, group = registration.replica_group_id,
+                         is_removal = registration.proxy.is_null(),
                          done = std::move(done)](registration_outcome outcome) {
-    if (!outcome) log_refusal({id, group, /*proxy=*/{}}, outcome.error());
+    // A server that is being removed takes back adapters that the registry has already forgotten.
+    if (!outcome && !(is_removal && outcome.error().failure == registration_failure::adapter_unknown)) {
+      log_refusal({id, group, /*proxy=*/{}}, outcome.error());
+    }
     done(std::move(outcome));
   };
   register_or_forward(std::move(registration), std::move(log_and_answer));

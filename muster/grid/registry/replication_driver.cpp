@@ -93,7 +93,7 @@ bool replication_driver::is_serving() const {
   const auto phase = replica_->current_phase();
   const bool is_started =
       phase != asking && phase != copying && phase != storing_role && phase != start_refused && phase != failed;
-  return is_started && replica_->has_database();
+  return is_started && replica_->has_database() && !replica_->is_catching_up_after_start();
 }
 
 // --- Inputs ---

@@ -211,6 +211,10 @@ void service::handle_discovery_complete(std::uint64_t round) {
   strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
 }
 
+void service::forget_replica(replication::replica_info replica) {
+  strand_.post([this, replica = std::move(replica)] { driver_.replica().forget_replica(replica, strand_.now()); });
+}
+
 void service::handle_shut_down(replication::peer_id from) {
   strand_.post([this, from] {
     if (driver_.replica().master_peer() == from) listener_.on_exit_required(/*reason=*/{});

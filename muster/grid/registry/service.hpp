@@ -122,6 +122,8 @@ class service {
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
+  /// A replica of another database has answered at the address of this known replica.
+  void forget_replica(replication::replica_info replica);
   /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);

@@ -17,7 +17,10 @@ void follower::set_phase(phase next) {
   if (!is_still_refused) shared_.phase = copy_from_.empty() ? next : phase::copying;
 }
 
-void follower::start(instant now) { search(now); }
+void follower::start(instant now) {
+  if (copy_from_.empty()) startup_deadline_ = now + shared_.options.startup_search_timeout;
+  search(now);
+}
 
 void follower::stop() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
@@ -46,6 +49,9 @@ void follower::handle_description(peer_id from, const description& received, ins
   const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
   if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
     discovery_.end_by(now + shared_.options.discovery_grace);
+    if (!std::exchange(has_found_master_, true) && is_catching_up_after_start()) {
+      startup_deadline_ = now + shared_.options.startup_catch_up_timeout;
+    }
   }
 }
 
@@ -63,6 +69,7 @@ void follower::finish_search(instant now) {
   if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
     open_session(*found, now);
   } else if (!copy_outcome_) {
+    startup_deadline_ = instant_never;
     back_off(now);
   }
 }
@@ -318,6 +325,7 @@ void follower::handle_tail_saved(const result<std::string>& outcome, instant now
 
 void follower::become_refused(event_kind kind, const std::string& replica, const std::string& text, instant now) {
   shared_.phase = phase::refused;
+  startup_deadline_ = instant_never;
   shared_.trouble = text;
   if (std::exchange(last_failure_, text) != text) shared_.report(kind, replica, text);
 }

@@ -61,6 +61,8 @@ class follower {
   [[nodiscard]] std::optional<peer_id> master_peer() const {
     return session_ && copy_from_.empty() ? std::optional{session_->peer} : std::nullopt;
   }
+  /// See `options::startup_catch_up_timeout`. Once false, it stays false.
+  [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
   /// The last master that this process followed; empty if there was none.
   [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
   /// With `copy_from`: the outcome of the copy, once it has ended.
@@ -131,6 +133,7 @@ class follower {
   void end_session(std::optional<refusal> reason, const std::string& text);
   void lose_master(const std::string& text, instant now);
   [[nodiscard]] duration silence_timeout() const;
+  [[nodiscard]] instant stage_deadline() const;
 
   shared_state& shared_;
   std::string copy_from_;  // the name of the replica to copy; empty for a slave that follows a master
@@ -139,6 +142,8 @@ class follower {
 
   stage stage_{stage::stopped};
   instant due_{};
+  instant startup_deadline_{instant_never};
+  bool has_found_master_{false};
   unsigned failures_{0};
   std::string last_master_;
   discovery discovery_;

@@ -98,6 +98,7 @@ void follower::update_from_master(const append& received, instant now) {
   }
   if (received.active && shared_.phase != phase::active) {
     shared_.phase = phase::active;
+    startup_deadline_ = instant_never;
     reset_failures();
     shared_.report(event_kind::slave_caught_up, session_->master.name,
                    fmt::format("'{}' has caught up with master '{}' at change {}", shared_.options.name,
@@ -319,6 +320,7 @@ void follower::handle_peer_gone(peer_id peer, instant now) {
 }
 
 void follower::handle_tick(instant now) {
+  if (now >= startup_deadline_) startup_deadline_ = instant_never;
   switch (stage_) {
     case stage::stopped: return;
     case stage::backing_off:
@@ -357,7 +359,9 @@ duration follower::silence_timeout() const {
   return stage_ == stage::receiving ? shared_.options.catch_up_timeout : shared_.options.master_silence_timeout;
 }
 
-instant follower::next_deadline() const {
+instant follower::next_deadline() const { return std::min(stage_deadline(), startup_deadline_); }
+
+instant follower::stage_deadline() const {
   switch (stage_) {
     case stage::backing_off:
     case stage::opening: return due_;

@@ -37,6 +37,10 @@ void journal::remember_replica(const replica_info& replica, instant now) {
   mark_dirty(now);
 }
 
+void journal::forget_replica(const replica_info& replica, instant now) {
+  if (std::erase(meta_.known_replicas, replica) != 0) mark_dirty(now);
+}
+
 void journal::mark_term_followed(instant now) {
   // A master that restarts as a slave uses `previous_terms` to remove an unused term from its history. A slave now
   // depends on the term, so the term must stay.

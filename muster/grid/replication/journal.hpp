@@ -44,6 +44,7 @@ class journal {
   /// Appends `replica` to the known replicas if it is new or has new endpoints. The list is then stored immediately,
   /// because the replica needs it after a restart and it rarely changes.
   void remember_replica(const replica_info& replica, instant now);
+  void forget_replica(const replica_info& replica, instant now);
   /// Records that a slave follows this master in its present term. A master that restarts as a slave removes its
   /// term from its history if the term had no change and no slave (see `durable_meta::previous_terms`). After this
   /// call, the term stays.

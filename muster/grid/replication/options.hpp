@@ -42,6 +42,10 @@ struct options {
   duration discovery_timeout{std::chrono::seconds{2}};
   /// After a suitable master has answered, how long the slave waits for one with a higher term.
   duration discovery_grace{std::chrono::milliseconds{200}};
+  /// A starting slave serves only when it has caught up, so that it denies nothing that its master has acknowledged.
+  /// But it waits at most this long for a master to answer, and then at most this long to catch up.
+  duration startup_search_timeout{std::chrono::seconds{1}};
+  duration startup_catch_up_timeout{std::chrono::seconds{10}};
   /// How long a slave waits for the answer to `open`, its request for a session with the master.
   duration open_timeout{std::chrono::seconds{2}};
   /// The master answers the caller of a change when every active slave has acknowledged the change. It drops a slave

@@ -136,6 +136,8 @@ class replica::state {
     tick(now);
   }
 
+  void forget_replica(const replica_info& known, instant now) { shared_.journal.forget_replica(known, now); }
+
   void handle_endpoints(bytes new_endpoints, instant now) {
     if (shared_.options.endpoints == new_endpoints) return;
     shared_.options.endpoints = std::move(new_endpoints);
@@ -193,6 +195,10 @@ class replica::state {
 
   [[nodiscard]] std::optional<peer_id> master_peer() const {
     return follower_ ? follower_->master_peer() : std::nullopt;
+  }
+
+  [[nodiscard]] bool is_catching_up_after_start() const noexcept {
+    return follower_ && follower_->is_catching_up_after_start();
   }
 
   [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
@@ -429,6 +435,7 @@ void replica::handle_tail_saved(const result<std::string>& outcome, instant now)
 void replica::handle_discovery_complete(std::uint64_t round, instant now) {
   state_->handle_discovery_complete(round, now);
 }
+void replica::forget_replica(const replica_info& known, instant now) { state_->forget_replica(known, now); }
 void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
 void replica::handle_tick(instant now) { state_->tick(now); }
 void replica::handle_stop(instant now) { state_->stop(now); }
@@ -444,6 +451,7 @@ role replica::own_role() const noexcept { return state_->shared().options.role; 
 phase replica::current_phase() const noexcept { return state_->shared().phase; }
 const history& replica::history() const noexcept { return state_->shared().history(); }
 bool replica::has_database() const noexcept { return history().has_database(); }
+bool replica::is_catching_up_after_start() const noexcept { return state_->is_catching_up_after_start(); }
 bool replica::accepts_changes() const noexcept { return current_phase() == phase::serving; }
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }

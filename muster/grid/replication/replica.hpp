@@ -78,6 +78,8 @@ class replica {
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
+  /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
+  void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
   void handle_endpoints(bytes endpoints, instant now);
   void handle_tick(instant now);
@@ -96,6 +98,8 @@ class replica {
   [[nodiscard]] const replication::history& history() const noexcept;
   /// This replica has data to serve. A slave opens its client endpoints only then. A serving master always has data.
   [[nodiscard]] bool has_database() const noexcept;
+  /// This slave should not serve yet; see `options::startup_catch_up_timeout`.
+  [[nodiscard]] bool is_catching_up_after_start() const noexcept;
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool accepts_changes() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.

@@ -53,6 +53,7 @@ instant starter::next_deadline() const noexcept {
 
 void starter::decide_start_as_master() {
   const auto others = discovery_.descriptions();
+  new_meta_ = shared_.journal.meta();  // The search may have removed known replicas.
   std::vector<std::string> silent_names;
   // Report the known replicas that have not answered. A restarting master skips the entry with its own name. A newly
   // promoted slave does not: it may have taken the old master's name, and then the entry stands for the old master.

@@ -159,15 +159,14 @@ void allocation_table::update_owner(const std::string& server) {
 
 // --- Releases ---
 
-result<bool> allocation_table::handle_release(session_id holder, const Ice::Identity& id) {
+result<void> allocation_table::handle_release(session_id holder, const Ice::Identity& id) {
   const auto object = objects_.find(id);
   if (object == objects_.end()) return fail(unknown_target_error(id));
   if (!objects_of(holder).contains(id)) return fail(errc::conflict, "can't release object which is not allocated");
   pending_queues pending;
   release(holder, object->second, pending);
-  const bool frees_server = object->second.server->holders.empty();
   serve(std::move(pending));
-  return frees_server;
+  return {};
 }
 
 void allocation_table::handle_ended(session_id session) {

@@ -73,9 +73,8 @@ class allocation_table {
   /// If the request is not granted, it fails in the first `poll_effects` at or after `deadline`.
   [[nodiscard]] allocation_ticket handle_request(session_id requester, const allocation_target& target,
                                                  instant deadline);
-  /// Releases an object. Returns true if this leaves its server without holders (before waiting requests are
-  /// granted). Fails with `not_found` for an unknown object, and with `conflict` if `holder` does not hold the object.
-  [[nodiscard]] result<bool> handle_release(session_id holder, const Ice::Identity& id);
+  /// Fails with `not_found` for an unknown object, and with `conflict` if `holder` does not hold the object.
+  [[nodiscard]] result<void> handle_release(session_id holder, const Ice::Identity& id);
   void handle_ended(session_id session);
   void fail_all_requests(const error& cause);
 

@@ -52,7 +52,7 @@ TEST_F(allocating, reports_a_new_owner_even_if_the_same_session_gets_the_server_
   EXPECT_EQ(allocate(2, Ice::Identity{"stool", ""}), "stool");
   EXPECT_EQ(allocate(1, "::Seat"), "seat");
   EXPECT_EQ(allocate(1, "::Seat"), "waits");
-  EXPECT_TRUE(table_.handle_release(session_id{1}, seat_).value());
+  EXPECT_TRUE(table_.handle_release(session_id{1}, seat_).has_value());
   const auto effects = table_.poll_effects({});
   ASSERT_EQ(effects.owner_changes.size(), 2U);
   EXPECT_FALSE(effects.owner_changes[0].owner);

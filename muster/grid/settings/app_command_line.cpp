@@ -79,7 +79,9 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
     parser.add_flag("--dry-run", line.is_dry_run, "Check and show the change, but do not make it.");
   }
   if (is_update || row.verb == app_verb::diff) {
-    parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
+    auto* refusal = parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
+    parser.add_flag("--restart", line.restarts, "Also restart a server that was started with other properties.")
+        ->excludes(refusal);
   }
   parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }

@@ -24,6 +24,7 @@ struct app_command_line {
   bool writes_json{};
   bool is_dry_run{};        ///< also set for `diff`
   bool refuses_restarts{};  ///< --no-restart
+  bool restarts{};          ///< --restart
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };

@@ -71,9 +71,9 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "A session ends when its client is silent for 1.5 times this value. With 0 or less, a session ends only when its "
      "connection closes.",
      ""},
-    {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 1, seconds_per_day, supported,
+    {"IceGrid.Registry.ReplicaSessionTimeout", seconds, "30", 0, seconds_per_day, supported,
      "A slave searches for another master when its master is silent for this time, or for "
-     "Muster.Registry.MasterSilenceTimeout if that is shorter. A master drops a silent slave sooner: see "
+     "Muster.Registry.MasterSilenceTimeout if that is shorter or this is 0. A master drops a silent slave sooner: see "
      "Muster.Registry.ReplicationTimeout.",
      ""},
     {"IceGrid.Registry.NodeSessionTimeout", seconds, "30", 0, seconds_per_day, supported,
@@ -335,8 +335,10 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
     {"ACM.Close", integer, "", 0, 4, passed_to_ice, "Selects when an idle connection is closed; see Ice's manual.", ""},
     {"ThreadPool.Size", integer, "", 0, 10'000, passed_to_ice,
      "Number of threads that dispatch requests. Default: 1 for each adapter.", ""},
-    {"ThreadPool.SizeMax", integer, "", 0, 10'000, passed_to_ice,
-     "Maximum number of threads. No request blocks a thread in Muster, so a few are enough.", ""},
+    {"ThreadPool.SizeMax", integer, "", -1, 10'000, passed_to_ice,
+     "Maximum number of threads; -1 means one for each processor. No request blocks a thread in Muster, so a few are "
+     "enough.",
+     ""},
     {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_to_ice, "Warn at this number of busy threads.", ""},
     {"ThreadPool.StackSize", integer, "", 0, int_max, passed_to_ice, "Bytes of stack for each thread.", ""},
     {"ThreadPool.Serialize", boolean, "", 0, int_max, passed_to_ice,
@@ -345,6 +347,23 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
     {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_to_ice, "Seconds after which an idle thread ends.",
      ""},
     {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "Priority of the threads.", ""},
+    {"PublishedHost", text, "", 0, 0, ignored, "Host in the proxies of this adapter (Ice 3.8).",
+     "Set PublishedEndpoints."},
+    {"MaxConnections", text, "", 0, 0, ignored, "Largest number of connections (Ice 3.8).",
+     "Ice 3.7 has no such limit."},
+    {"AllowedOrigins", text, "", 0, 0, ignored, "Web pages that may open a WebSocket connection (Ice 3.8).",
+     "Ice 3.7 accepts every origin."},
+    {"Connection.CloseTimeout", text, "", 0, 0, ignored, "Time for closing a connection (Ice 3.8).",
+     "Set the endpoint's option -t."},
+    {"Connection.ConnectTimeout", text, "", 0, 0, ignored, "Time for opening a connection (Ice 3.8).",
+     "Set the endpoint's option -t."},
+    {"Connection.EnableIdleCheck", text, "", 0, 0, ignored, "Close a silent connection (Ice 3.8).", "Set ACM.Close."},
+    {"Connection.IdleTimeout", text, "", 0, 0, ignored, "Time after which a connection is silent (Ice 3.8).",
+     "Set ACM.Timeout."},
+    {"Connection.InactivityTimeout", text, "", 0, 0, ignored,
+     "Time after which an unused connection is closed (Ice 3.8).", "Set ACM.Timeout and ACM.Close."},
+    {"Connection.MaxDispatches", text, "", 0, 0, ignored,
+     "Largest number of concurrent requests of a connection (Ice 3.8).", "Ice 3.7 has no such limit."},
 });
 
 // Suffixes that may follow the name of a property that holds a proxy.

@@ -36,24 +36,21 @@ const property_spec* find_in(std::span<const property_spec> specs, std::string_v
   return found == specs.end() ? nullptr : &*found;
 }
 
+/// The suffixes `Locator` and `Router` hold a proxy, so the suffixes of a proxy may follow them, as in
+/// `<adapter>.Locator.PreferSecure`.
+const property_spec* find_suffix(std::span<const property_spec> specs, std::string_view suffix) {
+  while (const auto rest = suffix_after(suffix, suffix.starts_with("Router") ? "Router" : "Locator")) {
+    specs = proxy_suffixes();
+    suffix = *rest;
+  }
+  return find_in(specs, suffix);
+}
+
 /// If `name` is `<prefix>.<suffix>` for one of `prefixes`, looks up the suffix in `specs`.
 const property_spec* find_by_suffix(std::span<const std::string_view> prefixes, std::span<const property_spec> specs,
                                     std::string_view name) {
   for (const std::string_view prefix : prefixes) {
-    if (const auto suffix = suffix_after(name, prefix)) return find_in(specs, *suffix);
-  }
-  return nullptr;
-}
-
-/// Each adapter has two properties that hold a proxy, `Locator` and `Router`. Their names can be followed by the same
-/// suffixes as any proxy property, as in `<adapter>.Locator.PreferSecure`.
-const property_spec* find_adapter_proxy_suffix(std::span<const std::string_view> adapters, std::string_view name) {
-  for (const std::string_view adapter : adapters) {
-    const auto suffix = suffix_after(name, adapter);
-    if (!suffix) continue;
-    for (const std::string_view proxy_name : {std::string_view{"Locator"}, std::string_view{"Router"}}) {
-      if (const auto proxy_suffix = suffix_after(*suffix, proxy_name)) return find_in(proxy_suffixes(), *proxy_suffix);
-    }
+    if (const auto suffix = suffix_after(name, prefix)) return find_suffix(specs, *suffix);
   }
   return nullptr;
 }
@@ -156,7 +153,6 @@ const property_spec* find_property(std::string_view name) {
   const auto adapters = is_for_node ? std::span{&node_adapter, 1} : registry_adapters();
   if (const property_spec* spec = find_in(is_for_node ? node_properties() : registry_properties(), name)) return spec;
   if (const property_spec* spec = find_by_suffix(adapters, adapter_suffixes(), name)) return spec;
-  if (const property_spec* spec = find_adapter_proxy_suffix(adapters, name)) return spec;
   return find_by_suffix(is_for_node ? std::span{&node_proxy, 1} : registry_proxies(), proxy_suffixes(), name);
 }
 

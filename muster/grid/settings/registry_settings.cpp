@@ -88,12 +88,14 @@ trace_settings read_trace(value_reader& reader) {
 }
 
 replication_settings read_replication(value_reader& reader) {
+  std::chrono::milliseconds silence_timeout = reader.milliseconds("Muster.Registry.MasterSilenceTimeout");
+  if (const auto timeout = reader.seconds("IceGrid.Registry.ReplicaSessionTimeout"); timeout.count() > 0) {
+    silence_timeout = std::min<std::chrono::milliseconds>(silence_timeout, timeout);
+  }
   return {
       .acknowledge_timeout = reader.milliseconds("Muster.Registry.ReplicationTimeout"),
       .heartbeat_interval = reader.milliseconds("Muster.Registry.HeartbeatInterval"),
-      .master_silence_timeout =
-          std::min<std::chrono::milliseconds>({reader.milliseconds("Muster.Registry.MasterSilenceTimeout"),
-                                               reader.seconds("IceGrid.Registry.ReplicaSessionTimeout")}),
+      .master_silence_timeout = silence_timeout,
       .discovery_timeout = reader.milliseconds("Muster.Registry.DiscoveryTimeout"),
       .active_slaves_min = reader.number_as<std::size_t>("Muster.Registry.MinActiveSlaves"),
       .slaves_max = reader.number_as<std::size_t>("Muster.Registry.SlavesMax"),

@@ -225,7 +225,7 @@ TEST(registry_settings, treat_an_empty_value_as_unset) {
 
 TEST(registry_settings, refuse_a_bad_value_in_one_line_that_names_the_property_and_the_allowed_values) {
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.ReplicaSessionTimeout=soon")),
-            "IceGrid.Registry.ReplicaSessionTimeout=soon: expected a whole number of seconds from 1 to 86400");
+            "IceGrid.Registry.ReplicaSessionTimeout=soon: expected a whole number of seconds from 0 to 86400");
   EXPECT_EQ(refusal_of(master_with("IceGrid.Registry.DynamicRegistration=yes")),
             "IceGrid.Registry.DynamicRegistration=yes: expected 0 (off) or 1 (on)");
   EXPECT_EQ(refusal_of(master_with("Muster.Log.Level=loud")),

@@ -272,16 +272,17 @@ void warn_of_insecure_settings(const property_map& properties, const registry_se
     }
   }
   if (is_exposed_without_tls(internal)) {
-    warnings.push_back(fmt::format(
-        "IceGrid.Registry.Internal.Endpoints={}: any process that can reach these endpoints can read and replace all "
-        "registrations; use ssl, or -h with an address that only replicas can reach",
-        settings.endpoints.internal));
+    warnings.push_back(
+        fmt::format("IceGrid.Registry.Internal.Endpoints={}: any process that can reach these endpoints can run "
+                    "programs on every node and replace all "
+                    "registrations; use ssl, or -h with an address that only replicas and nodes can reach",
+                    settings.endpoints.internal));
   }
   if (is_exposed(internal) && !is_exposed_without_tls(internal) && value_of(properties, "IceSSL.VerifyPeer") == "0") {
-    warnings.push_back(
-        fmt::format("IceSSL.VerifyPeer=0: certificates are not checked, so any process that can reach "
-                    "IceGrid.Registry.Internal.Endpoints={} can read and replace all registrations",
-                    settings.endpoints.internal));
+    warnings.push_back(fmt::format(
+        "IceSSL.VerifyPeer=0: certificates are not checked, so any process that can reach "
+        "IceGrid.Registry.Internal.Endpoints={} can run programs on every node and replace all registrations",
+        settings.endpoints.internal));
   }
   if (settings.dynamic_registration && is_exposed_without_tls(server)) {
     warnings.push_back(fmt::format(

@@ -1,6 +1,7 @@
 #include "muster/grid/settings/stock_properties.hpp"
 
 #include <algorithm>
+#include <regex>
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/settings/common_settings.hpp"
@@ -8,6 +9,8 @@
 
 namespace muster::config {
 namespace {
+
+constexpr std::string_view plugin_prefix = "Ice.Plugin.";
 
 void remove_from_load_order(property_map& properties, std::string_view plugin) {
   const auto order = properties.find("Ice.PluginLoadOrder");
@@ -22,22 +25,35 @@ void remove_from_load_order(property_map& properties, std::string_view plugin) {
 
 /// Removes each Ice.Plugin.* property that loads Glacier2CryptPermissionsVerifier. Returns whether there was one.
 bool remove_crypt_plugin(property_map& properties) {
-  constexpr std::string_view prefix = "Ice.Plugin.";
   std::vector<std::string> plugin_properties;
   for (const auto& [name, value] : properties) {
-    if (name.starts_with(prefix) && value.find(":createCryptPermissionsVerifier") != std::string::npos) {
+    if (name.starts_with(plugin_prefix) && value.find(":createCryptPermissionsVerifier") != std::string::npos) {
       plugin_properties.push_back(name);
     }
   }
-  for (const std::string& name : plugin_properties) {
-    properties.erase(name);
-    const std::string plugin = name.substr(prefix.size());
-    remove_from_load_order(properties, plugin.substr(0, plugin.rfind(".cpp")));
-  }
+  for (const std::string& name : plugin_properties) remove_plugin(properties, name);
   return !plugin_properties.empty();
 }
 
 }  // namespace
+
+bool is_property_of_ice_38(std::string_view name) {
+  static const std::regex names{
+      R"(Ice\.(Trace\.Dispatch|Warn\.(Executor|SliceLoader)|SliceLoader\.NotFoundCacheSize|WS\.MaxBufferedAmount|)"
+      R"(UseOSLog|AcceptClassCycles|PreloadAssemblies|Package\..+)|IceLocatorDiscovery\.(RetryDelay|Trace\.Lookup)|)"
+      R"(IceSSL\.(RevocationCheck(CacheOnly)?|CertificateRevocationListFiles)|)"
+      R"(Ice\w*\.(Admin|Locator|Reply|Multicast|Server|Internal)\.(PublishedHost|MaxConnections|AllowedOrigins)|)"
+      R"(Ice\w*\.(Connection\.(Client|Server)|(Admin|Locator|Reply|Multicast|Server|Internal)\.Connection)\.)"
+      R"(((Close|Connect|Idle|Inactivity)Timeout|EnableIdleCheck|MaxDispatches))"};
+  constexpr std::size_t length_max = 200;  // std::regex recurses for each character
+  return name.size() <= length_max && std::regex_match(name.begin(), name.end(), names);
+}
+
+void remove_plugin(property_map& properties, const std::string& property) {
+  const std::string plugin = property.substr(plugin_prefix.size());
+  properties.erase(property);
+  remove_from_load_order(properties, plugin.substr(0, plugin.rfind(".cpp")));
+}
 
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings) {
   // `kind` is "" for client sessions and "Admin" for administrative sessions.

@@ -13,6 +13,12 @@ namespace muster::config {
 
 inline constexpr std::string_view default_instance_name = "IceGrid";
 
+/// For a name that Ice 3.7 does not know: whether it is a property of Ice 3.8.
+[[nodiscard]] bool is_property_of_ice_38(std::string_view name);
+
+/// Removes a property `Ice.Plugin.*`, and the plug-in from Ice.PluginLoadOrder.
+void remove_plugin(property_map& properties, const std::string& property);
+
 /// Removes the plug-in Glacier2CryptPermissionsVerifier from the properties. Moves the paths of its password files to
 /// IceGrid.Registry.CryptPasswords and AdminCryptPasswords, so that the registry checks the passwords itself.
 void replace_crypt_plugin(property_map& properties, std::vector<std::string>& warnings);

@@ -89,10 +89,8 @@ std::string explain_start_failure(const config::property_map& properties, const 
   }
   const auto mentioned = format_mentioned_properties(properties, text);
   if (!mentioned.empty() && text.find("unable to load entry point") != std::string::npos) {
-    return fmt::format(
-        "{}: the plug-in cannot be loaded ({}); remove the property, or install a build of the plug-in for the C++11 "
-        "mapping of Ice 3.7 (lib<name>++11.so)",
-        fmt::join(mentioned, ", "), text);
+    return fmt::format("{}: the plug-in cannot be loaded ({}); remove the property, or {}", fmt::join(mentioned, ", "),
+                       text, plugin_rebuild_advice);
   }
   if (const auto user = config::value_of(properties, "Ice.ChangeUser");
       !user.empty() && text.find(std::strerror(EPERM)) != std::string::npos) {

@@ -94,3 +94,21 @@ def application(name: str = "app", groups: Sequence[IceGrid.ReplicaGroupDescript
                 **servers_of_node: Sequence[IceGrid.ServerDescriptor]) -> IceGrid.ApplicationDescriptor:
     nodes = {node: IceGrid.NodeDescriptor(servers=list(servers)) for node, servers in servers_of_node.items()}
     return IceGrid.ApplicationDescriptor(name=name, replicaGroups=list(groups), nodes=nodes)
+
+
+# The ways in which people start a server from a shell script. "$0" is the server, and "$@" are its arguments.
+START_SCRIPTS = {
+    "exec": 'exec "$0" "$@"',
+    "foreground": '"$0" "$@"; exit $?',
+    "background": '"$0" "$@" &',
+    "background-wait": '"$0" "$@" & wait',
+    "new-session": 'setsid "$0" "$@" &',
+    "setsid-fork": 'exec setsid --fork "$0" "$@"',
+    "double-fork": '( nohup env -i "$0" "$@" </dev/null >/dev/null 2>&1 & ) &',
+    "pipe": '"$0" "$@" 2>&1 | cat >/dev/null',
+}
+
+
+def started_by(text: str) -> dict[str, Any]:
+    """The fields of a server that this shell script starts."""
+    return {"exe": "/bin/sh", "options": ["-c", text, f"{PROGRAMS}/test_server"]}

@@ -6,6 +6,7 @@
 
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/admin_servant.hpp"
+#include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/ice/base/reply_size.hpp"
 
 namespace muster::ice {
@@ -30,35 +31,42 @@ void answer_description(const session_host& host, const Description& description
   response(description);
 }
 
+registry::update_policy policy_of(const Ice::Current& current, registry::restarts restarts) {
+  const auto found = current.ctx.find(request_context::update);
+  if (found == current.ctx.end()) return {restarts};
+  const bool avoids = restarts == registry::restarts::allowed && found->second == request_context::live;
+  return {avoids ? registry::restarts::avoided : restarts, /*is_reviewed=*/true};
+}
+
 }  // namespace
 
 void admin_servant::addApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
-                                        exception_callback exception, const Ice::Current&) {
-  administration().add_application(session_, std::move(descriptor),
+                                        exception_callback exception, const Ice::Current& current) {
+  administration().add_application(session_, std::move(descriptor), policy_of(current, registry::restarts::allowed),
                                    reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::syncApplicationAsync(IceGrid::ApplicationDescriptor descriptor, done response,
-                                         exception_callback exception, const Ice::Current&) {
-  administration().sync_application(session_, std::move(descriptor), registry::restarts::allowed,
+                                         exception_callback exception, const Ice::Current& current) {
+  administration().sync_application(session_, std::move(descriptor), policy_of(current, registry::restarts::allowed),
                                     reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::updateApplicationAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
-                                           exception_callback exception, const Ice::Current&) {
-  administration().update_application(session_, std::move(descriptor), registry::restarts::allowed,
+                                           exception_callback exception, const Ice::Current& current) {
+  administration().update_application(session_, std::move(descriptor), policy_of(current, registry::restarts::allowed),
                                       reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::syncApplicationWithoutRestartAsync(IceGrid::ApplicationDescriptor descriptor, done response,
-                                                       exception_callback exception, const Ice::Current&) {
-  administration().sync_application(session_, std::move(descriptor), registry::restarts::refused,
+                                                       exception_callback exception, const Ice::Current& current) {
+  administration().sync_application(session_, std::move(descriptor), policy_of(current, registry::restarts::refused),
                                     reply_callback(std::move(response), std::move(exception)));
 }
 
 void admin_servant::updateApplicationWithoutRestartAsync(IceGrid::ApplicationUpdateDescriptor descriptor, done response,
-                                                         exception_callback exception, const Ice::Current&) {
-  administration().update_application(session_, std::move(descriptor), registry::restarts::refused,
+                                                         exception_callback exception, const Ice::Current& current) {
+  administration().update_application(session_, std::move(descriptor), policy_of(current, registry::restarts::refused),
                                       reply_callback(std::move(response), std::move(exception)));
 }
 

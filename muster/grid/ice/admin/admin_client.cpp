@@ -7,6 +7,7 @@
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {
@@ -178,14 +179,26 @@ result<IceGrid::ServerState> admin_client::server_state(const std::string& id) c
   return request_value([&] { return admin_->getServerState(id); });
 }
 
+result<int> admin_client::server_pid(const std::string& id) const {
+  return request_value([&] { return admin_->getServerPid(id); });
+}
+
+result<std::vector<std::string>> admin_client::seen_nodes() const {
+  return request_value([&] { return admin_->getAllNodeNames({{request_context::seen_nodes, "1"}}); });
+}
+
 result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor) const {
-  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.addApplication(descriptor); });
+  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
+    admin.addApplication(descriptor, {{request_context::update, request_context::live}});
+  });
 }
 
 result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const {
   return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
-    if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor);
-    admin.syncApplication(descriptor);
+    const Ice::Context context{
+        {request_context::update, policy == restarts::allowed ? request_context::restart : request_context::live}};
+    if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor, context);
+    admin.syncApplication(descriptor, context);
   });
 }
 

@@ -23,7 +23,13 @@ class admin_client {
     for_writing,  ///< needs the master
     for_reading,  ///< prefers the master, and otherwise uses the replica behind the default locator
   };
-  enum class restarts { allowed, refused };  ///< whether a change may restart servers
+  /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
+  /// the application's servers match the descriptor.
+  enum class restarts {
+    allowed,  ///< also a server that runs with other properties than it was started with
+    avoided,  ///< a server gets changed properties while it runs; IceGrid's registry restarts it
+    refused,
+  };
 
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
@@ -43,6 +49,10 @@ class admin_client {
   [[nodiscard]] result<std::vector<IceGrid::ApplicationInfo>> applications() const;
   [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const;
   [[nodiscard]] result<IceGrid::ServerState> server_state(const std::string& id) const;
+  /// 0 if the server has no process.
+  [[nodiscard]] result<int> server_pid(const std::string& id) const;
+  /// The nodes that have been connected. IceGrid's registry adds those that an application names.
+  [[nodiscard]] result<std::vector<std::string>> seen_nodes() const;
 
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor) const;
   /// Replaces the deployed application that has the same name as `descriptor`.

@@ -5,6 +5,7 @@
 #include "muster/grid/ice/admin/admin_router.hpp"
 #include "muster/grid/ice/admin/admin_servant.hpp"
 #include "muster/grid/ice/admin/node_info.hpp"
+#include "muster/grid/ice/admin/request_context.hpp"
 
 namespace muster::ice {
 namespace {
@@ -131,8 +132,10 @@ void admin_servant::getNodeHostnameAsync(std::string name, reply<std::string> re
 }
 
 void admin_servant::getAllNodeNamesAsync(reply<Ice::StringSeq> response, exception_callback,
-                                         const Ice::Current&) const {
-  answer_names(*host_, administration().node_names(), "getAllNodeNames", response);
+                                         const Ice::Current& current) const {
+  const bool wants_seen = current.ctx.contains(request_context::seen_nodes);
+  answer_names(*host_, wants_seen ? administration().seen_node_names() : administration().node_names(),
+               "getAllNodeNames", response);
 }
 
 }  // namespace muster::ice

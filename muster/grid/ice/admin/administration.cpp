@@ -52,7 +52,7 @@ void watch_shared_objects(const servant_context& adapters, const session_host& h
 }  // namespace
 
 result<void> add_administration(const servant_context& adapters, verifier_sources sources,
-                                registry::template_reader read_templates) {
+                                registry::template_reader read_templates, const host_handler& on_created) {
   sources.locator = adapters.locator;
   auto verifiers = make_verifiers(adapters.communicator, adapters.settings, sources);
   if (!verifiers) return fail(std::move(verifiers).error());
@@ -66,6 +66,7 @@ result<void> add_administration(const servant_context& adapters, verifier_source
   };
   const auto host =
       std::make_shared<session_host>(adapters, std::make_shared<registry::administration>(adapters.settings, ports));
+  if (on_created) on_created(host);
   const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
   // The names of a slave's objects end with the replica's name.

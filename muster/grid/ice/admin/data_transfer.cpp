@@ -119,6 +119,22 @@ result<transfer::registry_data> read_registry(const admin_client& client, const 
   }
 }
 
+result<disabled_servers> read_disabled_servers(const admin_client& client) {
+  try {
+    disabled_servers out;
+    for (std::string& id : client.proxy()->getAllServerIds()) {
+      try {
+        if (!client.proxy()->isServerEnabled(id)) out.disabled.push_back(std::move(id));
+      } catch (const Ice::UserException&) {
+        out.unknown.push_back(std::move(id));
+      }
+    }
+    return out;
+  } catch (const Ice::Exception&) {
+    return fail(to_error(std::current_exception()));
+  }
+}
+
 bool is_icegriddb_file(byte_view content) {
   return content.size() > icegriddb_magic.size() && content.front() == icegriddb_magic.size() &&
          std::ranges::equal(content.subspan(1, icegriddb_magic.size()), icegriddb_magic);
@@ -130,9 +146,9 @@ result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& 
     std::string magic;
     Ice::Int version = 0;
     in.readAll(magic, version);
-    if (version / 100 != 306 && version / 100 != 307) {
-      return fail(errc::incompatible, "icegriddb {}.{} wrote this file; only 3.6 and 3.7 are supported",
-                  version / 10000, version / 100 % 100);
+    if (version / 100 < 306 || version / 100 > 308) {
+      return fail(errc::incompatible, "icegriddb {}.{} wrote this file; only 3.6 to 3.8 are supported", version / 10000,
+                  version / 100 % 100);
     }
     transfer::registry_data out;
     IceGrid::AdapterInfoSeq adapters;

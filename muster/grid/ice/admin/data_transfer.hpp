@@ -16,6 +16,13 @@ namespace muster::ice {
 [[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
                                                             const transfer::proxy_text_codec& proxies);
 
+struct disabled_servers {
+  std::vector<std::string> disabled;
+  std::vector<std::string> unknown;  ///< their nodes do not answer
+};
+
+[[nodiscard]] result<disabled_servers> read_disabled_servers(const admin_client& client);
+
 /// These functions handle the files of `icegriddb --export` and `--import`.
 [[nodiscard]] bool is_icegriddb_file(byte_view content);
 [[nodiscard]] result<transfer::registry_data> read_icegriddb_file(const Ice::CommunicatorPtr& communicator,

@@ -148,12 +148,12 @@ void session_host::begin(session_state& state, const open_done& on_opened, const
   const bool is_client = request.kind == session::session_kind::client;
   trace("session_created", request.kind, request.user);
   auto& routed = state.objects.routed;
-  std::function<void()> on_allocations_changed;
+  registry::allocations::change_handler on_allocations_changed;
   if (request.router) {
     routed = std::make_shared<routed_session>(routed_session::ports{service_, log_, watch_}, state.id, request.user,
                                               *request.router);
     routed->record_request(request.router->connection);
-    on_allocations_changed = [routed] { routed->update_filters(/*done=*/{}); };
+    on_allocations_changed = [routed](const auto& effects) { routed->update_filters([effects](const auto&) {}); };
   }
   if (is_client) {
     service_.allocation_service().handle_created(state.id, request.user, std::move(on_allocations_changed));

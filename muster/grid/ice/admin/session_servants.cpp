@@ -4,6 +4,7 @@
 
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/observer_links.hpp"
+#include "muster/grid/registry/allocations.hpp"
 
 namespace muster::ice {
 namespace {
@@ -100,7 +101,14 @@ void admin_session_servant::getReplicaNameAsync(std::function<void(const std::st
 // --- Session ---
 
 void client_session_servant::destroyAsync(done response, exception_callback exception, const Ice::Current& current) {
-  host_->sessions().destroy(session_.id, session_reply_callback(std::move(response), std::move(exception), current));
+  auto reply = session_reply_callback(std::move(response), std::move(exception), current);
+  host_->sessions().destroy(session_.id, [self = shared_from_this(), reply](const result<void>& outcome) {
+    if (!outcome) return reply(outcome);
+    self->host_->service().allocation_service().await_end(self->session_.id, [self, reply] {
+      // A router that cannot be reached is usually ending its own session, so that is no failure.
+      self->routed_ ? self->routed_->update_filters([reply](const result<void>&) { reply({}); }) : reply({});
+    });
+  });
 }
 
 void client_session_servant::keepAliveAsync(done response, exception_callback exception, const Ice::Current& current) {

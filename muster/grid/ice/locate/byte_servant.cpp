@@ -58,6 +58,10 @@ void throw_no_such_operation(const Ice::Current& current) {
   throw Ice::OperationNotExistException{__FILE__, __LINE__, current.id, current.facet, current.operation};
 }
 
+void fail_dispatch(IceInternal::IncomingAsync& incoming, const error& cause) {
+  incoming.completed(std::make_exception_ptr(Ice::UnknownException{__FILE__, __LINE__, cause.message}));
+}
+
 void warn_if_large_reply(const bytes& reply, const Ice::Current& current) {
   if (is_large_reply(reply.size())) {
     log_if_large_reply(current.adapter->getCommunicator(), current.operation, reply.size());

@@ -31,6 +31,8 @@ class object_types {
 
 [[noreturn]] void throw_marshal_error(const error& failure);
 [[noreturn]] void throw_no_such_operation(const Ice::Current& current);
+/// Answers a request with an `UnknownException`.
+void fail_dispatch(IceInternal::IncomingAsync& incoming, const error& cause);
 /// Logs the size of a reply if it may exceed the default `Ice.MessageSizeMax` of clients.
 void warn_if_large_reply(const bytes& reply, const Ice::Current& current);
 

@@ -3,6 +3,8 @@
 #include <atomic>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 
@@ -32,11 +34,12 @@ locate_outcome outcome_of(locate_result::status_code status) noexcept {
 }  // namespace
 
 locator_servant::locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
-                                 locator_servant_options options)
+                                 registry_filters& filters, locator_servant_options options)
     : byte_servant{object_types{"::IceGrid::Locator", {"::Ice::Locator"}}},
       service_{service},
       metrics_{metrics},
       log_{log},
+      filters_{filters},
       options_{std::move(options)} {}
 
 locator_servant::scratch& locator_servant::scratch_of_this_thread() {
@@ -94,41 +97,73 @@ bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::C
   const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
 
   const auto state = service_.current();
+  if (!filters_.groups().is_empty() && filter_members(incoming, request, state->view, current)) return false;
   auto& buffers = scratch_of_this_thread();
   auto lookup =
       resolver_.find_adapter(state->view, request.params, request.version, buffers.random, buffers.group_proxy);
   if (lookup.should_wait()) {
-    answer_later(incoming, request, std::move(lookup.to_activate), current);
+    waiting_request waiting{std::string{request.params},
+                            request.version,
+                            current,
+                            IceInternal::IncomingAsync::create(incoming),
+                            {lookup.to_activate.chosen()}};
+    answer_after_activation(std::move(waiting), std::move(lookup.to_activate));
     return false;
   }
   write_answer(incoming, request, lookup, current);
-  if (!lookup.to_activate.adapters.empty()) service_.nodes().activate(std::move(lookup.to_activate.adapters));
   return true;
 }
 
-// `on_done` can safely use `this`: Ice keeps an object adapter and its servants until every request is answered.
-void locator_servant::answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
-                                   locator::activation_candidates candidates, const Ice::Current& current) {
-  std::string id{request.params};
-  auto on_done = [this, id, version = request.version, current,
-                  pending = IceInternal::IncomingAsync::create(incoming)](const deployment::request_outcome& outcome) {
-    try {
-      // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because
-      // Ice on the client retries after an exception, but not after a null proxy. A stopping replica has already closed
-      // its endpoints, so the retry goes to another replica.
-      if (!outcome) throw Ice::UnknownException{__FILE__, __LINE__, outcome.error().cause.message};
-      const auto state = service_.current();
-      auto& buffers = scratch_of_this_thread();
-      const auto lookup =
-          locator::resolver::find_adapter_after_waiting(state->view, id, version, buffers.random, buffers.group_proxy);
-      write_answer(*pending, {version, id}, lookup, current);
-    } catch (const Ice::Exception&) {
-      pending->completed(std::current_exception());
-      return;
-    }
-    pending->completed();
+bool locator_servant::filter_members(IceInternal::Incoming& incoming, const adapter_request& request,
+                                     const locator::view& view, const Ice::Current& current) {
+  const auto filter_id = locator::resolver::filter_of(view, request.params);
+  if (!filter_id || filters_.groups().find(*filter_id).empty()) return false;
+  auto members = resolver_.list_members(view, request.params, request.version, scratch_of_this_thread().random);
+  const std::string id{request.params};
+  auto on_filtered =
+      [this, unfiltered = waiting_request{id, request.version, current, IceInternal::IncomingAsync::create(incoming)}](
+          result<Ice::StringSeq> filtered) {
+        if (!filtered) return fail_dispatch(*unfiltered.incoming, filtered.error());
+        auto waiting = unfiltered;
+        waiting.preference = {*std::move(filtered), /*excludes_others=*/true};
+        const auto state = service_.current();
+        auto lookup = find_again(waiting, state->view);
+        if (!lookup.should_wait()) return answer_later(waiting, lookup);
+        answer_after_activation(std::move(waiting), std::move(lookup.to_activate));
+      };
+  filters_.filter_group(*filter_id, id, std::move(members), current, std::move(on_filtered));
+  return true;
+}
+
+locate_result locator_servant::find_again(const waiting_request& request, const locator::view& view) {
+  auto& buffers = scratch_of_this_thread();
+  return locator::resolver::find_adapter_again(view, request.id, request.version, buffers.random, buffers.group_proxy,
+                                               request.preference);
+}
+
+void locator_servant::answer_after_activation(waiting_request request, locator::activation_candidates candidates) {
+  // Requests with the same id may share a search. Those of a filter may share one only if they have the same members.
+  auto id = request.preference.excludes_others ? fmt::format("{}\n{}", request.id, fmt::join(candidates.adapters, "\n"))
+                                               : request.id;
+  auto on_done = [this, request = std::move(request)](const deployment::request_outcome& outcome) {
+    const auto state = service_.current();
+    const auto lookup = find_again(request, state->view);
+    // `await_active` fails if this replica is stopping or has too many requests. Answer with an exception, because Ice
+    // on the client retries after an exception, but not after a null proxy. A stopping replica has already closed its
+    // endpoints, so the retry goes to another replica.
+    outcome || lookup.is_found() ? answer_later(request, lookup)
+                                 : fail_dispatch(*request.incoming, outcome.error().cause);
   };
   service_.nodes().await_active(std::move(id), std::move(candidates), std::move(on_done));
+}
+
+void locator_servant::answer_later(const waiting_request& request, const locate_result& lookup) {
+  try {
+    write_answer(*request.incoming, {request.version, request.id}, lookup, request.current);
+  } catch (const Ice::Exception&) {
+    return request.incoming->completed(std::current_exception());
+  }
+  request.incoming->completed();
 }
 
 void locator_servant::write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,

@@ -7,6 +7,7 @@
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/locator/resolver.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
@@ -27,11 +28,11 @@ struct locator_servant_options {
 class locator_servant final : public byte_servant {
  public:
   locator_servant(registry::service& service, metrics::registry_metrics& metrics, event_log& log,
-                  locator_servant_options options);
+                  registry_filters& filters, locator_servant_options options);
 
   /// Dispatches `findAdapterById` through the Ice internals that generated skeletons use. If the request must wait for
-  /// a server to start, returns false and answers later. All other requests are answered synchronously, because Ice's
-  /// asynchronous base classes would cost every request several allocations.
+  /// a filter or for a server to start, returns false and answers later. All other requests are answered synchronously,
+  /// because Ice's asynchronous base classes would cost every request several allocations.
   bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:
@@ -45,11 +46,23 @@ class locator_servant final : public byte_servant {
     bytes reply;
   };
   using adapter_request = locator::request<std::string_view>;
+  /// Its callbacks can safely use `this`: Ice keeps an object adapter and its servants until every request is answered.
+  struct waiting_request {
+    std::string id;
+    locator::encoding version{};
+    Ice::Current current;
+    std::shared_ptr<IceInternal::IncomingAsync> incoming;
+    locator::member_preference preference{};
+  };
 
   [[nodiscard]] scratch& scratch_of_this_thread();
   [[nodiscard]] reply_kind find_object(byte_view params, bytes& reply);
-  void answer_later(IceInternal::Incoming& incoming, const adapter_request& request,
-                    locator::activation_candidates candidates, const Ice::Current& current);
+  /// Returns false if no filter applies to the request.
+  [[nodiscard]] bool filter_members(IceInternal::Incoming& incoming, const adapter_request& request,
+                                    const locator::view& view, const Ice::Current& current);
+  [[nodiscard]] locator::locate_result find_again(const waiting_request& request, const locator::view& view);
+  void answer_after_activation(waiting_request request, locator::activation_candidates candidates);
+  void answer_later(const waiting_request& request, const locator::locate_result& lookup);
   void write_answer(IceInternal::IncomingBase& incoming, const adapter_request& request,
                     const locator::locate_result& lookup, const Ice::Current& current);
   void log_unknown(std::string_view kind, const std::string& name);
@@ -57,6 +70,7 @@ class locator_servant final : public byte_servant {
   registry::service& service_;
   metrics::registry_metrics& metrics_;
   event_log& log_;
+  registry_filters& filters_;
   const locator_servant_options options_;
   locator::resolver resolver_;
 };

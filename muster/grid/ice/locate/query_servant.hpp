@@ -4,6 +4,7 @@
 #include <string>
 
 #include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
 
@@ -12,15 +13,29 @@ namespace muster::ice {
 /// Serves `<instance>/Query` (`IceGrid::Query`).
 class query_servant final : public byte_servant {
  public:
-  query_servant(registry::service& service, metrics::registry_metrics& metrics, std::uint64_t seed)
-      : byte_servant{object_types{"::IceGrid::Query"}}, service_{service}, metrics_{metrics}, seed_{seed} {}
+  query_servant(registry::service& service, metrics::registry_metrics& metrics, registry_filters& filters,
+                std::uint64_t seed)
+      : byte_servant{object_types{"::IceGrid::Query"}},
+        service_{service},
+        metrics_{metrics},
+        filters_{filters},
+        seed_{seed} {}
+
+  /// If a filter applies to the request, returns false and answers later.
+  bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override;
 
  protected:
   [[nodiscard]] reply_kind answer(const std::string& operation, byte_view params, bytes& reply) override;
 
  private:
+  /// These two return false if no filter applies.
+  [[nodiscard]] bool filter_objects(IceInternal::Incoming& incoming, byte_view params, metrics::query_kind kind,
+                                    const Ice::Current& current);
+  [[nodiscard]] bool filter_replicas(IceInternal::Incoming& incoming, byte_view params, const Ice::Current& current);
+
   registry::service& service_;
   metrics::registry_metrics& metrics_;
+  registry_filters& filters_;
   const std::uint64_t seed_;
 };
 

@@ -43,6 +43,7 @@ registry_host::registry_host(Ice::CommunicatorPtr communicator, registry_host_op
       background_{dependencies.background},
       log_{dependencies.log},
       metrics_{dependencies.metrics},
+      filters_{options_.filters ? options_.filters : std::make_shared<registry_filters>()},
       callbacks_{std::move(handlers)} {}
 
 registry_host::~registry_host() = default;
@@ -110,6 +111,7 @@ void registry_host::close() {
     adapters = {discovery_, client_, server_, session_manager_, admin_session_manager_};
   }
   for (const auto& adapter : adapters) deactivate(adapter);
+  filters_->close();
 }
 
 bool registry_host::is_closed() const {
@@ -174,7 +176,11 @@ void registry_host::activate_adapters() {
     exit_unless_closed();
     return;
   }
-  is_open_ = true;
+  {
+    const std::lock_guard lock{mutex_};
+    if (is_closed_) return;
+    is_open_ = true;
+  }
   open_discovery();
   if (callbacks_.on_ready) callbacks_.on_ready();
 }
@@ -209,11 +215,11 @@ void registry_host::add_own_servants() {
   // Other replicas and nodes look up this identity at the locator to learn this replica's internal endpoints.
   auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
   const auto locator = std::make_shared<locator_servant>(
-      *service_, metrics_, log_,
+      *service_, metrics_, log_, *filters_,
       locator_servant_options{std::move(replica), options_.seed, /*logs_unknown=*/settings.trace.locator > 0});
   client_->add(locator, {"Locator", instance});
   client_->add(locator, {"Locator-" + settings.replica_name, instance});
-  client_->add(std::make_shared<query_servant>(*service_, metrics_, options_.seed + 1), {"Query", instance});
+  client_->add(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1), {"Query", instance});
   client_->add(std::make_shared<finder_servant>(*service_), {"LocatorFinder", "Ice"});
   server_->add(std::make_shared<locator_registry_servant>(*service_, metrics_, log_,
                                                           settings.trace.locator > 1 || settings.trace.adapter > 0),

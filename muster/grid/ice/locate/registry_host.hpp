@@ -15,6 +15,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/settings/registry_settings.hpp"
@@ -27,6 +28,7 @@ struct registry_host_options {
   std::uint64_t seed{};   ///< for the random choices in load balancing and in queries
   /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
+  std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add any
 };
 
 /// The argument of the functions in `registry_host::callbacks::add_servants`. While they run, only the `internal`
@@ -126,6 +128,7 @@ class registry_host final : public registry::listener {
   executor& background_;
   event_log& log_;
   metrics::registry_metrics& metrics_;
+  const std::shared_ptr<registry_filters> filters_;
   const callbacks callbacks_;
   registry::service* service_{nullptr};
 

@@ -22,14 +22,15 @@ replica_search::replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, 
   const auto endpoints = locator->ice_getEndpoints();
   if (endpoints.empty()) {
     // The discovery plug-in's locator is an object in this process, and has no endpoints.
-    locators_.emplace("IceLocatorDiscovery", known_locator{locator->ice_invocationTimeout(search_timeout_ms)});
+    locators_.emplace("IceLocatorDiscovery",
+                      known_locator{locator->ice_invocationTimeout(search_timeout_ms), grid_node::found_by::discovery});
     return;
   }
   requires_tls_ = locator->ice_isSecure() || std::ranges::all_of(endpoints, is_secure);
-  add(locator);
+  add(locator, grid_node::found_by::configuration);
 }
 
-void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
+void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
   const auto with_timeouts = Ice::uncheckedCast<Ice::LocatorPrx>(locator)
                                  ->ice_connectionId("muster-search")
                                  ->ice_timeout(search_timeout_ms)
@@ -38,48 +39,72 @@ void replica_search::add(const std::shared_ptr<Ice::ObjectPrx>& locator) {
   for (const auto& endpoint : with_timeouts->ice_getEndpoints()) {
     if ((requires_tls_ && !is_secure(endpoint)) || endpoint->getInfo()->datagram()) continue;
     if (locators_.size() < locators_max) {
-      locators_.emplace(endpoint->toString(), known_locator{with_timeouts->ice_endpoints({endpoint})});
+      locators_.emplace(endpoint->toString(), known_locator{with_timeouts->ice_endpoints({endpoint}), origin});
     }
   }
 }
 
-void replica_search::ask() {
-  std::vector<std::pair<std::string, std::shared_ptr<Ice::LocatorPrx>>> idle;
+void replica_search::ask(const std::set<std::string>& connected_replicas) {
+  std::vector<std::pair<std::string, known_locator>> idle;
   {
     const std::lock_guard lock{mutex_};
     for (auto& [endpoint, entry] : locators_) {
-      if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry.locator);
+      if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry);
     }
   }
-  for (const auto& [endpoint, locator] : idle) ask(endpoint, locator);
+  for (const auto& [endpoint, entry] : idle) ask(endpoint, entry, connected_replicas);
 }
 
-void replica_search::ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator) {
-  const auto connection = locator->ice_getCachedConnection();
-  locator->findObjectByIdAsync(
+void replica_search::forget(const std::set<std::string>& strangers) {
+  const std::lock_guard lock{mutex_};
+  std::erase_if(locators_, [&](const auto& item) {
+    return item.second.origin == grid_node::found_by::hearsay && strangers.contains(item.second.replica);
+  });
+}
+
+void replica_search::ask(const std::string& endpoint, const known_locator& entry,
+                         const std::set<std::string>& connected_replicas) {
+  const auto connection = entry.locator->ice_getCachedConnection();
+  entry.locator->findObjectByIdAsync(
       {"MusterReplica", instance_name_},
-      [this, endpoint](const std::shared_ptr<Ice::ObjectPrx>& internal_proxy) {
-        finish_request(endpoint, {});
-        on_found_(to_encoded(internal_proxy));
+      [this, endpoint, entry, connected_replicas](const std::shared_ptr<Ice::ObjectPrx>& internal_proxy) {
+        auto encoded = to_encoded(internal_proxy);
+        const auto replica = catalog::endpoints_text(encoded.view());
+        finish_request(endpoint, replica, /*failure=*/{});
+        on_found_(std::move(encoded), entry.origin);
+        if (entry.origin == grid_node::found_by::configuration || connected_replicas.contains(replica)) {
+          ask_for_locators(*entry.locator);
+        }
       },
       [this, endpoint, connection](const std::exception_ptr& failure) {
         // The network may have silently dropped the connection. Close it, so that the next request opens a new one.
         if (connection) connection->close(Ice::ConnectionClose::Forcefully);
-        finish_request(endpoint, describe_failure(failure));
+        finish_request(endpoint, /*replica=*/{}, describe_failure(failure));
       });
-  locator->findObjectByIdAsync(
-      {"Locator", instance_name_},
-      [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
-        if (locator_of_all_replicas) add(locator_of_all_replicas);
-      },
-      [](const std::exception_ptr&) {});  // The request for `MusterReplica` above reports failures.
 }
 
-void replica_search::finish_request(const std::string& endpoint, const std::string& failure) {
+void replica_search::ask_for_locators(Ice::LocatorPrx& locator) {
+  try {
+    locator.findObjectByIdAsync(
+        {"Locator", instance_name_},
+        [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
+          if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::hearsay);
+        },
+        [](const std::exception_ptr&) {});  // The next request for `MusterReplica` reports failures.
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    // The node is ending.
+  }
+}
+
+void replica_search::finish_request(const std::string& endpoint, const std::string& replica,
+                                    const std::string& failure) {
   {
     const std::lock_guard lock{mutex_};
-    auto& entry = locators_.at(endpoint);
+    const auto found = locators_.find(endpoint);
+    if (found == locators_.end()) return;
+    auto& entry = found->second;
     entry.has_pending_request = false;
+    entry.replica = replica;
     if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));

@@ -4,12 +4,13 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <set>
 #include <string>
 
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/node/ready.hpp"
 
 namespace muster::ice {
 
@@ -19,25 +20,30 @@ namespace muster::ice {
 /// have gone down. Any thread may call this object. It must outlive the communicator.
 class replica_search {
  public:
-  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy)>;
+  using found_handler = std::function<void(catalog::encoded_proxy internal_proxy, grid_node::found_by origin)>;
 
   replica_search(const std::shared_ptr<Ice::LocatorPrx>& locator, std::string instance_name, event_log& log,
                  found_handler on_found);
 
   /// Adds the endpoints of `locator` to those that `ask` contacts.
-  void add(const std::shared_ptr<Ice::ObjectPrx>& locator);
-  /// Asks each locator for its replica's endpoints, unless that locator has a request pending. Does not wait.
-  void ask();
+  void add(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin);
+  /// Asks each locator for its replica's endpoints, unless that locator has a request pending. Does not wait. See
+  /// `grid_node::ready` for the arguments of this function and the next.
+  void ask(const std::set<std::string>& connected_replicas);
+  void forget(const std::set<std::string>& strangers);
 
  private:
   struct known_locator {
     std::shared_ptr<Ice::LocatorPrx> locator;
+    grid_node::found_by origin{};
+    std::string replica{};  ///< the internal endpoints that it has named last
     bool has_pending_request{false};
     std::string logged_failure{};
   };
 
-  void ask(const std::string& endpoint, const std::shared_ptr<Ice::LocatorPrx>& locator);
-  void finish_request(const std::string& endpoint, const std::string& failure);
+  void ask(const std::string& endpoint, const known_locator& entry, const std::set<std::string>& connected_replicas);
+  void ask_for_locators(Ice::LocatorPrx& locator);
+  void finish_request(const std::string& endpoint, const std::string& replica, const std::string& failure);
   [[nodiscard]] std::string describe_failure(const std::exception_ptr& failure) const;
 
   const std::string instance_name_;

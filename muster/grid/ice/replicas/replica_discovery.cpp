@@ -1,8 +1,10 @@
 // The part of `replica_transport` that finds the other replicas.
 #include <algorithm>
 #include <exception>
+#include <map>
 #include <set>
 #include <utility>
+#include <vector>
 
 #include <IceGrid/Registry.h>
 #include <fmt/format.h>
@@ -40,11 +42,17 @@ class replica_transport::discovery_round {
     reported,    ///< another locator named it
   };
 
+  /// How the search has come to an address.
+  struct trail {
+    bool is_configured{false};                          ///< it began at a configured locator
+    std::vector<replication::replica_info> recorded{};  ///< the known replicas that had this very address
+  };
+
   /// At each endpoint of `locator`, looks up the replica that runs there, and then asks that replica to describe
   /// itself. Unless `origin` is `reported`, also gets the other locators that `locator` knows, and asks them in the
   /// same way. So the search finds the master through any running replica, even through a slave.
   static void ask_locator(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& locator,
-                          source origin) {
+                          source origin, const trail& way) {
     const Ice::Identity locator_id{"Locator", self->transport_->options_.instance_name};
     for (const auto& endpoint : locator->ice_getEndpoints()) {
       // An endpoint may be asked twice: once as a configured one and once under another `origin`. Only the answer to
@@ -58,8 +66,8 @@ class replica_transport::discovery_round {
                                                                       ->ice_invocationTimeout(self->timeout_ms()));
       find_object(
           endpoint_locator, self->transport_->identity(),
-          [self, origin, is_trusted](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-            if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin));
+          [self, origin, is_trusted, way](const std::shared_ptr<Ice::ObjectPrx>& internal) {
+            if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin), way);
           },
           [self, endpoint, endpoint_locator](const std::exception_ptr& exception) {
             close_silent_connection(endpoint_locator, exception);
@@ -68,8 +76,8 @@ class replica_transport::discovery_round {
       if (origin == source::reported) continue;
       find_object(
           endpoint_locator, locator_id,
-          [self](const std::shared_ptr<Ice::ObjectPrx>& other_locators) {
-            if (other_locators) ask_locator(self, other_locators->ice_twoway(), source::reported);
+          [self, onward = trail{way.is_configured}](const std::shared_ptr<Ice::ObjectPrx>& other_locators) {
+            if (other_locators) ask_locator(self, other_locators->ice_twoway(), source::reported, onward);
           },
           [self](const std::exception_ptr&) {});
     }
@@ -77,14 +85,14 @@ class replica_transport::discovery_round {
 
   /// Asks a replica that this replica has met before. `internal` has its last known internal endpoints.
   static void ask_recorded_replica(const std::shared_ptr<discovery_round>& self,
-                                   const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    ask_replica(self, self->apply_tls_requirement(internal, source::recorded));
+                                   const std::shared_ptr<Ice::ObjectPrx>& internal, const trail& way) {
+    ask_replica(self, self->apply_tls_requirement(internal, source::recorded), way);
   }
 
   /// Asks the replica at the endpoints of `internal` to describe itself, at most once a round.
-  static void ask_replica(const std::shared_ptr<discovery_round>& self,
-                          const std::shared_ptr<Ice::ObjectPrx>& internal) {
-    if (!self->is_new_replica(internal)) return;
+  static void ask_replica(const std::shared_ptr<discovery_round>& self, const std::shared_ptr<Ice::ObjectPrx>& internal,
+                          const trail& way) {
+    if (!self->is_new_replica(internal, way)) return;
     // The connection id keeps Ice from sharing the connection with unrelated proxies to the same endpoints.
     connect_and_ask(self, internal->ice_identity(self->transport_->identity())
                               ->ice_locator(nullptr)
@@ -102,7 +110,7 @@ class replica_transport::discovery_round {
             const auto link = connection ? self->transport_->link_of(connection) : nullptr;
             if (!link) return;
             if (link->try_begin_question()) {
-              send_question({self, is_retry ? nullptr : replica}, link);
+              send_question({self, is_retry ? nullptr : replica, key_of(*replica)}, link);
             } else {
               link->close();  // Earlier questions on this connection got no answer, so open a new one.
               connect_and_ask(self, replica, is_retry);
@@ -114,7 +122,32 @@ class replica_transport::discovery_round {
     });
   }
 
+  bool dismiss_if_stranger(const std::string& key, const replication::self_description& sender) {
+    const auto& own_history = question_.from.history;
+    const bool is_other_grid = sender.history.has_database() ? sender.history.database != own_history.database
+                                                             : sender.role == replication::role::master;
+    if (!own_history.has_database() || !is_other_grid) return false;
+    std::unique_lock lock{mutex_};
+    const trail way = trails_[key];
+    lock.unlock();
+    if (way.is_configured && way.recorded.empty()) return false;
+    if (!sender.history.has_database()) return true;  // It has only just started.
+    for (const auto& replica : way.recorded) {
+      transport_->service_->forget_replica(replica);
+      log_once(fmt::format("replica '{}'", replica.name),
+               fmt::format("database {} answers at its address, which is forgotten", sender.history.database));
+    }
+    return true;
+  }
+
  private:
+  /// The endpoints without their timeouts, which differ between the proxies for one replica.
+  static std::string key_of(const Ice::ObjectPrx& internal) {
+    std::string key;
+    for (const auto& endpoint : internal.ice_timeout(-1)->ice_getEndpoints()) key += endpoint->toString() + ':';
+    return key;
+  }
+
   template <typename Start>
   static void try_send(Start&& start) {
     try {
@@ -230,8 +263,9 @@ class replica_transport::discovery_round {
   }
 
   /// Logs a failure unless this round or the previous one already had it. Rounds repeat until the search succeeds.
-  void log_once(const Ice::EndpointPtr& endpoint, const std::string& reason) {
-    auto text = fmt::format("{}: {}", endpoint->toString(), reason);
+  void log_once(const Ice::EndpointPtr& endpoint, const std::string& reason) { log_once(endpoint->toString(), reason); }
+  void log_once(const std::string& subject, const std::string& reason) {
+    auto text = fmt::format("{}: {}", subject, reason);
     {
       const std::lock_guard lock{mutex_};
       if (!failures_.insert(text).second) return;
@@ -244,15 +278,19 @@ class replica_transport::discovery_round {
   }
 
   /// False for this replica itself, and for one that this round has already asked.
-  bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal) {
+  bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal, const trail& way) {
     const auto endpoints = internal->ice_getEndpoints();
     if (endpoints.empty()) return false;
     const auto own = own_proxy();
     const auto same = [](const Ice::EndpointPtr& left, const Ice::EndpointPtr& right) { return *left == *right; };
     if (own && std::ranges::equal(own->ice_getEndpoints(), endpoints, same)) return false;
-    std::string key;
-    for (const auto& endpoint : endpoints) key += endpoint->toString() + ':';
-    return mark_as_asked(std::move(key));
+    const auto key = key_of(*internal);
+    const std::lock_guard lock{mutex_};
+    if (trails_.size() >= asked_max) return false;
+    const auto [known, is_new] = trails_.try_emplace(key);
+    known->second.is_configured |= way.is_configured;
+    known->second.recorded.insert(known->second.recorded.end(), way.recorded.begin(), way.recorded.end());
+    return is_new;
   }
 
   /// Adds `key` to `asked_`. Returns false if it is there already, or if `asked_` is full.
@@ -269,8 +307,9 @@ class replica_transport::discovery_round {
   const std::shared_ptr<replica_transport> transport_;
   const replication::describe question_;
   std::mutex mutex_;
-  std::set<std::string> asked_;     ///< one key for each locator endpoint and each replica that this round asked
-  std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
+  std::set<std::string> asked_;          ///< one key for each locator endpoint that this round asked
+  std::map<std::string, trail> trails_;  ///< for each replica that it asked
+  std::set<std::string> failures_;       ///< all failures of this round, including those that were not logged again
 };
 
 void replica_transport::discover(replication::discover request) {
@@ -287,21 +326,22 @@ void replica_transport::discover(replication::discover request) {
       if (encoded.is_null()) return nullptr;
       return to_proxy(communicator_, encoded.content()).value_or(nullptr);
     };
+    const discovery_round::trail way{.recorded = {replica}};
     if (const auto internal = decode_proxy(endpoints->published.internal)) {
-      discovery_round::ask_recorded_replica(round, internal);
+      discovery_round::ask_recorded_replica(round, internal, way);
     }
     // The internal endpoints may have a different port after a restart of that replica. So also ask the locator at its
     // client endpoints, which have a fixed port.
     if (const auto client = decode_proxy(endpoints->published.client)) {
       discovery_round::ask_locator(round, client->ice_identity({"Locator", options_.instance_name}),
-                                   discovery_round::source::recorded);
+                                   discovery_round::source::recorded, way);
     }
   }
   try {
     const auto locator = communicator_->getDefaultLocator();
     if (!locator) return;
     if (!options_.locator_is_discovered) {
-      discovery_round::ask_locator(round, locator, discovery_round::source::configured);
+      discovery_round::ask_locator(round, locator, discovery_round::source::configured, {.is_configured = true});
       return;
     }
     // The discovery plug-in's locator is an object in this process and has no endpoints. So the registry's Query
@@ -314,12 +354,20 @@ void replica_transport::discover(replication::discover request) {
     query->findObjectByIdAsync(
         {"Locator", options_.instance_name},
         [round](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
-          if (all_locators) discovery_round::ask_locator(round, all_locators, discovery_round::source::configured);
+          if (all_locators) {
+            discovery_round::ask_locator(round, all_locators, discovery_round::source::configured,
+                                         {.is_configured = true});
+          }
         },
         [round](const std::exception_ptr&) {});
   } catch (const Ice::LocalException& exception) {
     log_.write(event{severity::warning, "replica_search_failed"}.with("message", exception.what()));
   }
+}
+
+bool replica_transport::dismiss_if_stranger(const pending_question& answered,
+                                            const replication::self_description& sender) {
+  return answered.round->dismiss_if_stranger(answered.replica, sender);
 }
 
 void replica_transport::repeat_question(const pending_question& unanswered) {

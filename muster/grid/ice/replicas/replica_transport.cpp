@@ -274,14 +274,14 @@ void replica_transport::handle_frame(const Ice::ConnectionPtr& connection, byte_
   }
   if (const auto* refusal = std::get_if<replication::refused>(&**message)) log_refused_question(*link, *refusal);
   pending_question answered;  // outlives the lock, because `~discovery_round` takes the same mutex
-  const bool is_answer = std::holds_alternative<replication::description>(**message);
-  service_->handle_message(link->id(), std::move(**message));
-  if (!is_answer) return;
-  const std::lock_guard lock{mutex_};
-  if (const auto pending = pending_questions_.find(link->id().value()); pending != pending_questions_.end()) {
-    answered = std::move(pending->second);
-    pending_questions_.erase(pending);
+  if (const auto* answer = std::get_if<replication::description>(&**message)) {
+    {
+      const std::lock_guard lock{mutex_};
+      if (auto pending = pending_questions_.extract(link->id().value())) answered = std::move(pending.mapped());
+    }
+    if (answered.round && dismiss_if_stranger(answered, answer->from)) return;
   }
+  service_->handle_message(link->id(), std::move(**message));
 }
 
 }  // namespace muster::ice

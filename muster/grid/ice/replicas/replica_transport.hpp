@@ -88,6 +88,10 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// Sends `describe` once more, because its connection ended before the answer came. For example, the connection may
   /// have ended unnoticed while this process was suspended, so that the first `describe` never arrived.
   static void repeat_question(const pending_question& unanswered);
+  /// Whether the replication core should not see this answer, because it comes from another grid that the operator has
+  /// not pointed this replica at. If so, the addresses that led there are forgotten.
+  [[nodiscard]] static bool dismiss_if_stranger(const pending_question& answered,
+                                                const replication::self_description& sender);
   [[nodiscard]] bool accepts_sender(replica_link& link, const replication::message& message);
   /// Checks the peer's certificate against `sender`, which the peer claims to be. Returns the problem, if there is one.
   [[nodiscard]] std::optional<std::string> certificate_problem(const Ice::ConnectionPtr& connection,
@@ -114,6 +118,7 @@ class replica_transport final : public registry::transport, public std::enable_s
     std::shared_ptr<discovery_round> round;
     /// The replica to ask again if the connection ends; null if this is already the second try.
     std::shared_ptr<Ice::ObjectPrx> retry_target;
+    std::string replica;  ///< the key under which the round knows the replica
   };
   std::unordered_map<std::uint64_t, pending_question> pending_questions_;  ///< by peer
   std::set<std::string> logged_failures_;                                  ///< the last discovery round's failures

@@ -1,0 +1,15 @@
+#pragma once
+
+#include <string>
+
+namespace muster::deployment {
+
+/// How the nodes carry out a change of one application.
+struct update_style {
+  std::string application{};
+  bool is_live{false};  ///< a server keeps running if only its properties change, and gets the new values
+  /// The nodes also check the application's unchanged servers; see `node_protocol::update_notice`.
+  bool is_reviewed{false};
+};
+
+}  // namespace muster::deployment

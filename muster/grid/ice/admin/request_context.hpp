@@ -1,0 +1,16 @@
+#pragma once
+
+/// Entries of the Ice context with which `muster app` asks more of `IceGrid::Admin` than its operations can say.
+/// IceGrid and release 0.1.0 ignore them.
+namespace muster::ice::request_context {
+
+/// For adding or syncing an application: the change is reviewed (`registry::update_policy`). The value says what
+/// happens to a server whose properties change.
+inline constexpr const char* update = "Muster.Update";
+inline constexpr const char* live = "live";
+inline constexpr const char* restart = "restart";
+
+/// For `getAllNodeNames`: only the nodes that the replica has seen.
+inline constexpr const char* seen_nodes = "Muster.SeenNodes";
+
+}  // namespace muster::ice::request_context

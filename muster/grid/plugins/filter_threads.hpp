@@ -1,0 +1,38 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <memory>
+#include <string>
+
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/grid/ice/locate/registry_filters.hpp"
+
+namespace muster::ice {
+
+/// Gives each lane its own queue and threads. Threads start on demand, and nothing ever waits for one to end.
+class filter_threads final : public filter_executor {
+ public:
+  struct limits {
+    std::size_t threads_per_lane{32};
+    std::size_t waiting_per_lane{10'000};
+    duration timeout{std::chrono::seconds{10}};  ///< from `run` until `call` has returned
+  };
+
+  /// The log gets each lane's failures, at most one in ten seconds. It is not used after `close`.
+  filter_threads(limits bounds, event_log& log);
+  filter_threads(const filter_threads&) = delete;
+  filter_threads& operator=(const filter_threads&) = delete;
+  ~filter_threads() override { close(); }
+
+  void run(const std::string& lane, job work) override;
+  void close() override;
+
+ private:
+  class state;
+
+  const std::shared_ptr<state> state_;  ///< shared with the lanes' threads
+};
+
+}  // namespace muster::ice

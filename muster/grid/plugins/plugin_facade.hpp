@@ -1,0 +1,60 @@
+#pragma once
+
+#include <memory>
+#include <shared_mutex>
+#include <string>
+
+#include <IceGrid/PluginFacade.h>
+
+#include "muster/grid/ice/locate/registry_filters.hpp"
+
+namespace muster::ice {
+
+class session_host;
+
+/// What `IceGrid::getRegistryPluginFacade()` returns to a plug-in. Any thread may call it. Filters can be added and
+/// removed at any time. The other functions throw `RegistryUnreachableException` unless the replica serves.
+class plugin_facade final : public IceGrid::RegistryPluginFacade {
+ public:
+  explicit plugin_facade(std::shared_ptr<registry_filters> filters) : filters_{std::move(filters)} {}
+
+  /// Null ends the access to the replica, and waits for the calls in progress.
+  void attach(std::shared_ptr<session_host> host);
+
+  IceGrid::ApplicationInfo getApplicationInfo(const std::string& name) const override;
+  IceGrid::ServerInfo getServerInfo(const std::string& id) const override;
+  std::string getAdapterServer(const std::string& adapter) const override;
+  std::string getAdapterApplication(const std::string& adapter) const override;
+  std::string getAdapterNode(const std::string& adapter) const override;
+  IceGrid::AdapterInfoSeq getAdapterInfo(const std::string& id) const override;
+  IceGrid::ObjectInfo getObjectInfo(const Ice::Identity& id) const override;
+  IceGrid::NodeInfo getNodeInfo(const std::string& name) const override;
+  IceGrid::LoadInfo getNodeLoad(const std::string& name) const override;
+  std::string getPropertyForAdapter(const std::string& adapter, const std::string& name) const override;
+
+  void addReplicaGroupFilter(const std::string& id,
+                             const std::shared_ptr<IceGrid::ReplicaGroupFilter>& filter) noexcept override {
+    filters_->groups().add(id, filter);
+  }
+  bool removeReplicaGroupFilter(const std::string& id,
+                                const std::shared_ptr<IceGrid::ReplicaGroupFilter>& filter) noexcept override {
+    return filters_->groups().remove(id, filter);
+  }
+  void addTypeFilter(const std::string& type, const std::shared_ptr<IceGrid::TypeFilter>& filter) noexcept override {
+    filters_->types().add(type, filter);
+  }
+  bool removeTypeFilter(const std::string& type, const std::shared_ptr<IceGrid::TypeFilter>& filter) noexcept override {
+    return filters_->types().remove(type, filter);
+  }
+
+ private:
+  /// Calls `read` with the `session_host` and the replica's current state.
+  template <typename Read>
+  auto with_replica(const Read& read) const;
+
+  const std::shared_ptr<registry_filters> filters_;
+  mutable std::shared_mutex mutex_;
+  std::shared_ptr<session_host> host_;
+};
+
+}  // namespace muster::ice

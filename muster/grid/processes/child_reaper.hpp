@@ -1,0 +1,51 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <shared_mutex>
+#include <string>
+
+#include "muster/base/result.hpp"
+
+namespace muster::os {
+
+struct process_exit {
+  bool has_failed{};
+  std::string cause;  ///< "exit code 3", "signal SIGSEGV"
+  bool has_exited_with_0{};
+};
+
+/// Makes this process the parent of its descendants' orphans, and reaps its children. It leaves alone the children in
+/// this process's own group, which a plug-in may wait for, unless this is process 1. A process has one reaper at a
+/// time. Any thread may call it.
+class child_reaper {
+ public:
+  /// A wish for the exit status of one process.
+  struct claim {
+    pid_t pid{};
+    std::optional<process_exit> exit{};  ///< guarded by the reaper's mutex
+  };
+
+  /// Returns an eventfd that becomes readable when a child ends. Some thread must leave SIGCHLD unblocked.
+  [[nodiscard]] static result<int> start();
+
+  /// Hold this from before the start of a child until it is claimed.
+  [[nodiscard]] std::shared_lock<std::shared_mutex> protect_new_child() { return std::shared_lock{starts_}; }
+  [[nodiscard]] std::shared_ptr<claim> claim_exit(pid_t pid);
+  /// Ends the claim. The status is unknown if the process still runs, or if another process was its parent.
+  [[nodiscard]] std::optional<process_exit> take_exit(claim& claimed);
+
+  /// Reaps the children that have ended. Returns false if some must wait; then call it again soon.
+  [[nodiscard]] bool reap_ended();
+
+ private:
+  std::shared_mutex starts_;
+  std::mutex mutex_;
+  std::map<pid_t, std::shared_ptr<claim>> claims_;  ///< of the processes that are not reaped yet
+};
+
+}  // namespace muster::os
