@@ -80,9 +80,11 @@ void run_client(muster::actor_system& system, const std::shared_ptr<muster::clus
 int run(const arguments& args) {
   const bool is_cache = !args.words.empty() && args.words.front() == "serve";
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
-  const auto node = muster::cluster::join(
-      system,
-      {.name = args.name, .listen = args.listen, .seeds = args.seeds, .roles = {is_cache ? "cache" : "client"}});
+  const auto node = muster::cluster::join(system, {.name = args.name,
+                                                   .listen = args.listen,
+                                                   .seeds = args.seeds,
+                                                   .roles = {is_cache ? "cache" : "client"},
+                                                   .rejoin = true});
   const muster::topic<clear> clear_topic{muster::receptionist::start(system, node), "clearings"};
   print_line("{} listens: {}", args.name, node->address());
   if (is_cache) {

@@ -89,7 +89,7 @@ void run(const arguments& args) {
   const database store{args.words.empty() ? "carts.db" : args.words[0]};
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto cluster = muster::cluster::join(
-      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
+      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true, .rejoin = true});
   const muster::entities<add_item> carts{
       system, cluster, "cart", {.members_min = 2, .actors = {.threads = muster::actor_threads::blocking}}};
   carts.host<cart>(store);  // constructs each cart as `cart(key, store)`

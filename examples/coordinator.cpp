@@ -59,7 +59,7 @@ class client : public muster::actor<tick> {
 void run(const arguments& args) {
   muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
   const auto cluster = muster::cluster::join(
-      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true});
+      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true, .rejoin = true});
   const auto services = muster::receptionist::start(system, cluster);
   print_line("{} listens: {}", args.name, cluster->address());
 

@@ -90,7 +90,8 @@ int ask(muster::actor_system& system, const receptionist::handle& services, cons
 int run(const arguments& args) {
   const auto pool = muster::os::actor_pool::make({}).value();
   muster::actor_system system{"examples", {.runs_on = pool}};
-  const auto cluster = muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds});
+  const auto cluster =
+      muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .rejoin = true});
   const auto services = receptionist::start(system, cluster);
   print_line("{} listens: {}", args.name, cluster->address());
 

@@ -252,6 +252,7 @@ void console::handle(const cluster::member_news& news) {
   const auto& snapshot = *news.now;
   if (snapshot.self != self_node_ && snapshot.phase != cluster::phase::ended) {
     self_node_ = snapshot.self;
+    has_shown_left_ = false;
     show({"renamed", to_json(snapshot.self)});
   }
   if (!std::exchange(has_member_news_, true)) {
@@ -270,8 +271,8 @@ void console::handle(const cluster::member_news& news) {
   }
   if (snapshot.phase == cluster::phase::ended) {
     show_left(snapshot.why_ended);
-    // If the node was forced out of its cluster, exit with a failure, so that the parent process notices.
-    if (!was_asked_to_leave_) {
+    // If the node was forced out of its cluster for good, exit with a failure, so that the parent process notices.
+    if (!was_asked_to_leave_ && !snapshot.will_rejoin) {
       begin_shutdown({/*is_failure=*/true, fmt::format("this node had to leave its cluster: {}", snapshot.why_ended)});
     }
   }

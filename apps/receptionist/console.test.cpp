@@ -509,6 +509,17 @@ TEST_F(at_a_console, keys_and_stats_after_leave_are_errors) {
   EXPECT_EQ(events_named("error").size(), 2U);
 }
 
+TEST_F(at_a_console, a_node_that_was_forced_out_does_not_exit_if_it_will_rejoin) {
+  cluster_.settings.rejoin = true;
+  restart_node({});
+  cluster_.system("A").stop(cluster_.system("A").find("/system/cluster/node"));
+  cluster_.run(seconds{3});
+  EXPECT_FALSE(result_);
+  enter("leave");
+  cluster_.run(seconds{3});
+  EXPECT_EQ(events_named("left").size(), 2U);
+}
+
 TEST_F(at_a_console, a_broken_output_is_a_failure) {
   console_.tell(console_message{output_failed{"the output cannot be written: Broken pipe"}});
   cluster_.run(seconds{3});

@@ -36,7 +36,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"topic", "the frames of a message to 1,000 subscribers on four nodes", measure_topic},
       {"entities", "memory per entity; a message to an entity, compared with a direct ref", measure_entities},
       {"singleton", "kill -9 of a singleton's node -> it answers again", measure_singleton},
-      {"turns", "an actor's longest uninterrupted work while a node with 200,000 registrations joins or leaves",
+      {"turns", "an actor's longest uninterrupted work while a node with 1,000,000 registrations joins or leaves",
        measure_turns},
   };
   return measurements;

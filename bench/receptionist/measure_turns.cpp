@@ -82,55 +82,66 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
   return times_ms;
 }
 
+/// Times `input` and each slice that follows from it. Returns the messages to send.
+template <typename Input>
+std::vector<gossip::message> time_gossip(turn_timer& timer, gossip::replicator& node, instant now, const Input& input) {
+  std::vector<gossip::message> messages;
+  const auto turn = [&](const auto& work) {
+    timer.time([&] {
+      work();
+      for (auto& effect : node.poll_ready().messages) messages.push_back(std::move(effect.message));
+    });
+  };
+  turn(input);
+  while (node.has_slices()) turn([&] { node.do_slice(now); });
+  return messages;
+}
+
 std::vector<double> time_gossip_turns(std::size_t count) {
   prng random{1};
+  gossip::options options;
+  options.slice_registrations_max = 1024;  // as in a cluster node
   const auto leaver_origin = gossip::make_origin("n2", /*incarnation_number=*/1);
   const auto survivor =
-      *gossip::replicator::make({}, gossip::make_origin("n1", /*incarnation_number=*/1), random, instant{});
-  const auto leaver = *gossip::replicator::make({}, leaver_origin, random, instant{});
+      *gossip::replicator::make(options, gossip::make_origin("n1", /*incarnation_number=*/1), random, instant{});
+  const auto leaver = *gossip::replicator::make(options, leaver_origin, random, instant{});
   for (std::size_t i = 0; i < count; ++i) (void)leaver->add(key_of(i), actor_entry());
   (void)leaver->poll_ready();
   instant now{};
   survivor->handle_member_up(leaver_origin, now);
   leaver->handle_member_up(survivor->self(), now);
+  turn_timer send_timer;
   turn_timer receive_timer;
-  const auto deliver = [&](gossip::replicator& from, gossip::replicator& to) {
-    const auto effects = from.poll_ready();
-    for (const auto& effect : effects.messages) {
-      receive_timer.time([&] { to.handle_message(from.self(), effect.message, now); });
+  const auto deliver = [&](turn_timer& timer, gossip::replicator& to, const gossip::origin_id& from,
+                           const std::vector<gossip::message>& messages) {
+    auto answers = time_gossip(timer, to, now, [&] { to.handle_tick(now); });
+    for (const auto& message : messages) {
+      std::ranges::move(time_gossip(timer, to, now, [&] { to.handle_message(from, message, now); }),
+                        std::back_inserter(answers));
     }
-    return !effects.messages.empty();
+    return answers;
   };
-  while (survivor->registration_count() < count) {
-    now += std::chrono::seconds{1};
-    survivor->handle_tick(now);
-    leaver->handle_tick(now);
-    for (bool has_traffic = true; has_traffic;) {
-      const bool has_sent = deliver(*survivor, *leaver);
-      has_traffic = deliver(*leaver, *survivor) || has_sent;
-    }
+  for (std::vector<gossip::message> sent; survivor->registration_count() < count;) {
+    if (sent.empty()) now += std::chrono::seconds{1};
+    sent = deliver(send_timer, *leaver, survivor->self(), deliver(receive_timer, *survivor, leaver_origin, sent));
   }
   turn_timer forget_timer;
-  forget_timer.time([&] {
-    survivor->forget(leaver_origin, now);
-    (void)survivor->poll_ready();
-  });
+  time_gossip(forget_timer, *survivor, now, [&] { survivor->forget(leaver_origin, now); });
   turn_timer reincarnate_timer;
-  reincarnate_timer.time([&] {
-    (void)leaver->reincarnate(gossip::incarnation{2});
-    (void)leaver->poll_ready();
-  });
-  return {receive_timer.longest_ms(), forget_timer.longest_ms(), reincarnate_timer.longest_ms()};
+  time_gossip(reincarnate_timer, *leaver, now, [&] { (void)leaver->reincarnate(gossip::incarnation{2}); });
+  return {send_timer.longest_ms(), receive_timer.longest_ms(), forget_timer.longest_ms(),
+          reincarnate_timer.longest_ms()};
 }
 
 }  // namespace
 
 void measure_turns(receptionist_context& env) {
-  const auto count = env.scaled(200'000);
+  const auto count = env.scaled(1'000'000);
   std::vector<row> rows;
-  for (const auto* label : {"receptionist: all arrive at once", "receptionist: their node becomes unreachable",
-                            "receptionist: their node is removed", "gossip: all arrive at once",
-                            "gossip: their node is removed", "gossip: their node takes a new incarnation"}) {
+  for (const auto* label :
+       {"receptionist: all arrive at once", "receptionist: their node becomes unreachable",
+        "receptionist: their node is removed", "gossip: all are sent at once", "gossip: all arrive at once",
+        "gossip: their node is removed", "gossip: their node takes a new incarnation"}) {
     rows.push_back({.measurement = "turns",
                     .label = fmt::format("longest turn with {} registrations of another node, {}", count, label),
                     .unit = "ms"});

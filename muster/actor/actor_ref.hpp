@@ -39,6 +39,8 @@ class any_ref {
   /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to find out when it
   /// stops.
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
+  /// False while the actor's mailbox, or the send queue to its node, may refuse a message. See room.hpp.
+  [[nodiscard]] bool has_room() const { return !target_ || target_->has_room(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {
     return a.target_ == b.target_ || (a.target_ && b.target_ && actor_kernel::is_same_actor(*a.target_, *b.target_));
@@ -101,6 +103,11 @@ struct refs {
   template <typename M>
   [[nodiscard]] static actor_ref<M> typed(endpoint_ptr target, acceptor<M> accept_message) noexcept {
     return actor_ref<M>{std::move(target), accept_message};
+  }
+  /// Like `actor_ref::tell`, and returns the outcome. The ref must not be null.
+  template <typename M>
+  static tell_outcome tell(const actor_ref<M>& ref, std::type_identity_t<M>&& message) {
+    return ref.typed_acceptor()(*ref.target_, std::move(message), on_refusal::dead_letter);
   }
 };
 

@@ -1,6 +1,7 @@
 #include "muster/actor/ask.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
 
@@ -17,7 +18,9 @@ pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t num
 
 actor_node pending_ask::node() const { return kernel_->node(); }
 
-void pending_ask::begin() {
+void pending_ask::begin(cell* asker) {
+  asker_ = asker;
+  target_stopped_ = target_ && target_->stands_for_key();
   if (!kernel_->add_ask(this)) return handle_system_stopped();
   kernel_->timers().add(timer_, this);
   if (target_) target_->add_watcher(this);
@@ -31,7 +34,42 @@ void pending_ask::unregister() {
   kernel_->remove_ask(*this);
 }
 
+bool pending_ask::asks_key(std::string_view key_path, std::string_view request_name) const {
+  const message_type* const type = request_type_;
+  return type != nullptr && type->name == request_name && target_ && target_->stands_for_key() &&
+         target_->path() == key_path;
+}
+
+/// Decodes the answer in the asker's turn, so that it keeps its place among the other messages of its sender.
+class pending_ask::answer_signal final : public envelope {
+ public:
+  answer_signal(pending_ask& ask, std::unique_ptr<undecoded_message> message)
+      : ask_{&ask}, message_{std::move(message)} {}
+  ~answer_signal() override {
+    ask_->is_answer_queued_ = false;
+    if (ask_->is_stopped()) return;
+    ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' could not be read", message_->type().log_name)});
+  }
+  void deliver(cell& to) override { to.decode_in_turn(*message_, *ask_); }
+
+ private:
+  const boost::intrusive_ptr<pending_ask> ask_;
+  const std::unique_ptr<undecoded_message> message_;
+};
+
+tell_outcome pending_ask::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) {
+  if (is_stopped() || is_answer_queued_.exchange(true)) return tell_outcome::stopped;
+  (asker_ != nullptr ? *asker_ : spare).signal(std::make_unique<answer_signal>(*this, std::move(message)));
+  return tell_outcome::accepted;
+}
+
+void pending_ask::handle_unanswered(std::string_view asked_path) {
+  // The actor for a key may have passed `reply_to` on to several others. One that drops it does not speak for them all.
+  if (!target_ || !target_->stands_for_key() || asked_path == target_->path()) release_holder();
+}
+
 void pending_ask::handle_system_stopped() {
+  is_answer_queued_ = false;
   fail_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel_->name())});
 }
 
@@ -45,7 +83,7 @@ bool pending_ask::end() {
 
 void pending_ask::fail_with(error cause) {
   const endpoint_ptr keep_alive{this};
-  if (end()) complete(std::move(cause));
+  if (!is_answer_queued_ && end()) complete(std::move(cause));
 }
 
 void pending_ask::handle_terminated(const endpoint_ptr&) {
@@ -61,6 +99,11 @@ void pending_ask::release_holder() {
 }
 
 void pending_ask::end_without_answer() {
+  if (is_stopped()) return;
+  if (target_ && target_->stands_for_key()) {
+    return fail_with(
+        {errc::unavailable, fmt::format("{} has dropped the request, or it could not be delivered", target_->path())});
+  }
   fail_with({errc::unavailable,
              fmt::format("{} stopped before it answered", target_ ? target_->address() : actor_address{})});
 }

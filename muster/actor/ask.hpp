@@ -19,7 +19,7 @@ namespace muster::actor_kernel {
 /// Any thread may use this object. The ask ends once, at the first of these events:
 /// - An answer arrives, the timeout expires, or the actor system stops.
 /// - The request cannot be sent (a full mailbox, for example), or the target's node is unreachable.
-/// - The target has stopped and no copy of `reply_to` is left.
+/// - The target has stopped, or is a singleton or an entity, and no copy of `reply_to` is left.
 ///
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
 class pending_ask : public endpoint {
@@ -31,9 +31,15 @@ class pending_ask : public endpoint {
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
+  /// The answer has arrived, so the ask no longer fails, however long the asker takes to decode it.
+  [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
-  /// Starts the timer and watches the target. The ask may already have ended when this returns.
-  void begin();
+  /// Starts the timer and watches the target. The ask may already have ended when this returns. `asker` is the actor
+  /// that asks, or null. It must live as long as this object.
+  void begin(cell* asker);
+  void set_request_type(const message_type& type) noexcept { request_type_ = &type; }
+  /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
+  [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
   /// Fails the ask with this error, unless it has already ended.
   void fail_with(error cause);
   void handle_system_stopped();
@@ -47,7 +53,7 @@ class pending_ask : public endpoint {
   void add_holder() noexcept { holders_.fetch_add(1); }
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
-  void handle_unanswered() final { release_holder(); }
+  void handle_unanswered(std::string_view asked_path) final;
 
  protected:
   pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
@@ -57,6 +63,8 @@ class pending_ask : public endpoint {
   tell_outcome refuse_late_answer(const message_type& type, on_refusal refusal_mode);
 
  private:
+  class answer_signal;
+
   /// Passes the error to the asker. Runs on the thread that ended the ask.
   virtual void complete(error cause) = 0;
   void unregister();
@@ -66,7 +74,10 @@ class pending_ask : public endpoint {
   const endpoint_ptr target_;  ///< null if the request went to a null ref
   const duration timeout_;
   const timer_key timer_;
+  cell* asker_{nullptr};
+  std::atomic<const message_type*> request_type_{nullptr};
   std::atomic<bool> has_ended_{false};
+  std::atomic<bool> is_answer_queued_{false};
   std::atomic<std::int64_t> holders_{0};
   std::atomic<bool> target_stopped_{false};
   watcher_set watchers_;
@@ -136,21 +147,22 @@ class reply_endpoint final : public endpoint {
 [[nodiscard]] std::uint64_t next_unique_number(kernel_state& kernel);
 
 /// Sends `make_request(reply_to)` to `target`, and calls `complete(result<Reply>)` exactly once. `complete` may run on
-/// any thread, even before this function returns.
+/// any thread, even before this function returns. `asker` is the actor that asks, if any; `complete` must hold a ref to
+/// it.
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
-         duration timeout, Complete&& complete) {
+         duration timeout, Complete&& complete, cell* asker = nullptr) {
   using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
   const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel, next_unique_number(*kernel), refs::target(target),
                                                             timeout, std::forward<Complete>(complete)}};
-  pending->begin();
+  pending->begin(asker);
   if (pending->is_stopped()) return;
   using reply_target = reply_endpoint<Reply, ask_type>;
   const auto reply_to =
       refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
-  if (auto sent = target.try_tell(Request(std::forward<MakeRequest>(make_request)(reply_to))); !sent) {
-    pending->fail_with(std::move(sent).error());
-  }
+  auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));
+  pending->set_request_type(held_type(request));
+  if (auto sent = target.try_tell(std::move(request)); !sent) pending->fail_with(std::move(sent).error());
 }
 
 }  // namespace muster::actor_kernel

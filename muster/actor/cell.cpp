@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
 namespace {
@@ -47,6 +48,13 @@ class timer_signal final : public envelope {
   const std::uint64_t number_;
 };
 
+struct undecoded_envelope final : envelope {
+  void deliver(cell& to) override { to.decode_in_turn(*message, to); }
+  [[nodiscard]] const message_type* type() const noexcept override { return &message->type(); }
+
+  std::unique_ptr<undecoded_message> message;
+};
+
 turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noexcept {
   switch (options.threads) {
     case actor_threads::blocking: return turn_kind::blocking;
@@ -79,6 +87,7 @@ cell::cell(init_args args)
       parent_{std::move(args.parent)},
       lease_{parent_ ? parent_->lease_ : args.run_lease},
       tree_level_{args.tree_level},
+      renews_{args.renews},
       supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
@@ -96,7 +105,13 @@ actor_node cell::node() const { return kernel_->node(); }
 
 void cell::write(const event& entry) const { kernel_->write(entry); }
 
+const void* cell::this_thread() noexcept {
+  static thread_local const char marker{};
+  return &marker;
+}
+
 void cell::signal(std::unique_ptr<envelope> item) {
+  if (is_decoding_here()) return put_next(std::move(item));
   switch (mailbox_.push(*item)) {
     case mailbox::push_result::queued: (void)item.release(); return;
     case mailbox::push_result::wake:
@@ -114,6 +129,18 @@ tell_outcome cell::offer(envelope& item) {
   const mailbox::push_result outcome = mailbox_.push(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
   return outcome == mailbox::push_result::closed ? tell_outcome::stopped : tell_outcome::accepted;
+}
+
+tell_outcome cell::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& /*spare*/) {
+  auto item = std::make_unique<undecoded_envelope>();
+  item->message = std::move(message);
+  const tell_outcome outcome = offer(*item);
+  if (outcome == tell_outcome::accepted) {
+    (void)item.release();
+  } else {
+    message = std::move(item->message);
+  }
+  return outcome;
 }
 
 void cell::handle_stop(stop_when stop_mode) {
@@ -185,7 +212,10 @@ void cell::run() noexcept {
     } else {
       if (has_lost_lease()) stop_requested_ = true;
       if ((stop_requested_ || stop_now_.load(std::memory_order_relaxed)) && phase_ != phase::stopping) begin_stop();
-      if (phase_ == phase::stopping && children_.empty()) return finish_stop();
+      if (phase_ == phase::stopping && children_.empty()) {
+        end_instance();
+        if (!try_renew()) return finish_stop();
+      }
       if (may_start()) {
         if (budget == 0) return executor_.execute(*this);
         --budget;
@@ -234,11 +264,23 @@ bool cell::notify_drained() noexcept {
 void cell::handle(std::unique_ptr<envelope> item) noexcept {
   const bool is_message = item->type() != nullptr;
   if (is_message) {
-    if (phase_ == phase::stopping) return discard(std::move(item));
-    if (phase_ == phase::starting) return stash_.push_back(std::move(item));
+    if (phase_ == phase::stopping && !may_renew()) return discard(std::move(item));
+    if (phase_ != phase::running) return stash_.push_back(std::move(item));
+    has_handled_message_ = true;
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   }
   run_supervised(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
+}
+
+void cell::decode_in_turn(undecoded_message& message, const endpoint& receiver) noexcept {
+  decoding_thread_.store(this_thread(), std::memory_order_relaxed);
+  message.decode_for(receiver);
+  decoding_thread_.store(nullptr, std::memory_order_relaxed);
+}
+
+void cell::put_next(std::unique_ptr<envelope> item) noexcept {
+  item->next = inbox_;
+  inbox_ = item.release();
 }
 
 template <typename Function>
@@ -254,12 +296,16 @@ void cell::run_supervised(std::string_view operation, Function&& function) noexc
 
 void cell::start() noexcept {
   phase_ = phase::running;
-  run_supervised("its start", [&] { make_instance(); });
+  has_handled_message_ = false;
+  has_failed_to_start_ = true;
+  run_supervised("its start", [&] {
+    make_instance();
+    has_failed_to_start_ = false;
+  });
   if (phase_ != phase::running) return;
   // Stashed messages are older than those in the inbox, so they go first.
   while (!stash_.empty()) {
-    stash_.back()->next = inbox_;
-    inbox_ = stash_.back().release();
+    put_next(std::move(stash_.back()));
     stash_.pop_back();
   }
 }
@@ -315,19 +361,53 @@ void cell::begin_stop() noexcept {
   phase_ = phase::stopping;
   cancel_activities();
   if (backoff_timer_ != timer_key{}) kernel_->timers().cancel(std::exchange(backoff_timer_, {}));
+  if (may_renew()) return;
   for (auto& item : std::exchange(stash_, {})) {
     discard(std::move(item));
   }
 }
 
-void cell::finish_stop() noexcept {
-  // `kernel_->remove` below drops the actor system's reference to this cell, which may be the last one.
-  const endpoint_ptr keep_alive{this};
+void cell::end_instance() noexcept {
   if (has_instance() && !has_lost_lease()) run_supervised("its stop", [&] { call_on_stop(); });
   // `on_stop` may have added timers or watches.
   cancel_activities();
   drop_instance();
+}
+
+// An instance that stops before its first message would never empty the mailbox.
+bool cell::may_renew() const {
+  return renews_ && is_stopping_itself_ && has_handled_message_ && !stop_now_.load(std::memory_order_relaxed) &&
+         !has_lost_lease();
+}
+
+bool cell::try_renew() noexcept {
+  if (!may_renew()) return false;
+  bool has_work = std::ranges::any_of(stash_, [](const auto& item) { return item->outlives_instance(); });
+  envelope** link = &inbox_;
+  while (!has_work) {
+    if (*link == nullptr) *link = mailbox_.take();
+    if (*link != nullptr) {
+      has_work = (*link)->outlives_instance();
+      link = &(*link)->next;
+    } else if (mailbox_.try_close()) {
+      return false;
+    }
+  }
+  stop_requested_ = is_stopping_itself_ = false;
+  ++generation_;
+  on_drained_countdown_ = 0;
+  phase_ = phase::starting;
+  if (std::exchange(was_asked_to_stop_, false)) handle_stop(stop_when::drained);
+  return true;
+}
+
+void cell::finish_stop() noexcept {
+  // `kernel_->remove` below drops the actor system's reference to this cell, which may be the last one.
+  const endpoint_ptr keep_alive{this};
   drop_factory();
+  for (auto& item : std::exchange(stash_, {})) {
+    discard(std::move(item));
+  }
   discard_all(std::exchange(inbox_, nullptr));
   discard_all(mailbox_.close().waiting);
   if (turns() == turn_kind::own_thread) executor_.dismiss(*this);  // ends the actor's own thread
@@ -411,7 +491,7 @@ void cell::deliver_timer(std::uint64_t number) {
 }
 
 void cell::deliver_stop() {
-  stop_requested_ = true;
+  stop_requested_ = was_asked_to_stop_ = true;
   // If `stop_when::now` arrives while the children still handle their queued messages, pass it on to them.
   if (phase_ != phase::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
   for (const auto& child : children_) {

@@ -60,6 +60,8 @@ class cell : public endpoint, public runnable {
     spawn_options options;
     std::string_view actor_type;               ///< for the log
     std::shared_ptr<const lease> run_lease{};  ///< the actor stops when this expires; may be null
+    /// If the actor stops itself while an envelope that `outlives_instance` waits, a new instance takes over.
+    bool renews{false};
   };
 
   ~cell() override;
@@ -68,6 +70,10 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
+  [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
+  [[nodiscard]] bool has_room() const final {
+    return capacity_ == 0 || queued_count_.load(std::memory_order_relaxed) < capacity_ || is_stopped();
+  }
   void add_watcher(const endpoint_ptr& watcher) final;
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_stop(stop_when stop_mode) final;
@@ -96,7 +102,7 @@ class cell : public endpoint, public runnable {
   void write(const event& entry) const;
 
   // `actor_context` calls these functions during the actor's turn.
-  void stop_self() noexcept { stop_requested_ = true; }
+  void stop_self() noexcept { stop_requested_ = is_stopping_itself_ = true; }
   /// Requests one call of the instance's `on_drained`, when the mailbox is empty. A busy actor's mailbox may never be
   /// empty, so the call comes after `on_drained_messages_max` messages at the latest.
   void call_when_drained() noexcept {
@@ -118,7 +124,12 @@ class cell : public endpoint, public runnable {
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_timer(std::uint64_t number);
+  /// Decodes the message for `receiver`. What that sends to this actor comes next, in the place of the current
+  /// envelope.
+  void decode_in_turn(undecoded_message& message, const endpoint& receiver) noexcept;
   [[nodiscard]] bool is_running() const noexcept { return phase_ == phase::running; }
+  /// Whether the last instance's constructor or `on_start` has thrown. Call it in a turn, or after the actor's end.
+  [[nodiscard]] bool has_failed_to_start() const noexcept { return has_failed_to_start_; }
 
  protected:
   explicit cell(init_args args);
@@ -126,10 +137,15 @@ class cell : public endpoint, public runnable {
   /// Queues a message. Any thread may call this.
   template <typename Envelope, typename... Args>
   [[nodiscard]] tell_outcome post(const message_type& type, on_refusal refusal_mode, Args&&... args) {
-    if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
+    const bool comes_next = is_decoding_here();
+    if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_ && !comes_next) {
       return refuse_full(type, refusal_mode);
     }
     auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
+    if (comes_next) {
+      put_next(std::move(item));
+      return tell_outcome::accepted;
+    }
     // Read the message's type before the push: afterwards another thread may own the envelope.
     const bool may_run_inline = suits_tellers() && item->type()->may_run_inline;
     switch (mailbox_.push(*item)) {
@@ -168,6 +184,13 @@ class cell : public endpoint, public runnable {
   virtual void drop_factory() noexcept = 0;
   [[nodiscard]] virtual bool has_instance() const noexcept = 0;
 
+  [[nodiscard]] static const void* this_thread() noexcept;
+  [[nodiscard]] bool is_decoding_here() const noexcept {
+    const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
+    return thread != nullptr && thread == this_thread();
+  }
+  void put_next(std::unique_ptr<envelope> item) noexcept;
+
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
 
@@ -194,6 +217,10 @@ class cell : public endpoint, public runnable {
   /// Cancels the instance's timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;
   void begin_stop() noexcept;
+  void end_instance() noexcept;
+  [[nodiscard]] bool may_renew() const;
+  /// See `init_args::renews`. If no such envelope waits, closes the mailbox.
+  [[nodiscard]] bool try_renew() noexcept;
   void finish_stop() noexcept;
   /// Turns undelivered messages into dead letters.
   void discard_all(envelope* list) noexcept;
@@ -204,6 +231,7 @@ class cell : public endpoint, public runnable {
   const boost::intrusive_ptr<cell> parent_;
   const std::shared_ptr<const lease> lease_;  // null for most actors; children share their parent's
   const level tree_level_;
+  const bool renews_;
   const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
@@ -211,7 +239,8 @@ class cell : public endpoint, public runnable {
 
   // Any thread may use these members.
   mailbox mailbox_;
-  std::atomic<std::size_t> queued_count_{0};  // queued messages; counted only if there is a capacity
+  std::atomic<std::size_t> queued_count_{0};           // queued messages; counted only if there is a capacity
+  std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
   std::atomic<bool> stop_now_{false};
   watcher_set watchers_;
 
@@ -219,6 +248,10 @@ class cell : public endpoint, public runnable {
   envelope* inbox_{nullptr};  // envelopes already taken from the mailbox, oldest first
   phase phase_{phase::starting};
   bool stop_requested_{false};
+  bool is_stopping_itself_{false};
+  bool was_asked_to_stop_{false};
+  bool has_handled_message_{false};  // the current instance
+  bool has_failed_to_start_{false};
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   std::vector<boost::intrusive_ptr<cell>> children_;

@@ -3,6 +3,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,8 +25,10 @@ enum class stop_when : std::uint8_t {
 
 namespace actor_kernel {
 
+class cell;
 class endpoint;
 class kernel_state;
+class undecoded_message;
 using endpoint_ptr = boost::intrusive_ptr<endpoint>;
 
 /// The immediate outcome of a send. An accepted message is still lost if the actor stops before handling it.
@@ -69,6 +72,16 @@ class endpoint {
   /// Returns the `acceptor` for `type`, or null if this endpoint does not accept that type.
   [[nodiscard]] virtual erased_acceptor find_acceptor(const message_type& type) const noexcept = 0;
 
+  /// Takes `message`, unless the outcome is a refusal: `unsendable` if this endpoint does not accept its type. `spare`
+  /// is an actor in whose turn the message may be decoded if the endpoint has no turns.
+  [[nodiscard]] virtual tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& /*message*/, cell& /*spare*/) {
+    return tell_outcome::unsendable;
+  }
+  /// False while a message may be refused because a queue is full.
+  [[nodiscard]] virtual bool has_room() const { return true; }
+  /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
+  [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
+
   /// True if the endpoint is known to have stopped.
   [[nodiscard]] virtual bool is_stopped() const noexcept = 0;
   /// Calls `watcher->handle_terminated(this)` when this endpoint stops, or immediately if it has already stopped.
@@ -85,8 +98,9 @@ class endpoint {
 
   /// Called when a ref to this endpoint is sent to another node.
   virtual void handle_ref_sent() {}
-  /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering.
-  virtual void handle_unanswered() {}
+  /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering. The
+  /// argument is the path to which that ref had been sent, or empty.
+  virtual void handle_unanswered(std::string_view) {}
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }

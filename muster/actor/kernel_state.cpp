@@ -112,16 +112,24 @@ void kernel_state::remove_ask(const endpoint& pending) {
   });
 }
 
-void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
+void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
   std::vector<boost::intrusive_ptr<pending_ask>> unanswered;
   directory_.with([&](const directory& locked) {
     for (const auto& [number, pending] : locked.asks) {
-      if (pending->targets_node(unreachable_node)) unanswered.push_back(pending);
+      if (matches(*pending)) unanswered.push_back(pending);
     }
   });
-  for (const auto& pending : unanswered) {
-    pending->fail_with({errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
-  }
+  for (const auto& pending : unanswered) pending->fail_with(cause);
+}
+
+void kernel_state::handle_unreachable(const actor_node& unreachable_node) {
+  fail_asks([&](const pending_ask& pending) { return pending.targets_node(unreachable_node); },
+            {errc::unavailable, fmt::format("the node '{}' cannot be reached now", unreachable_node.name)});
+}
+
+void kernel_state::handle_unreadable(std::string_view key_path, std::string_view request_name) {
+  fail_asks([&](const pending_ask& pending) { return pending.asks_key(key_path, request_name); },
+            {errc::incompatible, fmt::format("the host of {} cannot read a request '{}'", key_path, request_name)});
 }
 
 void kernel_state::add_mount(std::string prefix, std::weak_ptr<mount> handler) {

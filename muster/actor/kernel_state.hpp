@@ -74,6 +74,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void remove_ask(const endpoint& pending);
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
+  /// Fails the asks with this type of request to the singleton or entity at this path, whose host cannot read it.
+  void handle_unreadable(std::string_view key_path, std::string_view request_name);
   /// Lets `handler` supply the endpoints for all paths that begin with `prefix`. For example, with the prefix
   /// "/system/entities/cart/", `find("/system/entities/cart/42", any_incarnation)` returns `handler`'s `find("42")`.
   /// A search for a specific incarnation ignores mounts.
@@ -124,6 +126,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     bool is_finished{false};
   };
 
+  void fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause);
   void add_observer(observer_key key, std::function<void()> on_change);
   void remove_observer(observer_key key);
   /// Returns copies of the path's callbacks, to be called after the lock is released.

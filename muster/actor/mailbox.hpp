@@ -23,6 +23,9 @@ class envelope {
   /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
 
+  /// True for a message that is meant for an entity's key, and not for one instance of it.
+  [[nodiscard]] virtual bool outlives_instance() const noexcept { return false; }
+
   envelope* next{nullptr};
 };
 
@@ -61,6 +64,13 @@ class mailbox {
   [[nodiscard]] bool try_go_idle() noexcept {
     envelope* expected = nullptr;
     return top_.compare_exchange_strong(expected, idle_mark(), std::memory_order_acq_rel, std::memory_order_acquire);
+  }
+  /// Closes the mailbox unless it has envelopes. Returns whether it is closed. Reader only.
+  [[nodiscard]] bool try_close() noexcept {
+    envelope* expected = nullptr;
+    return top_.compare_exchange_strong(expected, closed_mark(), std::memory_order_acq_rel,
+                                        std::memory_order_acquire) ||
+           expected == closed_mark();
   }
   struct close_result {
     envelope* waiting{nullptr};  ///< the oldest first

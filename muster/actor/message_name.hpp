@@ -110,6 +110,17 @@ inline constexpr bool is_variant = false;
 template <typename... Ts>
 inline constexpr bool is_variant<std::variant<Ts...>> = true;
 
+/// Returns the type of `message`. For a variant, returns the type of the alternative that it holds.
+template <typename M>
+[[nodiscard]] const message_type& held_type(const M& message) noexcept {
+  if constexpr (is_variant<M>) {
+    if (message.valueless_by_exception()) return type_of<M>;
+    return std::visit([]<typename A>(const A&) -> const message_type& { return type_of<A>; }, message);
+  } else {
+    return type_of<M>;
+  }
+}
+
 /// True if an actor with message type M accepts an A, that is, if A is M, an alternative of M, or a variant of some of
 /// those alternatives.
 template <typename M, typename A>

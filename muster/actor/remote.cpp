@@ -1,6 +1,7 @@
 #include "muster/actor/remote.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
 
@@ -10,6 +11,12 @@ remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_a
       node_{target_address.node} {}
 
 namespace {
+
+thread_local std::string_view decoding_path;
+
+bool is_path_of_key(std::string_view path) noexcept {
+  return path.starts_with("/system/singleton/") || path.starts_with("/system/entities/");
+}
 
 tell_outcome outcome_of(errc code) noexcept {
   switch (code) {
@@ -21,19 +28,40 @@ tell_outcome outcome_of(errc code) noexcept {
 
 }  // namespace
 
+decoding_scope::decoding_scope(std::string_view path) noexcept { decoding_path = path; }
+
+decoding_scope::~decoding_scope() { decoding_path = {}; }
+
+bool remote_target::stands_for_key() const noexcept {
+  return incarnation() == any_incarnation && is_path_of_key(path());
+}
+
+bool remote_target::has_room() const {
+  const auto route = kernel_->route();
+  return !route || route->has_room(node_);
+}
+
 void remote_target::handle_ref_received() {
-  owes_answer_.store(path().starts_with(ask_path_prefix), std::memory_order_relaxed);
+  if (!path().starts_with(ask_path_prefix)) return;
+  owes_answer_.store(true, std::memory_order_relaxed);
+  if (is_path_of_key(decoding_path)) asked_path_ = decoding_path;
 }
 
 remote_target::~remote_target() {
   if (!owes_answer_.load(std::memory_order_relaxed)) return;
   class notice final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
    public:
+    explicit notice(std::string_view asked_path) noexcept : asked_path_{asked_path} {}
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
-    void write(byte_writer&) const override {}
+    void write(byte_writer& out) const override {
+      if (!asked_path_.empty()) out.string(asked_path_);
+    }
+
+   private:
+    const std::string_view asked_path_;
   };
   // A `reply_to` was dropped unanswered, so notify the asker. If the notice is lost, the ask fails at its timeout.
-  if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, notice{});
+  if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, notice{asked_path_});
 }
 
 tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal refusal_mode) {

@@ -58,6 +58,8 @@ class remote_route {
   /// and fails with `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too
   /// large, or `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
+  /// False while `tell` to an actor on this node may fail with `limit_exceeded`.
+  [[nodiscard]] virtual bool has_room(const actor_node& /*node*/) const { return true; }
 
   /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
   /// actor is already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
@@ -76,7 +78,8 @@ namespace actor_kernel {
 
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
-/// The name of the empty message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`.
+/// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
+/// the path of the singleton or entity that was asked, or empty.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
 
 /// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
@@ -86,6 +89,8 @@ class remote_target : public endpoint {
   [[nodiscard]] bool is_remote() const noexcept override { return true; }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
+  [[nodiscard]] bool has_room() const override;
+  [[nodiscard]] bool stands_for_key() const noexcept override;
   void add_watcher(const endpoint_ptr& watcher) override;
   void remove_watcher(const endpoint_ptr& watcher) override;
   void handle_stop(stop_when stop_mode) override;
@@ -108,6 +113,7 @@ class remote_target : public endpoint {
   const std::shared_ptr<kernel_state> kernel_;
   const actor_node node_;
   std::atomic<bool> owes_answer_{false};
+  std::string asked_path_;
 };
 
 }  // namespace actor_kernel

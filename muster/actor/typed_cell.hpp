@@ -18,17 +18,6 @@
 
 namespace muster::actor_kernel {
 
-/// Returns the type of `message`. For a variant, returns the type of the alternative that it holds.
-template <typename M>
-[[nodiscard]] const message_type& held_type(const M& message) noexcept {
-  if constexpr (is_variant<M>) {
-    if (message.valueless_by_exception()) return type_of<M>;
-    return std::visit([]<typename A>(const A&) -> const message_type& { return type_of<A>; }, message);
-  } else {
-    return type_of<M>;
-  }
-}
-
 template <typename M>
 class typed_cell;
 
@@ -340,7 +329,8 @@ void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_
         };
         asker->signal(
             actor_kernel::make_envelope<actor_kernel::call_envelope<decltype(call)>>(generation, std::move(call)));
-      });
+      },
+      &cell_);
 }
 
 template <typename M>

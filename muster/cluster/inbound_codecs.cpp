@@ -5,20 +5,23 @@
 
 namespace muster::cluster {
 
+inbound_codecs::decoder inbound_codecs::find(std::string_view name) const {
+  if (const auto found = decoders_.find(name); found != decoders_.end()) return found->second;
+  return fallback_ ? fallback_(name) : decoder{};
+}
+
 std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const {
   if (name == actor_kernel::unanswered_name) {  // a local actor has called `ask`, and the other node will not answer
-    if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered();
+    byte_reader reader{content};
+    const std::string asked_path{content.empty() ? "" : reader.string()};
+    if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered(asked_path);
     return std::nullopt;
   }
   if (name == path_answer::message_name) {
     return read_and_tell<path_answer, path_codec<path_answer>>(system, to, content);
   }
-  const auto found = decoders_.find(name);
-  if (found != decoders_.end()) return found->second(system, to, content);
-  if (fallback_) {
-    if (const decoder handler = fallback_(name)) return handler(system, to, content);
-  }
+  if (const decoder handler = find(name)) return handler(system, to, content);
   const auto target = system.resolve(to);
   return !target || target->is_stopped() ? delivery_failure::stopped : delivery_failure::unhandled;
 }

@@ -26,6 +26,7 @@ concept message_reader = requires(const actor_system& system, byte_reader& reade
 class inbound_codecs {
  public:
   /// Decodes and delivers a message. Returns nothing on success, and otherwise why the message was not delivered.
+  /// It runs in the receiver's turn, so several threads may call it at once.
   using decoder = std::function<std::optional<delivery_failure>(const actor_system&, const actor_address&, byte_view)>;
 
   /// Registers type A under its `message_name`.
@@ -44,6 +45,8 @@ class inbound_codecs {
   /// function for an unknown name.
   void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
+  /// Returns an empty function for an unknown name.
+  [[nodiscard]] decoder find(std::string_view name) const;
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
                                                         std::string_view name, byte_view content) const;
 

@@ -21,6 +21,8 @@ struct member {
   bytes meta;  ///< the member's `options::meta`
   bool is_reachable{true};
   std::vector<std::string> roles{};  ///< the member's `options::roles`
+  /// The member answers other members, but not this node. Messages to its actors are refused as if it were unreachable.
+  bool has_broken_link{false};
 
   /// Always true if `role` is empty.
   [[nodiscard]] bool has_role(std::string_view role) const noexcept;
@@ -36,10 +38,11 @@ struct member_snapshot {
   actor_node self;
   cluster::phase phase{cluster::phase::joining};
   std::string why_ended;  ///< why the node was forced to leave; otherwise empty
-  /// Normally true. With the option `keep_majority`, it is false while this node has had no recent contact with a
+  /// False once the node has ended. With the option `keep_majority`, also while it has had no recent contact with a
   /// majority. The receptionist's listings on this node then offer no actors (`refs` is empty).
   bool serves{true};
   std::vector<member> members;
+  bool will_rejoin{false};  ///< the node was forced to leave, and comes back by itself; see `options::rejoin`
 
   [[nodiscard]] const member* find(const actor_node& node) const noexcept;
 };
@@ -60,7 +63,7 @@ struct member_news {
   static constexpr bool dies_with_actor = skips_dead_letter;  ///< alias
 
   std::shared_ptr<const member_snapshot> now;  ///< the snapshot after `events`
-  std::vector<member_event> events;  ///< since the previous message; empty if only `phase`, `self` or `serves` changed
+  std::vector<member_event> events;            ///< since the previous message; empty if only the snapshot has changed
 };
 
 }  // namespace muster::cluster

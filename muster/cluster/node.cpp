@@ -13,6 +13,7 @@
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/rejoiner.hpp"
 #include "muster/cluster/route.hpp"
 
 namespace muster::cluster {
@@ -43,11 +44,13 @@ void node::unsubscribe(const actor_ref<member_news>& subscriber) const {
   (void)state()->tell(node_input::subscription{subscriber, /*is_wanted=*/false});
 }
 
-void node::add_tenant(actor_ref<tenant_news> tenant) const {
+void node::add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures) const {
+  if (figures) figure_sources_.with([&](auto& sources) { sources.push_back(std::move(figures)); });
   (void)state()->tell(node_input::add_tenant{std::move(tenant)});
 }
 
 void node::leave(std::function<void()> when_left) const {
+  state()->was_asked_to_leave = true;
   state()->tell_with_callback<node_input::leave>(std::move(when_left));
 }
 
@@ -147,8 +150,9 @@ std::shared_ptr<node_state> await_ended_node(const actor_system& system) {
 
 }  // namespace
 
-result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies) {
-  if (dependencies.over == nullptr) {
+result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies, duration delay,
+                                         bool is_rejoin) {
+  if (dependencies.over == nullptr || (options.rejoin && !dependencies.make_transport)) {
     return fail(errc::invalid_argument, "the node of '{}' has no transport", system.name());
   }
   if (options.name.empty()) options.name = system.node().name;
@@ -161,7 +165,11 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
                 system.node().name, options.name);
   }
   if (ended_node) options.membership.former_size = ended_node->former_size;
+  options.membership.has_just_started = !is_rejoin;
   auto state = std::make_shared<node_state>();
+  auto incoming = arrivals::make(system, state, dependencies.codecs);
+  if (!incoming) return fail(std::move(incoming).error());
+  state->kernel = system.kernel();
   state->transport = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
   state->waiting_bytes_max = options.waiting_bytes_max;
@@ -174,8 +182,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
 
   node_parts parts;
   parts.random = std::make_unique<prng>(dependencies.seed);
-  auto core =
-      node_core::make(std::move(options), state->address, dependencies.wall_clock_ms, *parts.random, system.now());
+  auto core = node_core::make(options, state->address, dependencies.wall_clock_ms, *parts.random, system.now());
   if (!core) {
     dependencies.over->stop();
     return fail(std::move(core).error());
@@ -192,9 +199,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
   if (ended_node) {
     ended_node->listeners.with([&](node_listeners& listeners) { parts.listeners = std::exchange(listeners, {}); });
   }
-  auto spawned =
-      system.try_spawn_system<node_actor>({.name = std::string{node_actor_name}, .is_brief = true}, std::ref(system),
-                                          state, std::move(dependencies.codecs), std::move(parts));
+  auto spawned = system.try_spawn_system<node_actor>({.name = std::string{node_actor_name}, .is_brief = true},
+                                                     std::ref(system), state, *std::move(incoming), std::move(parts));
   if (!spawned) {
     dependencies.over->stop();
     system.set_node(previous_identity);
@@ -210,8 +216,22 @@ result<std::shared_ptr<node>> try_join(actor_system& system, options options, at
     handle = std::make_shared<node>(state);
   }
   state->handle = handle;
-  if (ended_node) (void)state->tell(node_input::adopt_listeners{});
+  if (ended_node) {
+    (void)state->tell(node_input::adopt_listeners{});
+    ended_node->transport = nullptr;  // it may own threads
+  }
+  if (options.rejoin) {
+    // Starting a transport blocks. The spawn fails only if the system is shutting down.
+    const spawn_options as_blocking{.name = fmt::format("cluster/rejoiner-{}", members->self.incarnation),
+                                    .threads = actor_threads::blocking};
+    (void)system.try_spawn_system<rejoiner>(as_blocking, std::ref(system), state, std::move(options),
+                                            std::move(dependencies), delay);
+  }
   return handle;
+}
+
+result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies) {
+  return start_node(system, std::move(options), std::move(dependencies), rejoiner::delay_min, /*is_rejoin=*/false);
 }
 
 std::shared_ptr<node> join(actor_system& system, options options, attachment dependencies) {

@@ -22,6 +22,7 @@ class node_core;
 class registrations;
 struct attachment;
 struct node_state;
+struct tenant_figures;
 struct tenant_news;
 
 /// A thread-safe handle to an actor system's node in a cluster. The node itself is the actor /system/cluster/node.
@@ -43,8 +44,11 @@ class node {
   void unsubscribe(const actor_ref<member_news>& subscriber) const;
 
   /// Adds a *tenant*, an actor that runs singletons or entities (see tenant.hpp). The tenant must live until the system
-  /// stops.
-  void add_tenant(actor_ref<tenant_news> tenant) const;
+  /// stops. `metrics` calls `figures`, unless that is empty.
+  void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
+
+  /// This node's figures in Prometheus' text format; see docs/actors/metrics.md. It does not wait for the node's actor.
+  [[nodiscard]] std::string metrics() const;
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling
   /// messages until peers stop sending (for at most `options::drain_timeout`). It then announces the leave (for at most
@@ -71,13 +75,15 @@ class node {
   /// Like `post`, but `callback` may run on the caller's thread, and must not call user code.
   void change(std::function<void(registrations&)> callback) const;
 
-  friend result<std::shared_ptr<node>> try_join(actor_system& system, options options, attachment dependencies);
+  friend result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies,
+                                                  duration delay, bool is_rejoin);
   [[nodiscard]] std::shared_ptr<node_state> state() const;
   void set_state(std::shared_ptr<node_state> state);
 
   /// Each join adds a state, and the last is the current one. Earlier ones are kept because callers may hold
   /// references into them.
   actor_kernel::guarded<std::vector<std::shared_ptr<node_state>>> states_;
+  mutable actor_kernel::guarded<std::vector<std::function<tenant_figures()>>> figure_sources_;
 };
 
 /// The dependencies of a node, besides its options.
@@ -87,6 +93,8 @@ struct attachment {
   /// The current wall-clock time and a random seed. The node makes its incarnation numbers from them.
   std::uint64_t wall_clock_ms{0};
   std::uint64_t seed{0};
+  /// Makes a transport like `over`. Required for `options::rejoin`.
+  std::function<result<std::shared_ptr<transport>>()> make_transport{};
 };
 
 /// Makes the system a node of a cluster and starts joining. Sets the system's node name and incarnation, and lets its

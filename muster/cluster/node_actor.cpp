@@ -5,7 +5,6 @@
 #include <exception>
 #include <functional>
 #include <optional>
-#include <set>
 #include <string>
 #include <string_view>
 
@@ -17,18 +16,10 @@
 namespace muster::cluster {
 namespace {
 
-/// Returns a copy of a message's name that lives as long as the process, for use in dead letters. Peers can send
-/// arbitrary names, so at most `names_max` are kept.
-std::string_view interned_name(const std::string& name) {
-  constexpr std::size_t names_max = 1024;
-  constexpr std::string_view fallback = "a message between nodes";
-  static auto& interned = *new actor_kernel::guarded<std::set<std::string, std::less<>>>;
-  if (name.empty()) return fallback;
-  return interned.with([&](auto& names) -> std::string_view {
-    if (const auto found = names.find(name); found != names.end()) return *found;
-    return names.size() < names_max ? *names.insert(name).first : fallback;
-  });
-}
+/// After inputs of this size, the node polls its core even if more inputs wait. So each poll has little to do.
+constexpr std::size_t unpolled_bytes_max = std::size_t{64} * 1024;
+constexpr std::size_t bytes_per_change = 64;  // what a change of a local registration counts as
+constexpr std::size_t lost_names_max = 1024;
 
 /// Represents a remote actor in a dead letter. It accepts no messages.
 class dead_letter_target final : public actor_kernel::remote_target {
@@ -43,10 +34,10 @@ class dead_letter_target final : public actor_kernel::remote_target {
 }  // namespace
 
 node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,
-                       std::shared_ptr<const inbound_codecs> codecs, node_parts parts)
+                       std::shared_ptr<const arrivals> incoming, node_parts parts)
     : system_{system.get()},
       state_{std::move(state)},
-      codecs_{std::move(codecs)},
+      arrivals_{std::move(incoming)},
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
       tenant_group_{*core_, system_.kernel()->executor()},
@@ -90,6 +81,7 @@ void node_actor::receive(context& self, node_message message) {
   // pool.
   if (!self.is_at_teller()) handle_urgent(self);
   std::visit([&](auto& item) { handle(self, item); }, message);
+  if (unpolled_bytes_ >= unpolled_bytes_max) poll_core(self);
   // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.
   if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
 }
@@ -146,10 +138,12 @@ void node_actor::handle(context& self, const node_input::connection_failed& inpu
 void node_actor::handle(context&, node_input::wake_up&) {}
 
 void node_actor::handle(context& self, node_input::frame_received& input) {
+  unpolled_bytes_ += input.frame.size();
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
 void node_actor::handle(context& self, node_input::gossip_received& input) {
+  unpolled_bytes_ += input.frame.size();
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
@@ -158,18 +152,16 @@ void node_actor::handle(context&, node_input::frame_lost& input) {
 }
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
-  if (const member* const to = members_ ? members_->find(input.to.node) : nullptr) {
-    // Check for room before the message gets its sequence number, so that dropping it leaves no gap.
-    std::size_t& unsent = unsent_bytes_[to->address];
-    const std::size_t size =
-        input.content.size() + tell_overhead_bytes_max(input.to.path, input.type_name) + frame_overhead_bytes_max;
-    if (!state_->transport->has_room(to->address, channel::actors, unsent + size)) {
-      report_lost({input.to, dead_letter_reason::mailbox_full});
-      return;
-    }
-    unsent += size;
-  }
+  unsent_.push_back(std::move(input.queued_bytes));
+  unsent_.push_back(std::move(input.reserved_bytes));
   core_->handle_tell(input.to, input.type_name, std::move(input.content));
+}
+
+void node_actor::handle(context&, node_input::undelivered& input) {
+  delivery failed{std::move(input.from), {}};
+  failed.message.to = std::move(input.to);
+  failed.message.name = std::move(input.type_name);
+  core_->handle_undelivered(failed, input.reason);
 }
 
 void node_actor::handle(context& self, node_input::remote_watch& input) {
@@ -280,6 +272,10 @@ void node_actor::poll_core(context& self) {
     if (effects.empty()) break;
     apply_effects(self, std::move(effects));
   }
+  unsent_.clear();
+  unpolled_bytes_ = 0;
+  state_->registration_count.store(core_->registrations().registration_count(), std::memory_order_relaxed);
+  state_->own_registration_count.store(core_->registrations().own_registration_count(), std::memory_order_relaxed);
   add_new_observers(self);
   report_dropped_frames(self);
   arm_timer(self);
@@ -305,9 +301,12 @@ void node_actor::apply_effects(context& self, ready effects) {
     // Use a fresh connection if the member returns.
     if (event.kind == member_event_kind::unreachable) state_->transport->disconnect(event.address);
   }
+  for (const member_link& link : effects.broken_links) {
+    state_->transport->disconnect(link.address);
+  }
   send(effects.frames);
-  for (const delivery& delivery : effects.deliveries) {
-    deliver(self, delivery);
+  for (delivery& delivery : effects.deliveries) {
+    deliver(delivery);
   }
   for (const local_watch& request : effects.watches) {
     set_watched(self, request);
@@ -334,7 +333,6 @@ void node_actor::apply_effects(context& self, ready effects) {
 }
 
 void node_actor::send(const std::vector<outgoing>& frames) {
-  unsent_bytes_.clear();
   for (const outgoing& frame : frames) {
     if (state_->transport->send(frame.address, frame.channel, frame.content) == send_outcome::refused &&
         frame.recipient) {
@@ -343,16 +341,9 @@ void node_actor::send(const std::vector<outgoing>& frames) {
   }
 }
 
-void node_actor::deliver(context& self, const delivery& delivery) {
+void node_actor::deliver(delivery& delivery) {
   if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
-  const actor_address to{core_->self(), delivery.message.to.path, actor_incarnation{delivery.message.to.incarnation}};
-  static const inbound_codecs no_codecs;
-  std::optional<delivery_failure> failure;
-  const bool could_read = call_user_code(self, "reading a message", [&] {
-    failure = (codecs_ ? *codecs_ : no_codecs).deliver(system_, to, delivery.message.name, delivery.message.content);
-  });
-  if (!could_read) failure = delivery_failure::undecodable;
-  if (failure) core_->handle_undelivered(delivery, *failure);
+  if (const auto failure = arrivals_->deliver(core_->self(), delivery)) core_->handle_undelivered(delivery, *failure);
 }
 
 void node_actor::answer_path_question(const delivery& question) {
@@ -400,6 +391,9 @@ void node_actor::publish(context& self, ready& effects) {
       system_.kernel()->handle_unreachable(event.node);
     }
   }
+  for (const member_link& link : effects.broken_links) {
+    system_.kernel()->handle_unreachable(link.node);
+  }
   if (effects.members_changed) {
     for (const auto& subscriber : subscribers_) {
       subscriber.tell(member_news{members_, effects.events});
@@ -434,12 +428,7 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
                               bool is_inherited) {
   registration_news snapshot;
   snapshot.reopened = is_inherited;  // tells the observer that this actor system has joined a cluster again
-  core_->registrations().for_each_origin([&](const gossip::origin_status& origin) {
-    core_->registrations().for_each_registration(
-        origin.origin.node, [&](const gossip::shared_text& key, const gossip::entry& entry) {
-          snapshot.changes.push_back({key, origin.origin, entry, /*vanished=*/false});
-        });
-  });
+  snapshot.changes = core_->registrations().all_registrations();
   for (const actor_node& node : core_->reported_unreachable()) {
     snapshot.nodes.push_back({node, registration_news::reach::unreachable});
   }
@@ -458,13 +447,10 @@ void node_actor::update_routes(const member_snapshot& snapshot) {
       if (member.node == snapshot.self) continue;
       const auto found = routes.find(member.node.name);
       const bool is_same_incarnation = found != routes.end() && found->second.incarnation == member.node.incarnation;
-      node_state::peer_route peer =
-          is_same_incarnation
-              ? found->second
-              : node_state::peer_route{member.node.incarnation, member.address,
-                                       std::make_shared<std::atomic<std::size_t>>(0), /*is_reachable=*/true};
-      peer.is_reachable = member.is_reachable;
-      new_routes.emplace(member.node.name, std::move(peer));
+      auto queue = is_same_incarnation ? found->second.queue
+                                       : std::make_shared<node_state::peer_queue>(member.address, state_->transport);
+      new_routes.emplace(member.node.name, node_state::peer_route{member.node.incarnation, std::move(queue),
+                                                                  member.is_reachable && !member.has_broken_link});
     }
     routes.swap(new_routes);
   });
@@ -478,8 +464,11 @@ void node_actor::report_lost(const lost_message& message) const {
   // The sender repeats a `path_question` as long as it needs the answer, so do not report a lost question or answer.
   if (message.name == path_question::message_name || message.name == path_answer::message_name) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), message.to}};
-  const actor_kernel::message_type type{interned_name(message.name), {}};
-  system_.dead_letters().publish(actor_kernel::refs::any(to), type, message.reason);
+  system_.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason);
+  // A host that cannot read a request cannot release its `reply_to` either.
+  if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {
+    system_.kernel()->handle_unreadable(message.to.path, message.name);
+  }
 }
 
 void node_actor::report_dropped_frames(context& self) {
@@ -502,14 +491,17 @@ void node_actor::arm_timer(context& self) {
 // --- registrations ---
 
 result<bool> node_actor::add(const gossip::shared_text& key, const gossip::entry& entry) {
+  unpolled_bytes_ += bytes_per_change;
   return core_->add(key, entry);
 }
 bool node_actor::remove(const gossip::shared_text& key, const gossip::entry& entry) {
+  unpolled_bytes_ += bytes_per_change;
   return core_->remove(key, entry);
 }
 
 void node_actor::withdraw_own() {
   constexpr std::size_t removals_per_call_max = 1024;
+  unpolled_bytes_ += removals_per_call_max * bytes_per_change;
   is_withdrawing_ = core_->remove_oldest(removals_per_call_max) > 0;  // `remove_oldest` returns how many remain
 }
 

@@ -7,13 +7,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
-#include "muster/cluster/inbound_codecs.hpp"
+#include "muster/cluster/arrivals.hpp"
 #include "muster/cluster/local_paths.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_messages.hpp"
@@ -36,7 +35,7 @@ struct node_parts {
 class node_actor final : public actor<node_message>, private registrations {
  public:
   node_actor(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state,
-             std::shared_ptr<const inbound_codecs> codecs, node_parts parts);
+             std::shared_ptr<const arrivals> incoming, node_parts parts);
 
   void on_start(context& self) override;
   void receive(context& self, node_message message) override;
@@ -50,6 +49,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::frame_lost& input);
   void handle(context& self, node_input::wake_up& input);
   void handle(context& self, node_input::remote_tell& input);
+  void handle(context& self, node_input::undelivered& input);
   void handle(context& self, node_input::remote_watch& input);
   void handle(context& self, node_input::remote_stop& input);
   void handle(context& self, node_input::local_ended& input);
@@ -82,7 +82,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void poll_core(context& self);
   void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
-  void deliver(context& self, const delivery& delivery);
+  void deliver(delivery& delivery);
   /// Tells the sender of a `path_question` which actor lives at the local path that it asks about.
   void answer_path_question(const delivery& question);
   void set_watched(context& self, const local_watch& request);
@@ -122,7 +122,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   actor_system& system_;
   const std::shared_ptr<node_state> state_;
-  const std::shared_ptr<const inbound_codecs> codecs_;
+  const std::shared_ptr<const arrivals> arrivals_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
   tenant_group tenant_group_;  // the actors that run singletons and entities
@@ -135,8 +135,8 @@ class node_actor final : public actor<node_message>, private registrations {
   std::vector<std::function<void()>> drain_callbacks_;
   std::vector<std::function<void()>> leave_callbacks_;
   std::shared_ptr<const member_snapshot> members_;
-  /// For each address, the size of the messages that were passed to the core since the last `send`.
-  std::unordered_map<std::string, std::size_t> unsent_bytes_;
+  std::vector<counted_bytes> unsent_;  // of the messages that the core has got since the last poll
+  std::size_t unpolled_bytes_{0};
   /// The functions from `node::post` and `node::change` that wait until `is_withdrawing_` is false, in order.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;
   bool is_withdrawing_{false};  // `withdraw_own` has more registrations to remove

@@ -49,6 +49,10 @@ result<void> node_core::start(instant now) {
         std::max(options_.membership.removed_horizon - 2 * options_.gossip.gossip_interval,
                  10 * options_.gossip.gossip_interval);
   }
+  constexpr std::size_t default_slice_registrations = 1024;
+  if (options_.gossip.slice_registrations_max == 0) {
+    options_.gossip.slice_registrations_max = default_slice_registrations;
+  }
   auto replicator = gossip::replicator::make(options_.gossip, to_origin(self_), random_, now);
   if (!replicator) return fail(std::move(replicator).error());
   gossip_ = *std::move(replicator);
@@ -66,7 +70,7 @@ result<void> node_core::start_participant(membership::incarnation incarnation, c
   options.cluster = options_.cluster;
   options.seeds = seeds;
   options.invited_by = invited_by;
-  options.has_just_started = participant_ == nullptr;
+  options.has_just_started = options.has_just_started && participant_ == nullptr;
   if (participant_) options.former_size = participant_->status().size_to_remember;
   auto participant = membership::participant::make(std::move(options), random_, now);
   if (!participant) return fail(std::move(participant).error());
@@ -223,6 +227,10 @@ void node_core::handle_tick(instant now) {
   if (phase_ == phase::ended) return;
   if (participant_->next_deadline() <= now) participant_->handle_tick(now);
   if (gossip_->next_deadline() <= now) gossip_->handle_tick(now);
+  if (next_slice_at_ <= now) {
+    next_slice_at_ = instant_never;
+    gossip_->do_slice(now);
+  }
   actors_.handle_tick(now);
   expire_stale_peers(now);
   counters_.from_non_members += early_frames_.expire(now);
@@ -232,7 +240,7 @@ instant node_core::next_deadline() const {
   if (phase_ == phase::ended) return instant_never;
   const instant drain_deadline = drain_ && !is_drain_over_reported_ ? drain_->deadline() : instant_never;
   return std::min({participant_->next_deadline(), gossip_->next_deadline(), actors_.next_deadline(),
-                   peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline});
+                   peers_.next_stale_deadline(), early_frames_.next_deadline(), drain_deadline, next_slice_at_});
 }
 
 // --- from this node's actors ---
@@ -277,12 +285,13 @@ std::shared_ptr<const member_snapshot> node_core::members() const {
   out->self = self_;
   out->phase = phase_;
   out->why_ended = end_reason_;
-  out->serves = serves_;
+  out->serves = serves_ && phase_ != phase::ended;
+  out->will_rejoin = options_.rejoin && !end_reason_.empty() && !has_lost_name_;
   out->members.reserve(peers_.size() + 1);
   peers_.for_each([&](const known_node& peer) {
     auto [meta, roles] = unpack_roles(peer.member->meta);
-    out->members.push_back(
-        {peer.node, peer.address(), std::move(meta), peers_.is_reachable(peer.node.name), std::move(roles)});
+    out->members.push_back({peer.node, peer.address(), std::move(meta), peers_.is_reachable(peer.node.name),
+                            std::move(roles), broken_links_.contains(peer.node)});
   });
   out->members.push_back({self_, address_, options_.meta, /*is_reachable=*/true, options_.roles});
   std::ranges::sort(out->members, {}, [](const member& member) -> const std::string& { return member.node.name; });

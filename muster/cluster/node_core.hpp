@@ -189,6 +189,7 @@ class node_core {
   void handle_member_event(const membership::event& event, instant now);
   void handle_member_up(const membership::member_ptr& member, instant now);
   void set_reachable(const known_node& peer, bool is_reachable, instant now);
+  void set_link(const membership::link_change& change);
   void set_serves(bool serves);
   /// Adds the member to `silenced_`, and reports it as unreachable.
   void mark_silenced(const actor_node& node);
@@ -196,6 +197,8 @@ class node_core {
   void report_reachability(const actor_node& node);
   void remove_peer(std::string_view name, member_event_kind kind, instant now);
   [[nodiscard]] known_node_ptr take_peer(std::string_view name, member_event_kind kind);
+  /// Reports as gone each of `departing_` whose registrations have all been removed.
+  void report_departures();
   void expire_stale_peers(instant now);
   /// If the membership protocol knows a member with this name, adds that member as a peer.
   void add_if_member(std::string_view name, instant now);
@@ -231,6 +234,10 @@ class node_core {
   /// stopped serving.
   std::set<actor_node> silenced_;
   std::set<actor_node> reported_unreachable_;
+  std::set<actor_node> broken_links_;
+  std::set<actor_node> departing_;        ///< former members that have not been reported as gone yet
+  instant next_slice_at_{instant_never};  ///< see `gossip::replicator::do_slice`
+  bool has_lost_name_{false};
   early_frames early_frames_;  ///< frames whose sender is not a member yet
   /// The connections on which `send_to_member` needs no further introduction during this `poll_ready`.
   std::set<std::pair<const known_node*, channel>> introduced_;

@@ -1,6 +1,7 @@
 // Collects the effects of membership, gossip and remote actors, and passes events between them.
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
 #include <fmt/format.h>
@@ -18,6 +19,8 @@ ready node_core::poll_ready(instant now) {
     poll_membership(now);
   } while (poll_gossip(now));  // true if this node had to rejoin
   poll_actors(now);
+  // The pause between two slices leaves time for the inputs that wait.
+  if (gossip_->has_slices()) next_slice_at_ = std::min(next_slice_at_, now + std::chrono::milliseconds{1});
   introduced_.clear();
   if (drain_ && !is_drain_over_reported_ && drain_->is_over(now)) report_drain_over();
   out_.members_changed = std::exchange(members_changed_, false);
@@ -87,6 +90,9 @@ void node_core::poll_membership(instant now) {
     for (const auto& event : effects.events) {
       handle_member_event(event, now);
     }
+    for (const auto& change : effects.links) {
+      set_link(change);
+    }
     if (effects.serves) set_serves(*effects.serves);
     for (const auto& member : effects.silenced) {
       if (const actor_node node = to_node(*member); is_member(node)) mark_silenced(node);
@@ -106,6 +112,7 @@ void node_core::poll_membership(instant now) {
     } else if (effects.must_leave) {
       end(*std::move(effects.must_leave), now);
     } else if (effects.replaced) {
+      has_lost_name_ = true;
       end(*std::move(effects.replaced), now);
     } else if (effects.rejoin) {
       rejoin(effects.rejoin->above.value(), std::move(effects.rejoin->seeds), effects.rejoin->invited_by,
@@ -117,6 +124,7 @@ void node_core::poll_membership(instant now) {
 bool node_core::poll_gossip(instant now) {
   gossip::ready effects = gossip_->poll_ready();
   std::ranges::move(effects.changes, std::back_inserter(out_.news.changes));
+  report_departures();
   if (phase_ != phase::ended) {
     for (const auto& effect : effects.messages) {
       const shared_frame frame = make_frame(channel::gossip, gossip::encode(effect.message));
@@ -215,6 +223,7 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
     members_changed_ = true;
     out_.events.push_back({member_event_kind::up, peer->node, member->address});
   }
+  departing_.erase(peer->node);
   report_reachability(peer->node);
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
@@ -246,6 +255,22 @@ void node_core::set_reachable(const known_node& peer, bool is_reachable, instant
     actors_.handle_node_unreachable(peer.node);
     if (drain_) drain_->stop_waiting_for(peer.node);
   }
+}
+
+void node_core::set_link(const membership::link_change& change) {
+  const actor_node node = to_node(*change.member);
+  if (!is_member(node) || change.is_broken == broken_links_.contains(node)) return;
+  members_changed_ = true;
+  if (change.is_broken) {
+    broken_links_.insert(node);
+    out_.broken_links.push_back({node, change.member->address});
+  } else {
+    broken_links_.erase(node);
+  }
+  out_.log.push_back(
+      event{change.is_broken ? severity::warning : severity::info, change.is_broken ? "link_broken" : "link_restored"}
+          .with("node", self_.name)
+          .with("to", node.name));
 }
 
 void node_core::set_serves(bool serves) {
@@ -280,6 +305,7 @@ void node_core::report_reachability(const actor_node& node) {
 void node_core::remove_peer(std::string_view name, member_event_kind kind, instant now) {
   const known_node_ptr peer = take_peer(name, kind);
   gossip_->forget(peer->origin, now);
+  report_departures();
   actors_.handle_node_removed(peer->node, now);
 }
 
@@ -287,11 +313,24 @@ known_node_ptr node_core::take_peer(std::string_view name, member_event_kind kin
   known_node_ptr peer = peers_.take(name);
   members_changed_ = true;
   out_.events.push_back({kind, peer->node, peer->address()});
-  out_.news.nodes.push_back({peer->node, registration_news::reach::gone});
+  departing_.insert(peer->node);
   silenced_.erase(peer->node);
-  reported_unreachable_.erase(peer->node);
+  broken_links_.erase(peer->node);
   if (drain_) drain_->stop_waiting_for(peer->node);
   return peer;
+}
+
+void node_core::report_departures() {
+  using reach = registration_news::reach;
+  std::erase_if(departing_, [&](const actor_node& node) {
+    if (gossip_->is_dropping(to_origin(node))) {
+      if (reported_unreachable_.insert(node).second) out_.news.nodes.push_back({node, reach::unreachable});
+      return false;
+    }
+    out_.news.nodes.push_back({node, reach::gone});
+    reported_unreachable_.erase(node);
+    return true;
+  });
 }
 
 // A peer is *stale* if this node knew it before rejoining, and has not met it since.
@@ -305,6 +344,7 @@ void node_core::expire_stale_peers(instant now) {
       // Only this node has lost the member; the cluster has not removed it. So allow the same incarnation to return.
       const known_node_ptr peer = take_peer(name, member_event_kind::removed);
       gossip_->drop_member(peer->origin);
+      report_departures();
       actors_.handle_node_dropped(peer->node);
       // Incarnations come from the wall clock. If the member restarted after its clock was set back, it is alive under
       // a lower incarnation, which `handle_member_up` has ignored so far.
@@ -341,6 +381,8 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
     return;
   }
   ++counters_.rejoins;
+  broken_links_.clear();
+  members_changed_ = true;
   set_serves(/*serves=*/true);  // a new `participant_` starts as serving, and reports only changes
   actors_.flush_inboxes(now);
   // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
@@ -382,6 +424,7 @@ void node_core::end(std::string reason, instant now) {
     const std::string name = peers_.any().node.name;
     remove_peer(name, member_event_kind::removed, now);
   }
+  while (gossip_->has_slices()) gossip_->do_slice(now);  // an ended node gets no more ticks
   actors_.handle_cluster_left();
   out_.log.push_back(event{end_reason_.empty() ? severity::info : severity::error, "cluster_left"}
                          .with("node", self_.name)

@@ -38,7 +38,7 @@ class counted_bytes {
   counted_bytes(counted_bytes&& other) noexcept : counter_{std::move(other.counter_)}, count_{other.count_} {}
   counted_bytes& operator=(counted_bytes&&) = delete;
   ~counted_bytes() {
-    if (counter_) counter_->fetch_sub(count_, std::memory_order_relaxed);
+    if (counter_) counter_->fetch_sub(count_, std::memory_order_release);
   }
 
  private:
@@ -84,11 +84,20 @@ using urgent = std::variant<membership_received, connection_failed>;
 struct wake_up {
   static constexpr bool skips_dead_letter = true;
 };
+/// A message from another node has entered its receiver's mailbox as bytes, and could not be delivered from there.
+struct undelivered {
+  static constexpr bool skips_dead_letter = true;
+  actor_node from;
+  actor_key to;
+  std::string type_name;
+  delivery_failure reason{};
+};
 struct remote_tell {
   actor_address to;
   std::string type_name;  ///< the `message_name` of the message's type
   bytes content;
   counted_bytes queued_bytes;
+  counted_bytes reserved_bytes;
 };
 struct remote_watch {
   death_watch watcher;
@@ -171,6 +180,6 @@ using node_message =
                  node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_tenant, node_input::handed_over>;
+                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered>;
 
 }  // namespace muster::cluster

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -34,21 +35,30 @@ struct node_listeners {
 
 /// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
-  /// A member's address, and the size of the messages for it that wait in the mailbox of this node's actor.
+  /// The messages for one member that the node's actor has not handed to the transport yet.
+  struct peer_queue {
+    peer_queue(std::string to, std::shared_ptr<cluster::transport> via)
+        : address{std::move(to)}, over{std::move(via)} {}
+
+    const std::string address;
+    const std::shared_ptr<cluster::transport> over;
+    std::atomic<std::size_t> waiting_bytes{0};
+    std::atomic<std::size_t> reserved_bytes{0};  ///< the room that they will take in the transport
+  };
   struct peer_route {
     node_incarnation incarnation;
-    std::string address;
-    std::shared_ptr<std::atomic<std::size_t>> waiting_bytes;
+    std::shared_ptr<peer_queue> queue;
     bool is_reachable{true};
   };
 
   std::string address;
-  std::shared_ptr<cluster::transport> transport;
+  std::shared_ptr<cluster::transport> transport;  ///< only for the node's actor; the next join releases it
+  std::weak_ptr<actor_kernel::kernel_state> kernel;
   gossip::options gossip_options;                 ///< the gossip options at the time of joining
   std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
-  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member (`peer_route::waiting_bytes`)
+  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member (`peer_queue::waiting_bytes`)
   std::size_t arrived_bytes_max{0};  ///< limits the incoming frames (`arrived_bytes` and `urgent` together)
 
   /// Inputs that bypass the mailbox, in arrival order. `has_urgent` is set when one is added.
@@ -76,6 +86,11 @@ struct node_state {
   /// How many incoming frames were dropped for lack of room since this count was last logged.
   std::atomic<std::uint64_t> dropped_frames{0};
   std::atomic<bool> is_shutting_down{false};  ///< the actor system has begun its shutdown
+  std::atomic<bool> was_asked_to_leave{false};
+  std::atomic<std::size_t> registration_count{0};
+  std::atomic<std::size_t> own_registration_count{0};
+
+  [[nodiscard]] std::optional<peer_route> route_to(const actor_node& member) const;
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.
   bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);

@@ -65,6 +65,10 @@ struct options {
   /// Saves memory in a simulation: its nodes share their records of peers through this pool. If null, every node
   /// creates its own records.
   known_node_pool* known_nodes{nullptr};
+
+  /// If the node is forced to leave, the actor system joins again by itself, unless another process has taken the name.
+  /// It waits 0.5 s, and twice as long after each attempt that has failed or lasted less than a minute; at most 30 s.
+  bool rejoin{false};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and

@@ -52,6 +52,11 @@ struct lost_message {
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
 };
 
+struct member_link {
+  actor_node node;
+  std::string address;
+};
+
 /// The next steps for the caller of `node_core`, in the order of the fields. This order ensures that the actor system
 /// learns this node's new incarnation before frames use it, and that a watcher gets a remote actor's messages before
 /// its `terminated`.
@@ -65,6 +70,7 @@ struct ready {
   std::vector<lost_message> lost_messages;
   registration_news news;
   std::vector<member_event> events;
+  std::vector<member_link> broken_links;  ///< `member::has_broken_link` has become true; comes with `members_changed`
   /// The result of `node_core::members()` has changed. Call that function only then, because it copies all members.
   bool members_changed{false};
   std::vector<event> log;

@@ -1,5 +1,7 @@
 #include "muster/cluster/registrar.hpp"
 
+#include <algorithm>
+#include <span>
 #include <utility>
 
 #include "muster/gossip/own_bounds.hpp"
@@ -22,8 +24,20 @@ void registrar::remove(const gossip::shared_text& key, const gossip::entry& entr
 }
 
 void registrar::commit() {
-  if (pending_.empty()) return;
-  const auto steps = std::make_shared<const std::vector<step>>(std::exchange(pending_, {}));
+  // Between two pieces, the node's actor can answer probes.
+  constexpr std::size_t piece_steps_max = 1024;
+  std::vector<step> all = std::exchange(pending_, {});
+  if (all.size() <= piece_steps_max) return commit_piece(std::move(all));
+  for (std::span<const step> rest{all}; !rest.empty();) {
+    const auto piece = rest.first(std::min(rest.size(), piece_steps_max));
+    commit_piece({piece.begin(), piece.end()});
+    rest = rest.subspan(piece.size());
+  }
+}
+
+void registrar::commit_piece(std::vector<step> piece) {
+  if (piece.empty()) return;
+  const auto steps = std::make_shared<const std::vector<step>>(std::move(piece));
   node_->change([steps, count = count_, on_refused = on_refused_](registrations& registrations) {
     for (const step& step : *steps) {
       if (step.is_removal) {

@@ -36,7 +36,7 @@ class registrar {
     count_ = std::make_shared<std::atomic<std::int64_t>>(0);  // earlier commits may still change the old counter
     pending_.clear();
   }
-  /// Sends the pending changes to the node, which pushes them to its peers as one batch.
+  /// Sends the pending changes to the node, which pushes them to its peers in batches.
   void commit();
 
  private:
@@ -44,6 +44,8 @@ class registrar {
     gossip::registration registration;
     bool is_removal{false};
   };
+
+  void commit_piece(std::vector<step> piece);
 
   std::shared_ptr<node> node_;
   std::shared_ptr<const refusal_handler> on_refused_;

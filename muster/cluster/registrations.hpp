@@ -21,7 +21,9 @@ struct registration_news {
   enum class reach : std::uint8_t {
     reachable,
     unreachable,
-    gone,  ///< the node has left or was removed. If it returns, it counts as reachable
+    /// The node has left or was removed, and none of its registrations remains. While many are being removed, it is
+    /// `unreachable`. If it returns, it counts as reachable.
+    gone,
   };
   struct reachability {
     actor_node node;
@@ -43,7 +45,7 @@ struct registration_news {
   /// sure of a majority, they are invalid, and `nodes` reports all peers as unreachable.
   std::optional<bool> serves;
   /// Set when this node continues under a new incarnation. `changes` then removes each of its registrations from the
-  /// old incarnation and adds it to the new one.
+  /// old incarnation and adds it to the new one. For many registrations that takes several turns.
   std::optional<actor_node> new_identity;
   std::optional<closing> closed;
   /// After `closed`: this node has joined again, and has no registrations of its own yet.

@@ -1,5 +1,6 @@
 #include "muster/cluster/route.hpp"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -11,6 +12,8 @@ namespace {
 /// A gossip frame up to this size holds only a few changes, so the transport's thread may handle it directly.
 constexpr std::size_t small_gossip_bytes = 1024;
 
+constexpr std::size_t message_overhead_bytes = frame_overhead_bytes_max + transport_overhead_bytes_max;
+
 /// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
 /// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
@@ -18,19 +21,34 @@ constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
 /// Whether the node's mailbox has room for this incoming frame. The frames in the mailbox may use seven eighths of
 /// `arrived_bytes_max`; the rest is for urgent inputs. If no frame is waiting, any frame is accepted, because the
 /// largest allowed frame may exceed those seven eighths.
-bool has_room(const node_state& state, std::size_t frame_bytes) noexcept {
+bool has_room_for_arrival(const node_state& state, std::size_t frame_bytes) noexcept {
   const std::size_t queued = state.arrived_bytes->load(std::memory_order_relaxed);
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
 }
 
 }  // namespace
 
-result<void> route::tell(const actor_address& to, const outbound_message& message) {
-  const auto peer = state_->routes.with([&](const auto& routes) -> std::optional<node_state::peer_route> {
-    const auto found = routes.find(to.node.name);
-    if (found == routes.end() || found->second.incarnation != to.node.incarnation) return std::nullopt;
+std::optional<node_state::peer_route> node_state::route_to(const actor_node& member) const {
+  return routes.with([&](const auto& known) -> std::optional<peer_route> {
+    const auto found = known.find(member.name);
+    if (found == known.end() || found->second.incarnation != member.incarnation) return std::nullopt;
     return found->second;
   });
+}
+
+bool route::has_room(const actor_node& node) const {
+  const auto peer = state_->route_to(node);
+  if (!peer || !peer->is_reachable) return true;  // `tell` fails for another reason
+  const node_state::peer_queue& queue = *peer->queue;
+  // Leave room for the largest message, unless that alone fills the queue.
+  const std::size_t next_bytes = std::min(state_->frame_bytes_max, state_->waiting_bytes_max / 2);
+  return queue.waiting_bytes.load() + next_bytes <= state_->waiting_bytes_max &&
+         queue.over->has_room(queue.address, channel::actors,
+                              queue.reserved_bytes.load() + next_bytes + message_overhead_bytes);
+}
+
+result<void> route::tell(const actor_address& to, const outbound_message& message) {
+  const auto peer = state_->route_to(to.node);
   if (!peer) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
   if (!peer->is_reachable) return fail(errc::unavailable, "the node of {} cannot be reached now", to);
   byte_writer writer;
@@ -44,13 +62,18 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
         "a message '{}' for {} takes up to {} bytes; between nodes at most {} are allowed (cluster.frame-bytes-max)",
         name, to, size, state_->frame_bytes_max);
   }
-  if (peer->waiting_bytes->load(std::memory_order_relaxed) + size > state_->waiting_bytes_max ||
-      !state_->transport->has_room(peer->address, channel::actors, size)) {
+  // Reserve the room first and check it then, so that the transport can take every message that is accepted here.
+  node_state::peer_queue& queue = *peer->queue;
+  node_input::remote_tell input{to,
+                                std::string{name},
+                                std::move(content),
+                                {{peer->queue, &queue.waiting_bytes}, size},
+                                {{peer->queue, &queue.reserved_bytes}, size + message_overhead_bytes}};
+  if (queue.waiting_bytes.load() > state_->waiting_bytes_max ||
+      !queue.over->has_room(queue.address, channel::actors, queue.reserved_bytes.load())) {
     return fail(errc::limit_exceeded, "the send queue for the node '{}' is full; try again later", to.node.name);
   }
-  if (!state_->tell(node_input::remote_tell{to, std::string{name}, std::move(content), {peer->waiting_bytes, size}})) {
-    return fail(errc::unavailable, "this node has left the cluster");
-  }
+  if (!state_->tell(std::move(input))) return fail(errc::unavailable, "this node has left the cluster");
   return {};
 }
 
@@ -105,7 +128,7 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     is_accepted =
         state_->tell_urgent(node_input::membership_received{std::move(frame), std::string{authenticated_name}},
                             size + urgent_overhead_bytes);
-  } else if (has_room(*state_, size)) {
+  } else if (has_room_for_arrival(*state_, size)) {
     is_accepted = true;
     counted_bytes queued_bytes{state_->arrived_bytes, size};
     std::string name{authenticated_name};

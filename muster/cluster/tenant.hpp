@@ -1,7 +1,10 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <set>
+#include <string>
+#include <string_view>
 
 #include "muster/actor/lease.hpp"
 #include "muster/cluster/members.hpp"
@@ -39,6 +42,16 @@ struct tenant_absent {
   static constexpr bool skips_dead_letter = true;
 
   actor_node node;
+};
+
+/// What a tenant adds to `node::metrics`. A *slot* is the unit in which work moves between nodes.
+struct tenant_figures {
+  std::string_view kind{};  ///< a literal
+  std::string name{};       ///< if empty, the figures are left out
+  std::size_t actors{0};
+  std::size_t waiting_messages{0};
+  std::uint64_t slots_gained{0};
+  std::uint64_t slots_lost{0};
 };
 
 }  // namespace muster::cluster

@@ -287,11 +287,15 @@ class test_cluster {
     options node_options = settings;
     node_options.name = process.name;
     for (const auto& seed : seeds) node_options.seeds.push_back(address_of(seed));
+    const auto make_transport = [this, name = process.name] {
+      return network.make_transport(address_of(name), authenticated ? name : std::string{});
+    };
     return join(*process.system, node_options,
-                {.over = network.make_transport(address_of(process.name), authenticated ? process.name : std::string{}),
+                {.over = make_transport(),
                  .codecs = codecs,
                  .wall_clock_ms = wall_clock_ms(),
-                 .seed = random_()});
+                 .seed = random_(),
+                 .make_transport = make_transport});
   }
 
   static gossip::entry entry_for(const std::string& key, std::uint64_t incarnation_of_actor) {

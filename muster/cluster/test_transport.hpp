@@ -65,6 +65,14 @@ class memory_network {
     }
   }
 
+  /// The host at this address disappears: nothing answers there any more, not even with a refusal.
+  void vanish(const std::string& address) {
+    kill(address, /*quietly=*/true);
+    known_hosts_.erase(address);
+  }
+  /// From now on, frames for `name` go to `address`, as if `name` were a DNS record.
+  void set_alias(const std::string& name, std::string address) { aliases_[name] = std::move(address); }
+
   /// The process at this address reads no frames for this long, as on an overloaded machine.
   void stall(const std::string& address, duration time) { stalled_until_[address] = executor_->now() + time; }
 
@@ -118,12 +126,16 @@ class memory_network {
     send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override {
       if (receiver_ == nullptr) return send_outcome::accepted;  // stopped: drop it silently
       if (!has_room(address, channel, frame->size())) return send_outcome::refused;
-      network_.transmit(*this, address, channel, frame);
+      const auto alias = network_.aliases_.find(address);
+      network_.transmit(*this, alias != network_.aliases_.end() ? alias->second : address, channel, frame);
       return send_outcome::accepted;
     }
     bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override {
+      return in_flight_bytes(address, channel) + frame_bytes <= network_.in_flight_bytes_max;
+    }
+    std::size_t in_flight_bytes(const std::string& address, channel channel) const override {
       const auto found = in_flight_->find({address, channel});
-      return (found == in_flight_->end() ? 0 : found->second) + frame_bytes <= network_.in_flight_bytes_max;
+      return found == in_flight_->end() ? 0 : found->second;
     }
     void disconnect(const std::string& address) override {
       if (network_.on_disconnect) network_.on_disconnect(address_, address);
@@ -252,6 +264,7 @@ class memory_network {
   const std::shared_ptr<alarm> alarm_;
   std::map<std::string, memory_transport*> listeners_;
   std::set<std::string> known_hosts_;
+  std::map<std::string, std::string> aliases_;
   std::set<std::pair<std::string, std::string>> connections_;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;

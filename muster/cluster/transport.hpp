@@ -24,6 +24,9 @@ enum class channel : std::uint8_t {
 /// A frame that can go to many peers without being copied.
 using shared_frame = std::shared_ptr<const bytes>;
 
+/// A transport may count up to this much more than a frame's size against its limit.
+inline constexpr std::size_t transport_overhead_bytes_max = 512;
+
 enum class send_outcome : std::uint8_t {
   accepted,  ///< queued; it may still be lost
   refused,   ///< the in-flight limit for this peer and channel is reached; nothing was sent
@@ -73,6 +76,8 @@ class transport {
   [[nodiscard]] virtual send_outcome send(const std::string& address, channel channel, const shared_frame& frame) = 0;
   /// Whether `send` would accept this many bytes now. Thread-safe.
   [[nodiscard]] virtual bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const = 0;
+  /// How much `send` has accepted and not sent yet, for metrics. Thread-safe.
+  [[nodiscard]] virtual std::size_t in_flight_bytes(const std::string& /*address*/, channel) const { return 0; }
 
   /// Opens the connection now, so that the first frame need not wait for it. Thread-safe; never blocks.
   virtual void connect(const std::string& address, channel channel) {

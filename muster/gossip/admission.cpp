@@ -69,7 +69,11 @@ void replicator::state::remind_refused_members(instant now) {
 }
 
 void replicator::state::drop_origin(const node_id& node) {
-  table_.drop(node);
+  if (origin_record* const record = table_.find(node)) {
+    table_.retire(node);
+    installations_.erase(node);
+    if (record->stored.count <= slice_size()) drop_some(*record, slice_size());
+  }
   snapshot_sender_.drop(node);
   snapshot_receiver_.drop(node);
   request_deadlines_.erase(node);

@@ -52,6 +52,9 @@ struct options {
   std::size_t transfer_window_chunks{4};  ///< chunks in flight per transfer
   std::size_t transfers_max{8};           ///< concurrent chunked transfers, in each direction
   std::size_t forgotten_max{100'000};     ///< how many removed nodes are refused; the oldest refusals end first
+  /// Dropping, copying or moving more registrations of one origin takes several calls of `replicator::do_slice`. With 0
+  /// everything is done at once; a cluster node then uses its own default.
+  std::size_t slice_registrations_max{0};
 
   /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.
   [[nodiscard]] result<void> check() const;

@@ -49,15 +49,36 @@ origin_record& origin_table::open(const origin_id& origin) {
   return out;
 }
 
-void origin_table::drop(const node_id& node) {
+void origin_table::retire(const node_id& node) {
   origin_record* const origin = find(node);
   if (origin == nullptr) return;
-  remove_all(*origin);
   toggle_hash(*origin);
   by_name_hash_.erase(position_of(origin->name_hash, node));
-  free_numbers_.push_back(origin->number);
-  records_[origin->number].reset();
-  registrations_.shrink();
+  origin->installing.reset();
+  retired_.push_back(origin);
+}
+
+std::size_t origin_table::drop_retired(origin_record& origin, std::size_t count_max,
+                                       std::vector<registration>* removed) {
+  const std::size_t count = std::min<std::size_t>(count_max, origin.stored.count);
+  for (std::size_t i = 0; i < count; ++i) {
+    const registration_table::slot& slot = registrations_.at(origin.stored.first);
+    if (removed != nullptr) removed->push_back({slot.key, slot.entry});
+    remove_first(origin);
+  }
+  if (origin.stored.count > 0) return count;
+  std::erase(retired_, &origin);
+  free_numbers_.push_back(origin.number);
+  records_[origin.number].reset();
+  if (removed == nullptr) registrations_.shrink();
+  return count;
+}
+
+bool origin_table::remove_retired(origin_record& origin, std::string_view key, const entry& entry) {
+  const std::uint64_t hash = hash_of(key, entry);
+  const auto index = registrations_.find(origin.number, key, entry, hash);
+  if (index != registration_table::none) remove_slot(origin, index, hash);
+  return index != registration_table::none;
 }
 
 void origin_table::toggle_hash(const origin_record& origin) {
@@ -87,11 +108,15 @@ std::string origin_table::rejection_reason(const origin_record& origin, std::str
   if (entry.type.size() > options_.type_bytes_max) {
     return too_long_reason("message type", entry.type.size(), options_.type_bytes_max);
   }
-  if (origin.stored.count >= options_.registrations_per_origin_max) {
+  // Registrations that are about to be removed do not count.
+  const std::size_t origin_count = origin.stored.count - (origin.installing ? origin.installing->stale_count : 0);
+  std::size_t total_count = registrations_.size() - (origin.stored.count - origin_count);
+  for (const origin_record* const leaving : retired_) total_count -= leaving->stored.count;
+  if (origin_count >= options_.registrations_per_origin_max) {
     return fmt::format("{} has more than {} registrations (registrations_per_origin_max)", origin.id,
                        options_.registrations_per_origin_max);
   }
-  if (registrations_.size() >= options_.registrations_max) {
+  if (total_count >= options_.registrations_max) {
     return fmt::format("a registration of {} would exceed the limit of {} (registrations_max)", origin.id,
                        options_.registrations_max);
   }
@@ -129,11 +154,9 @@ void origin_table::remove_slot(origin_record& origin, registration_table::slot_n
   registrations_.remove(index, origin.stored);
 }
 
-void origin_table::remove_all(origin_record& origin) {
-  while (origin.stored.first != registration_table::none) {
-    const registration_table::slot& slot = registrations_.at(origin.stored.first);
-    remove_slot(origin, origin.stored.first, hash_of(slot.key.view(), slot.entry));
-  }
+void origin_table::remove_first(origin_record& origin) {
+  const registration_table::slot& slot = registrations_.at(origin.stored.first);
+  remove_slot(origin, origin.stored.first, hash_of(slot.key.view(), slot.entry));
 }
 
 bool origin_table::contains(const origin_record& origin, std::string_view key, const entry& entry) const {
@@ -190,29 +213,44 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
   return out;
 }
 
-origin_table::outcome origin_table::install(origin_record& origin, std::span<const registration> content,
-                                            const summary& snapshot_summary) {
-  remove_all(origin);
-  const bool was_complete = origin.complete;
-  const std::uint64_t left_out_before = left_out_total_;
-  origin.complete = true;
-  origin.is_repairable = false;
+void origin_table::begin_install(origin_record& origin, std::vector<registration> content,
+                                 const summary& snapshot_summary) {
+  origin.installing =
+      std::make_unique<origin_record::installation>(origin_record::installation{.content = std::move(content),
+                                                                                .summary = snapshot_summary,
+                                                                                .stale_count = origin.stored.count,
+                                                                                .was_complete = origin.complete});
+  origin.complete = false;
+  origin.is_repairable = true;
   origin.last_logged = 0;
-  for (const registration& registration : content) {
-    const std::uint64_t hash = hash_of(registration.key.view(), registration.entry);
-    if (registrations_.find(origin.number, registration.key.view(), registration.entry, hash) ==
-        registration_table::none) {
-      (void)try_add(origin, registration, hash);
+}
+
+std::optional<origin_table::outcome> origin_table::continue_install(origin_record& origin, std::size_t count_max) {
+  // A registration that stays is never reported as removed. It moves to the end, so the stale ones remain at the front.
+  auto& state = *origin.installing;
+  for (; count_max > 0 && state.next < state.content.size(); --count_max) {
+    const registration current = std::move(state.content[state.next++]);
+    const std::uint64_t hash = hash_of(current.key.view(), current.entry);
+    const auto index = registrations_.find(origin.number, current.key.view(), current.entry, hash);
+    if (index != registration_table::none) {
+      registrations_.move_to_end(index, origin.stored);
+      state.stale_count -= std::min(state.stale_count, 1U);
+    } else if (!try_add(origin, current, hash)) {
+      state.has_left_out = true;
     }
   }
-  set_current(origin, snapshot_summary);
-  if (left_out_total_ != left_out_before) return outcome::left_out;
-  if (origin.stored.count != snapshot_summary.count || origin.checksum != snapshot_summary.checksum) {
-    origin.complete = false;
-    origin.is_repairable = true;
+  for (; count_max > 0 && state.stale_count > 0; --count_max, --state.stale_count) remove_first(origin);
+  if (state.next < state.content.size() || state.stale_count > 0) return std::nullopt;
+
+  const auto finished = std::move(origin.installing);
+  set_current(origin, finished->summary);
+  if (finished->has_left_out) return outcome::left_out;
+  if (origin.stored.count != finished->summary.count || origin.checksum != finished->summary.checksum) {
     return outcome::diverged;
   }
-  return was_complete ? outcome::done : outcome::complete_again;
+  origin.complete = true;
+  origin.is_repairable = false;
+  return finished->was_complete ? outcome::done : outcome::complete_again;
 }
 
 std::vector<const origin_record*> origin_table::between(node_hash first, node_hash last) const {

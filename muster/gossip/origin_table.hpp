@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -36,6 +37,17 @@ struct origin_record {
   bool complete{true};
   /// Whether fetching the registrations again may complete the copy. False if a registration was too long.
   bool is_repairable{false};
+
+  /// A snapshot that is replacing the stored registrations. Meanwhile the copy is not `complete`.
+  struct installation {
+    std::vector<registration> content;
+    gossip::summary summary;
+    std::size_t next{0};           ///< in `content`
+    std::uint32_t stale_count{0};  ///< the first so many in `stored` have not occurred in the snapshot yet
+    bool was_complete{false};
+    bool has_left_out{false};
+  };
+  std::unique_ptr<installation> installing;
 };
 
 /// The registrations of all origins as known to this node: the state that gossip replicates. It has no notion of peers
@@ -55,8 +67,15 @@ class origin_table {
   [[nodiscard]] const origin_record* find(const node_id& node) const;
   /// Creates a record at version 0. The node must not have one yet.
   origin_record& open(const origin_id& origin);
-  /// Removes the record and all its registrations.
-  void drop(const node_id& node);
+  /// Takes the record out of the table, so that `find` no longer returns it. Its registrations stay until
+  /// `drop_retired` has removed them.
+  void retire(const node_id& node);
+  [[nodiscard]] const std::vector<origin_record*>& retired() const noexcept { return retired_; }
+  /// Removes up to `count_max` registrations of a retired record, oldest first, and then the record if it is empty.
+  /// Returns how many it has removed. Appends them to `removed` unless that is null.
+  std::size_t drop_retired(origin_record& origin, std::size_t count_max, std::vector<registration>* removed = nullptr);
+  /// Removes one registration of a retired record, if it has that.
+  bool remove_retired(origin_record& origin, std::string_view key, const entry& entry);
 
   enum class outcome : std::uint8_t {
     done,
@@ -75,9 +94,10 @@ class origin_table {
   /// Applies an operation that this node makes. Before an addition, the caller must check that `rejection_reason` is
   /// empty. Returns the updated `own.current`.
   const summary& apply_local(origin_record& own, operation operation);
-  /// Replaces the origin's registrations with a snapshot.
-  [[nodiscard]] outcome install(origin_record& origin, std::span<const registration> content,
-                                const summary& snapshot_summary);
+  /// Begins to replace the origin's registrations with a snapshot. Nothing else may change them until it is done.
+  void begin_install(origin_record& origin, std::vector<registration> content, const summary& snapshot_summary);
+  /// Handles up to `count_max` registrations. Returns the outcome once the snapshot is installed.
+  [[nodiscard]] std::optional<outcome> continue_install(origin_record& origin, std::size_t count_max);
 
   [[nodiscard]] bool contains(const origin_record& origin, std::string_view key, const entry& entry) const;
   /// The `rejection_reason` of the last registration that was left out.
@@ -109,7 +129,7 @@ class origin_table {
   /// Returns false if the registration exceeds a limit and was left out.
   bool try_add(origin_record& origin, const registration& registration, std::uint64_t hash);
   void remove_slot(origin_record& origin, registration_table::slot_number index, std::uint64_t hash);
-  void remove_all(origin_record& origin);
+  void remove_first(origin_record& origin);
   void set_current(origin_record& origin, const summary& new_summary);
   /// XORs the hash of the origin's id and version into the root and bucket hashes. A second call takes it out again.
   void toggle_hash(const origin_record& origin);
@@ -121,6 +141,7 @@ class origin_table {
   std::vector<std::unique_ptr<origin_record>> records_;  ///< indexed by `origin_record::number`; null if unused
   std::vector<registration_table::owner> free_numbers_;
   std::vector<hash_entry> by_name_hash_;
+  std::vector<origin_record*> retired_;
   std::uint64_t root_{0};
   std::array<std::uint64_t, bucket_count> buckets_{};
   std::string last_rejection_;

@@ -62,12 +62,7 @@ registration_table::slot_number registration_table::add(owner owner_number, chai
   list->second.first = out;
   ++list->second.count;
 
-  slot.next_of_owner = none;
-  slot.previous_of_owner = owner_chain.last;
-  (owner_chain.last == none ? owner_chain.first : slot_at(owner_chain.last).next_of_owner) = out;
-  owner_chain.last = out;
-  ++owner_chain.count;
-
+  append(out, owner_chain);
   const bool is_new = index_.insert(out).second;
   MUSTER_INVARIANT(is_new, "a slot that is in use is not handed out again");
   return out;
@@ -84,15 +79,31 @@ void registration_table::remove(slot_number index, chain& owner_chain) {
       removed.next_of_key;
   if (--list->second.count == 0) keys_.erase(list);
 
-  (removed.previous_of_owner == none ? owner_chain.first : slot_at(removed.previous_of_owner).next_of_owner) =
-      removed.next_of_owner;
-  (removed.next_of_owner == none ? owner_chain.last : slot_at(removed.next_of_owner).previous_of_owner) =
-      removed.previous_of_owner;
-  --owner_chain.count;
-
+  unlink(index, owner_chain);
   removed = slot{};
   removed.next_of_key = free_;
   free_ = index;
+}
+
+void registration_table::append(slot_number index, chain& owner_chain) {
+  slot_at(index).next_of_owner = none;
+  slot_at(index).previous_of_owner = owner_chain.last;
+  (owner_chain.last == none ? owner_chain.first : slot_at(owner_chain.last).next_of_owner) = index;
+  owner_chain.last = index;
+  ++owner_chain.count;
+}
+
+void registration_table::unlink(slot_number index, chain& owner_chain) {
+  const slot_number previous = at(index).previous_of_owner;
+  const slot_number next = at(index).next_of_owner;
+  (previous == none ? owner_chain.first : slot_at(previous).next_of_owner) = next;
+  (next == none ? owner_chain.last : slot_at(next).previous_of_owner) = previous;
+  --owner_chain.count;
+}
+
+void registration_table::move_to_end(slot_number index, chain& owner_chain) {
+  unlink(index, owner_chain);
+  append(index, owner_chain);
 }
 
 void registration_table::shrink() {

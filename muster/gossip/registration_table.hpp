@@ -53,6 +53,7 @@ class registration_table {
   /// The registration must not exist yet.
   slot_number add(owner owner_number, chain& owner_chain, const registration& registration, std::uint64_t hash);
   void remove(slot_number index, chain& owner_chain);
+  void move_to_end(slot_number index, chain& owner_chain);
   /// Frees excess memory after many removals.
   void shrink();
 
@@ -116,6 +117,8 @@ class registration_table {
 
   [[nodiscard]] slot& slot_at(slot_number index) noexcept { return (*pages_[index / page_slots])[index % page_slots]; }
   [[nodiscard]] slot_number allocate_slot();
+  void append(slot_number index, chain& owner_chain);
+  void unlink(slot_number index, chain& owner_chain);
   /// Returns an equal text from a small cache, so that repeated paths and types share memory.
   [[nodiscard]] const shared_text& intern(const shared_text& text);
 

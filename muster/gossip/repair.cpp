@@ -159,7 +159,7 @@ void replicator::state::handle(const origin_id& from, const forgotten& message, 
 
 void replicator::state::request_operations(const origin_id& source, const origin_id& origin, version local_version,
                                            instant now) {
-  if (snapshot_receiver_.is_receiving(origin.node)) return;
+  if (snapshot_receiver_.is_receiving(origin.node) || installations_.contains(origin.node)) return;
   const auto [deadline, is_first] = request_deadlines_.try_emplace(origin.node, now + options_.want_timeout);
   if (!is_first && deadline->second > now) return;
   deadline->second = now + options_.want_timeout;
@@ -223,6 +223,7 @@ void replicator::state::send_missing(const origin_id& to, const origin_record& o
     }
     return;
   }
+  if (origin.id == self_ && former_own() != nullptr) return;  // a snapshot would be outdated at once
   const std::size_t size = snapshot_bytes(table_, origin, options_.message_bytes_max);
   if (std::min(size, options_.message_bytes_max) > budget_bytes) return;
   budget_bytes -= std::min(size, options_.message_bytes_max);

@@ -32,32 +32,44 @@ result<bool> replicator::state::add(const shared_text& key, const entry& entry) 
                 key.empty() ? "key" : "path");
   }
   origin_record& own = *table_.find(self_.node);
-  if (table_.contains(own, key.view(), entry)) return false;
+  const origin_record* const former = former_own();
+  if (table_.contains(own, key.view(), entry) || (former != nullptr && table_.contains(*former, key.view(), entry))) {
+    return false;
+  }
   if (std::string reason = table_.rejection_reason(own, key.view(), entry); !reason.empty()) {
     return fail(errc::limit_exceeded, "{}", reason);
   }
-  operation local_operation{{key, entry}, /*removes=*/false};
-  const summary& after = table_.apply_local(own, local_operation);
-  to_push_.push_back({std::move(local_operation), after});
+  apply_own({{key, entry}, /*removes=*/false});
   return true;
 }
 
 bool replicator::state::remove(const shared_text& key, const entry& entry) {
-  origin_record& own = *table_.find(self_.node);
-  if (!table_.contains(own, key.view(), entry)) return false;
-  operation local_operation{{key, entry}, /*removes=*/true};
-  const summary& after = table_.apply_local(own, local_operation);
-  to_push_.push_back({std::move(local_operation), after});
+  if (!table_.contains(*table_.find(self_.node), key.view(), entry)) {
+    origin_record* const former = former_own();
+    return former != nullptr && table_.remove_retired(*former, key.view(), entry);
+  }
+  apply_own({{key, entry}, /*removes=*/true});
   return true;
 }
 
+void replicator::state::apply_own(operation own) {
+  const summary& after = table_.apply_local(*table_.find(self_.node), own);
+  to_push_.push_back({std::move(own), after});
+}
+
 std::size_t replicator::state::remove_oldest(std::size_t count_max) {
+  if (origin_record* const former = former_own()) count_max -= table_.drop_retired(*former, count_max);
   const origin_record& own = *table_.find(self_.node);
   for (; count_max > 0 && own.stored.count > 0; --count_max) {
     const registration_table::slot& oldest = table_.registrations().at(own.stored.first);
     (void)remove(shared_text{oldest.key}, entry{oldest.entry});  // copies, because the removal frees the slot
   }
-  return own.stored.count;
+  return own_count();
+}
+
+std::size_t replicator::state::own_count() const {
+  const origin_record* const former = former_own();
+  return table_.find(self_.node)->stored.count + (former != nullptr ? former->stored.count : 0);
 }
 
 result<void> replicator::state::reincarnate(incarnation next) {
@@ -66,24 +78,18 @@ result<void> replicator::state::reincarnate(incarnation next) {
     return fail(errc::invalid_argument, "the next incarnation of {} is {}; it must be above {}", self_.node, next,
                 above);
   }
-  std::vector<registration> own_registrations;
-  table_.registrations().for_each_of(table_.find(self_.node)->stored, [&](const registration_table::slot& slot) {
-    own_registrations.push_back({slot.key, slot.entry});
-  });
-  drop_origin(self_.node);
-  self_.incarnation = next;
+  finish_drop({self_.node, former_incarnation_});
+  table_.retire(self_.node);
+  snapshot_sender_.drop(self_.node);
+  former_incarnation_ = std::exchange(self_.incarnation, next);
   to_push_.clear();
   forgotten_self_.reset();
   // Stop refusing the incarnations that this node has removed. During a long partition it may have removed all other
   // nodes, and refusing them would force each of them to rejoin too.
   members_.clear_forgotten();
   refused_members_.clear();
-  origin_record& own = table_.open(self_);
-  for (registration& registration : own_registrations) {
-    operation local_operation{std::move(registration), /*removes=*/false};
-    const summary& after = table_.apply_local(own, local_operation);
-    to_push_.push_back({std::move(local_operation), after});
-  }
+  table_.open(self_);
+  drop_some(*former_own(), slice_size());
   return {};
 }
 
@@ -106,6 +112,7 @@ void replicator::state::handle_member_up(const origin_id& origin, instant now) {
     return;
   }
   refused_members_.erase(origin.node);
+  finish_drop(origin);
   const std::optional<incarnation> current = members_.incarnation_of(origin.node);
   if (current && *current > origin.incarnation) return;
   if (current && *current < origin.incarnation) {
@@ -273,7 +280,7 @@ replicator::~replicator() = default;
 result<bool> replicator::add(const shared_text& key, const entry& entry) { return state_->add(key, entry); }
 bool replicator::remove(const shared_text& key, const entry& entry) { return state_->remove(key, entry); }
 std::size_t replicator::remove_oldest(std::size_t count_max) { return state_->remove_oldest(count_max); }
-std::size_t replicator::own_registration_count() const { return state_->table().find(self().node)->stored.count; }
+std::size_t replicator::own_registration_count() const { return state_->own_count(); }
 result<void> replicator::reincarnate(incarnation next) { return state_->reincarnate(next); }
 
 void replicator::handle_member_up(const origin_id& origin, instant now) { state_->handle_member_up(origin, now); }
@@ -289,6 +296,9 @@ void replicator::handle_message(const origin_id& from, const message& content, i
 void replicator::handle_tick(instant now) { state_->handle_tick(now); }
 void replicator::set_gossip_interval(duration interval, instant now) { state_->set_gossip_interval(interval, now); }
 instant replicator::next_deadline() const { return state_->next_deadline(); }
+bool replicator::has_slices() const noexcept { return state_->has_slices(); }
+void replicator::do_slice(instant now) { state_->do_slice(now); }
+bool replicator::is_dropping(const origin_id& origin) const { return state_->find_retired(origin) != nullptr; }
 ready replicator::poll_ready() { return state_->poll_ready(); }
 
 const origin_id& replicator::self() const noexcept { return state_->self(); }
@@ -313,10 +323,26 @@ std::size_t replicator::registration_count() const noexcept { return state_->tab
 
 void replicator::for_each_registration(const node_id& node,
                                        const std::function<void(const shared_text&, const entry&)>& visit) const {
-  if (const origin_record* const origin = state_->table().find(node)) {
+  const origin_record* const former = node == self().node ? state_->former_own() : nullptr;
+  for (const origin_record* const origin : {state_->table().find(node), former}) {
+    if (origin == nullptr) continue;
     state_->table().registrations().for_each_of(
         origin->stored, [&](const registration_table::slot& slot) { visit(slot.key, slot.entry); });
   }
+}
+
+std::vector<change> replicator::all_registrations() const {
+  const origin_table& table = state_->table();
+  auto origins = table.between(node_hash{0}, node_hash{~std::uint64_t{0}});
+  origins.insert(origins.end(), table.retired().begin(), table.retired().end());
+  std::vector<change> out;
+  out.reserve(table.registrations().size());
+  for (const origin_record* const origin : origins) {
+    table.registrations().for_each_of(origin->stored, [&](const registration_table::slot& slot) {
+      out.push_back({slot.key, origin->id, slot.entry, /*vanished=*/false});
+    });
+  }
+  return out;
 }
 
 std::optional<origin_status> replicator::status_of(const node_id& node) const {

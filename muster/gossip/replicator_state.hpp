@@ -29,6 +29,7 @@ class replicator::state {
   result<bool> add(const shared_text& key, const entry& entry);
   bool remove(const shared_text& key, const entry& entry);
   std::size_t remove_oldest(std::size_t count_max);
+  [[nodiscard]] std::size_t own_count() const;
   result<void> reincarnate(incarnation next);
   void handle_member_up(const origin_id& origin, instant now);
   void greet(const origin_id& origin);
@@ -41,19 +42,33 @@ class replicator::state {
   [[nodiscard]] instant next_deadline() const;
   [[nodiscard]] ready poll_ready();
 
+  // slices.cpp
+  [[nodiscard]] bool has_slices() const noexcept { return !table_.retired().empty() || !installations_.empty(); }
+  void do_slice(instant now);
+  /// The record of an incarnation whose registrations are being dropped, or null.
+  [[nodiscard]] origin_record* find_retired(const origin_id& origin) const;
+  /// This node's registrations that have not moved to its new incarnation yet, or null.
+  [[nodiscard]] origin_record* former_own() const { return find_retired({self_.node, former_incarnation_}); }
+
   // reads
   [[nodiscard]] const origin_id& self() const noexcept { return self_; }
   [[nodiscard]] const origin_table& table() const noexcept { return table_; }
   [[nodiscard]] gossip::counters counters() const;
 
  private:
+  [[nodiscard]] std::size_t slice_size() const noexcept;
+  void drop_some(origin_record& retired, std::size_t count_max);
+  void finish_drop(const origin_id& origin);
+  void install_some(const node_id& node, instant now);
+  void apply_own(operation own);
+
   // updates.cpp: applying and relaying updates, chunked transfers
   void handle(const origin_id& from, const update& update, instant now);
   void handle(const origin_id& from, const chunk& chunk, instant now);
   void handle(const origin_id& from, const want_chunks& message, instant now);
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
-                        const std::vector<registration>& content, instant now);
+                        std::vector<registration> content, bool is_chunked, instant now);
   /// Call it after storing an update or a snapshot in `table_`. Reports any outcome but `done` as an event. Adds the
   /// origin to `to_refetch_` if its copy here is incomplete and can be repaired.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);
@@ -118,6 +133,7 @@ class replicator::state {
 
   options options_;
   origin_id self_;
+  incarnation former_incarnation_{};
   prng& random_;
   members members_;
   origin_table table_;
@@ -133,6 +149,11 @@ class replicator::state {
   /// The expiry of the pending request for each origin.
   std::map<node_id, instant> request_deadlines_;
   std::map<node_id, instant> to_refetch_;  ///< origins whose copy here is incomplete, and when to request a snapshot
+  struct installation {
+    origin_id source;
+    bool asks_for_later_operations{false};
+  };
+  std::map<node_id, installation> installations_;  ///< see `origin_record::installing`
   std::map<std::pair<event_kind, node_id>, instant> reported_at_;
 
   // Output for the next `poll_ready`.

@@ -32,6 +32,7 @@ void replicator::state::handle(const origin_id& from, const update& update, inst
 void replicator::state::handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now) {
   // Ignore updates about this node itself, and about origins that are not known members.
   if (!check_is_known_peer(from, part.origin, part.after.version)) return;
+  if (installations_.contains(part.origin.node)) return;  // its end requests the later operations
   const version local_version = version_of(part.origin);
   if (!is_trusted_source(from, part.origin)) {
     request_if_newer(from, part.origin, part.after.version, now);
@@ -41,7 +42,7 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
     std::vector<registration> content;
     content.reserve(part.operations.size());
     std::ranges::transform(part.operations, std::back_inserter(content), &operation::registration);
-    install_snapshot(from, part.origin, part.after, content, now);
+    install_snapshot(from, part.origin, part.after, std::move(content), /*is_chunked=*/false, now);
   } else {
     if (part.after.version <= local_version) return;
     if (part.base > local_version) {
@@ -63,8 +64,8 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
 }
 
 void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin,
-                                         const summary& snapshot_summary, const std::vector<registration>& content,
-                                         instant now) {
+                                         const summary& snapshot_summary, std::vector<registration> content,
+                                         bool is_chunked, instant now) {
   origin_record* record = table_.find(origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
   const bool replaces_incomplete_copy =
@@ -72,8 +73,11 @@ void replicator::state::install_snapshot(const origin_id& from, const origin_id&
   if (snapshot_summary.version <= local_version && !replaces_incomplete_copy) return;
   if (record == nullptr) record = &table_.open(origin);
   snapshot_receiver_.drop(origin.node);
-  ++counters_.full_copies_installed;
-  report_outcome(from, *record, table_.install(*record, content, snapshot_summary), now);
+  // The origin's registrations probably change while a large snapshot is sent and installed.
+  const bool is_large = content.size() + record->stored.count > slice_size();
+  installations_.emplace(origin.node, installation{from, /*asks_for_later_operations=*/is_chunked || is_large});
+  table_.begin_install(*record, std::move(content), snapshot_summary);
+  if (!is_large) install_some(origin.node, now);
 }
 
 void replicator::state::report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome,
@@ -100,7 +104,9 @@ void replicator::state::report_outcome(const origin_id& from, origin_record& ori
 }
 
 void replicator::state::handle(const origin_id& from, const chunk& chunk, instant now) {
-  if (!check_is_known_peer(from, chunk.origin, chunk.summary.version)) return;
+  if (!check_is_known_peer(from, chunk.origin, chunk.summary.version) || installations_.contains(chunk.origin.node)) {
+    return;
+  }
   const origin_record* const record = table_.find(chunk.origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
   if (!is_trusted_source(from, chunk.origin)) {
@@ -120,10 +126,7 @@ void replicator::state::handle(const origin_id& from, const chunk& chunk, instan
     report_malformed(from, fmt::format("all chunks of {}, which do not match its checksum", transfer.origin), now);
     return;
   }
-  install_snapshot(from, transfer.origin, transfer.summary, transfer.content, now);
-  // The origin's registrations have probably changed since the snapshot, so ask for the later operations.
-  request_deadlines_.erase(transfer.origin.node);
-  request_operations(from, transfer.origin, transfer.summary.version, now);
+  install_snapshot(from, transfer.origin, transfer.summary, std::move(transfer.content), /*is_chunked=*/true, now);
 }
 
 void replicator::state::handle(const origin_id& from, const want_chunks& message, instant now) {

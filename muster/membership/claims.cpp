@@ -283,6 +283,7 @@ void participant::protocol::set_unreachable(slot index, std::uint32_t counter, b
 void participant::protocol::remove(slot index, claim_state state) {
   const member_ptr member = table_.at(index).member;
   if (majority_lease_) majority_lease_->remove(index, state == claim_state::left, now_with_pauses_);
+  end_link_check(index);
   table_.remove(index);
   suspicions_.erase(index);
   removal_deadlines_.erase(index);

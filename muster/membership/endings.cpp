@@ -21,7 +21,7 @@ void participant::protocol::send_removed_notice(departed::record& target, std::s
   target.notified_at = now_;
   removed_notice out{.sender = own_introduction(),
                      .side_size = table_.reachable(),
-                     .side_lowest = lowest_address(/*reachable_only=*/true),
+                     .side_lowest = lowest_reachable_address(),
                      .is_answer = is_answer,
                      .successor = {},
                      .successor_name = {},
@@ -82,7 +82,7 @@ void participant::protocol::handle_removed_notice(const message& message, const 
   if (sender_is_removed) {
     // After a long network split, each side has removed the other. Only the smaller side rejoins, so that the larger
     // one keeps its state. Both sides compare the same values: first their sizes, then their lowest addresses.
-    const auto own_side = std::tuple{table_.reachable(), lowest_address(/*reachable_only=*/true)};
+    const auto own_side = std::tuple{table_.reachable(), lowest_reachable_address()};
     const auto other_side = std::tuple{static_cast<std::size_t>(notice.side_size), notice.side_lowest};
     const bool keeps_incarnation =
         std::get<0>(own_side) != std::get<0>(other_side)   ? std::get<0>(own_side) > std::get<0>(other_side)
@@ -131,6 +131,7 @@ void participant::protocol::end() {
   probes_.clear();
   probe_by_target_.clear();
   relayed_probes_.clear();
+  link_checks_.clear();
   pending_hellos_.clear();
 }
 
@@ -179,14 +180,33 @@ void participant::protocol::reconsider_majority() {
   // In a network split, members become unreachable one by one. So wait for a period without changes before deciding
   // whether this side has the majority.
   majority_deadline_ = table_.unreachable() == 0 ? instant_never : now_ + options_.majority_delay;
+  last_probes_at_ = table_.unreachable() == 0 ? instant_never : majority_deadline_ - options_.majority_delay / 4;
+}
+
+void participant::protocol::probe_unreachable() {
+  last_probes_at_ = instant_never;
+  if (phase_ == phase::leaving) return;
+  std::vector<slot> silent;
+  table_.for_each([&](slot index) {
+    if (table_.at(index).state == claim_state::unreachable && !majority_lease_->is_stopped(index)) {
+      silent.push_back(index);
+    }
+  });
+  for (const slot index : silent) start_probe(index, /*is_urgent=*/true);
 }
 
 void participant::protocol::decide_majority() {
   majority_deadline_ = instant_never;
   const std::size_t reachable = table_.reachable();
-  const std::size_t unreachable = table_.unreachable();
-  const bool loses_tie =
-      reachable == unreachable && lowest_address(/*reachable_only=*/true) != lowest_address(/*reachable_only=*/false);
+  // A member whose process has ended is on no side.
+  std::size_t unreachable = 0;
+  bool loses_tie = false;
+  const std::string_view own_lowest = lowest_reachable_address();
+  table_.for_each([&](slot index) {
+    if (table_.at(index).state != claim_state::unreachable || majority_lease_->is_stopped(index)) return;
+    ++unreachable;
+    loses_tie = loses_tie || table_.at(index).member->address < own_lowest;
+  });
   if (reachable > unreachable || (reachable == unreachable && !loses_tie)) return;
   out_.must_leave = fmt::format("{} of {} members are unreachable, {}: with keep_majority this side stops serving",
                                 unreachable, reachable + unreachable,
@@ -194,12 +214,11 @@ void participant::protocol::decide_majority() {
   end();
 }
 
-std::string_view participant::protocol::lowest_address(bool reachable_only) const {
+std::string_view participant::protocol::lowest_reachable_address() const {
   std::string_view lowest;
   table_.for_each([&](slot index) {
     const auto& entry = table_.at(index);
-    if ((!reachable_only || entry.state != claim_state::unreachable) &&
-        (lowest.empty() || entry.member->address < lowest)) {
+    if (entry.state != claim_state::unreachable && (lowest.empty() || entry.member->address < lowest)) {
       lowest = entry.member->address;
     }
   });

@@ -20,10 +20,9 @@ majority_lease::majority_lease(const options& options, instant now)
 // --- majority ---
 
 bool majority_lease::started_long_before_us(const member& member) const noexcept {
-  constexpr unsigned random_bits = 20;  // an incarnation is the start time in milliseconds, followed by random bits
   const auto head_start_ms = std::chrono::duration_cast<std::chrono::milliseconds>(head_start_min_).count();
-  return (member.incarnation.value() >> random_bits) + static_cast<std::uint64_t>(head_start_ms) <=
-         own_incarnation_.value() >> random_bits;
+  return wall_clock_ms_of(member.incarnation) + static_cast<std::uint64_t>(head_start_ms) <=
+         wall_clock_ms_of(own_incarnation_);
 }
 
 template <typename Agrees>
@@ -51,8 +50,9 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
   for (const absent_voter& absentee : absent_voters_) {
     count_vote(absentee.address, false);
   }
-  return votes_for > votes_against ||
-         (votes_for == votes_against && lowest_is_in_favour && tie_rule == tie_break::lowest_address_wins);
+  const bool wins_tie =
+      tie_rule == tie_break::wins || (lowest_is_in_favour && tie_rule == tie_break::lowest_address_wins);
+  return votes_for > votes_against || (votes_for == votes_against && wins_tie);
 }
 
 template <typename Agrees>
@@ -62,7 +62,13 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
   // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be
   // established, for example when all start together, every vote is required.
   if (knows_established()) {
-    return is_majority(voter_set::established, agrees, own_tie_break()) &&
+    // A newcomer counts its own vote among the established, so it serves where these are tied. Once the other half is
+    // removed, nothing else can break the tie, so the established members then follow that newcomer.
+    const bool follows_newcomer =
+        is_self_established_ && !absent_voters_.empty() && std::ranges::any_of(voters_, [&](const auto& entry) {
+          return !entry.second.is_established && entry.second.has_answered && agrees(entry.second);
+        });
+    return is_majority(voter_set::established, agrees, follows_newcomer ? tie_break::wins : own_tie_break()) &&
            is_majority(voter_set::all, agrees, own_tie_break());
   }
   return absent_voters_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
@@ -161,6 +167,7 @@ void majority_lease::set_reachable(slot index, instant now) {
 void majority_lease::set_stopped(slot index, instant now) {
   voter& voter = voters_.at(index);
   voter.is_stopped = voter.is_stopped || voter.added_at + lease_ <= now;
+  voter.has_refused_early = !voter.is_stopped;
   if (voter.is_stopped) votes_.set_stopped(*voter.member, now);
 }
 
@@ -217,6 +224,7 @@ void majority_lease::end_waiting_periods(instant now) {
       1 + static_cast<std::size_t>(std::ranges::count_if(voters_, is_responding)) > former_size_ / 2) {
     former_size_ = 0;
   }
+  if (!absent_voters_.empty() && has_majority(now - lease_)) absent_voters_.clear();
   const bool is_stable =
       absent_voters_.empty() && std::ranges::all_of(voters_, [&](const auto& item) {
         return item.second.is_stopped || (!item.second.unreachable_since && item.second.supported_at >= now - lease_);
@@ -242,6 +250,9 @@ majority_lease::changes majority_lease::update(instant now) {
   const bool is_in_majority = has_majority(now - lease_);
   changes out;
   out.must_rejoin = !votes_.settle_removals(now) && is_in_majority;
+  for (const member_ptr& outvoted : votes_.take_outvoted()) {
+    std::erase_if(absent_voters_, [&](const absent_voter& absentee) { return absentee.name == outvoted->name; });
+  }
   if (const bool serves = is_in_majority && votes_.allows_serving(now); serves != serves_) {
     serves_ = serves;
     out.serves = serves;
@@ -253,6 +264,7 @@ majority_lease::changes majority_lease::update(instant now) {
   }
   for (auto& [index, entry] : voters_) {
     if (try_silence(entry, now)) out.silenced.push_back(index);
+    if (entry.added_at + lease_ <= now && std::exchange(entry.has_refused_early, false)) out.to_probe.push_back(index);
   }
   update_deadline(now);
   return out;
@@ -291,6 +303,7 @@ void majority_lease::update_deadline(instant now) {
   const duration retry_delay = retry_interval();
   for (const auto& [index, entry] : voters_) {
     if (entry.is_stopped) continue;
+    if (entry.has_refused_early) consider(entry.added_at + lease_);
     if (!entry.unreachable_since) {
       consider(entry.due_at <= now ? now + retry_delay : entry.due_at);
     } else if (!entry.is_silenced && serves_) {

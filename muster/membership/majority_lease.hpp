@@ -42,9 +42,13 @@ class majority_lease {
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
   /// Call this when the member's host refuses a connection, which shows that the process has ended. Calls within one
-  /// lease after `add` are ignored, because the connection attempt may date from before the member started. If the
-  /// member has really stopped, a later probe is refused too.
+  /// lease after `add` are ignored, because the connection attempt may date from before the member started. When that
+  /// lease has passed, `update` asks for one more probe.
   void set_stopped(slot index, instant now);
+  /// False if another call of `set_stopped` would change nothing.
+  [[nodiscard]] bool wants_refusal(slot index) const {
+    return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
+  }
   [[nodiscard]] bool is_stopped(slot index) const { return voters_.at(index).is_stopped; }
   /// Whether `update` has reported this member as silenced, and that still holds.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
@@ -73,6 +77,7 @@ class majority_lease {
     /// This participant is in the majority, but has to rejoin as a new incarnation. A removed member may still run, and
     /// this participant lacks the votes to silence it. No more votes will come: the removal is already confirmed.
     bool must_rejoin{false};
+    std::vector<slot> to_probe;  ///< see `set_stopped`
   };
   /// Returns the changes since the last call.
   [[nodiscard]] changes update(instant now);
@@ -97,10 +102,12 @@ class majority_lease {
     std::vector<vote_request> unanswered;
     instant due_at{instant::min()};        ///< when to ask for its vote again
     instant supported_at{instant::min()};  ///< send time of the latest ping that it answered with support
+    bool has_refused_early{false};         ///< see `set_stopped`
     std::optional<instant> unreachable_since;
   };
   /// An established member that was removed while this participant had no majority. It may still be alive on the other
-  /// side of a split, so it counts as a vote against this participant.
+  /// side of a split, so it counts as a vote against this participant, until this has a majority even so, or has
+  /// outvoted it.
   struct absent_voter {
     std::string name;
     std::string address;
@@ -108,7 +115,7 @@ class majority_lease {
 
   /// The set of members in which a majority is required.
   enum class voter_set : std::uint8_t { established, all };
-  enum class tie_break : std::uint8_t { loses, lowest_address_wins };
+  enum class tie_break : std::uint8_t { loses, lowest_address_wins, wins };
 
   [[nodiscard]] bool started_long_before_us(const member& member) const noexcept;
   template <typename Agrees>

@@ -16,10 +16,13 @@ std::uint64_t fnv1a(std::string_view text) noexcept {
   return hash;
 }
 
+constexpr unsigned random_bits = 20;
+
 }  // namespace
 
+std::uint64_t wall_clock_ms_of(incarnation value) noexcept { return value.value() >> random_bits; }
+
 incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random, incarnation at_least) noexcept {
-  constexpr unsigned random_bits = 20;
   const std::uint64_t random_part = random.below(std::uint64_t{1} << random_bits);
   const std::uint64_t value = (wall_clock_ms << random_bits) | random_part;
   if (value >= at_least.value() && value != 0) return incarnation{value};

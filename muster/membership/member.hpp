@@ -22,6 +22,9 @@ using incarnation = strong<struct incarnation_tag, std::uint64_t>;
 [[nodiscard]] incarnation make_incarnation(std::uint64_t wall_clock_ms, prng& random,
                                            incarnation at_least = incarnation{0}) noexcept;
 
+/// The `wall_clock_ms` from which `make_incarnation` has made this incarnation.
+[[nodiscard]] std::uint64_t wall_clock_ms_of(incarnation value) noexcept;
+
 /// One run of a process, identified by (name, incarnation). Immutable, and shared by tables, snapshots and events.
 struct member {
   std::string name;

@@ -69,8 +69,9 @@ void participant::protocol::advance(instant now) {
 
 instant participant::protocol::next_internal_deadline() const {
   if (phase_ == phase::ended) return instant_never;
-  instant deadline = std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_,
-                               next_leave_, leave_deadline_, majority_deadline_, departed_.next_expiry()});
+  instant deadline =
+      std::min({next_probe_, next_gossip_, next_challenge_, next_sync_, next_heal_, next_join_, next_leave_,
+                leave_deadline_, majority_deadline_, last_probes_at_, departed_.next_expiry()});
   if (!timers_.empty()) deadline = std::min(deadline, timers_.top().deadline);
   return deadline;
 }
@@ -100,6 +101,7 @@ void participant::protocol::run_timers() {
       continue;
     }
     departed_.expire(now_);
+    if (last_probes_at_ <= now_) probe_unreachable();
     if (majority_deadline_ <= now_) decide_majority();
     if (phase_ == phase::ended) return;
     if (leave_deadline_ <= now_ || next_leave_ <= now_) continue_leave();
@@ -120,6 +122,7 @@ void participant::protocol::fire(const timer& expired) {
     case timer_kind::probe_indirectly: probe_indirectly(expired.id); break;
     case timer_kind::probe_ends: probe_failed(expired.id); break;
     case timer_kind::relay_ends: end_relayed_probe(expired.id, /*is_refused=*/false); break;
+    case timer_kind::link_check: continue_link_check(index); break;
     case timer_kind::suspicion_ends:
       if (const auto found = suspicions_.find(index); found != suspicions_.end() && found->second.deadline() <= now_) {
         set_unreachable(index, table_.at(index).counter);

@@ -23,8 +23,8 @@
 namespace muster::membership {
 
 /// The state and logic behind `participant`. The functions are split by subject: protocol.cpp (time, sending),
-/// receiving.cpp, claims.cpp (merging claims), probing.cpp, tables.cpp (joining, comparing member tables, healing
-/// partitions), endings.cpp (leaving, removal), serving.cpp (the votes that `options::keep_majority` needs).
+/// receiving.cpp, claims.cpp (merging claims), probing.cpp, links.cpp, tables.cpp (joining, comparing member tables,
+/// healing partitions), endings.cpp (leaving, removal), serving.cpp (the votes that `options::keep_majority` needs).
 ///
 /// A *claim* says that a member is alive, suspect, unreachable or departed. Claims that spread by gossip are *news*. A
 /// *slot* is the index of a member in `table_`. The clock of this class (`now_`) excludes pauses of the process, so no
@@ -73,7 +73,14 @@ class participant::protocol {
     own_join,  ///< from the table received on joining, so the other members know the claim already
   };
 
-  enum class timer_kind : std::uint8_t { probe_indirectly, probe_ends, relay_ends, suspicion_ends, removal };
+  enum class timer_kind : std::uint8_t {
+    probe_indirectly,
+    probe_ends,
+    relay_ends,
+    suspicion_ends,
+    removal,
+    link_check
+  };
 
   struct timer {
     instant deadline;
@@ -121,6 +128,15 @@ class participant::protocol {
   struct seed {
     std::string address;
     bool is_self{false};
+    bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
+  };
+
+  /// A member has answered a probe only through a relay, so it gets direct pings until it answers one.
+  struct link_check {
+    member_ptr target;
+    instant began_at;
+    instant next_ping_at;
+    bool is_broken{false};  ///< reported in `ready::links`
   };
 
   // --- protocol.cpp ---
@@ -203,6 +219,11 @@ class participant::protocol {
   void end_relayed_probe(std::uint64_t sequence, bool is_refused);
   void probe_challenged_members();
 
+  // --- links.cpp ---
+  void begin_link_check(const member_ptr& target);
+  void continue_link_check(slot index);
+  void end_link_check(slot index);
+
   // --- tables.cpp ---
   void handle_hello(const message& message, const hello& hello);
   void handle_refused(const refused& answer);
@@ -226,9 +247,11 @@ class participant::protocol {
   void send_removed_notice(departed::record& target, std::string_view address, bool is_answer);
   void handle_removed_notice(const message& message, const removed_notice& notice, bool sender_is_removed);
   void continue_leave();
+  /// Shortly before `decide_majority`: finds out which unreachable members have ended, because their hosts refuse.
+  void probe_unreachable();
   void decide_majority();
   void reconsider_majority();
-  [[nodiscard]] std::string_view lowest_address(bool reachable_only) const;
+  [[nodiscard]] std::string_view lowest_reachable_address() const;
   /// Ends this participant, and asks the driver for a new one with an incarnation higher than `above`. `invited_by` is
   /// the address of the member that told us to rejoin, or empty.
   void request_rejoin(incarnation above, std::string_view invited_by, std::string reason);
@@ -272,6 +295,7 @@ class participant::protocol {
   instant next_leave_{instant_never};
   instant leave_deadline_{instant_never};
   instant majority_deadline_{instant_never};
+  instant last_probes_at_{instant_never};  // when to call `probe_unreachable`
 
   std::uint64_t sequence_;
   slot ring_successor_{none};          // none: not looked up yet
@@ -279,6 +303,7 @@ class participant::protocol {
   std::unordered_map<std::uint64_t, probe> probes_;
   std::unordered_map<const member*, std::uint64_t> probe_by_target_;
   std::unordered_map<std::uint64_t, relayed_probe> relayed_probes_;
+  std::unordered_map<slot, link_check> link_checks_;
   std::unordered_map<slot, suspicion> suspicions_;
   std::unordered_map<slot, instant> removal_deadlines_;
   std::vector<member_ptr> challenged_;  // members that a peer's table lists as suspect or unreachable

@@ -39,6 +39,13 @@ struct event {
   friend bool operator==(const event&, const event&) = default;
 };
 
+/// A *broken link*: for `options::suspicion_time` the member has answered only through other members. A link ends being
+/// broken when the member answers directly, or is removed.
+struct link_change {
+  member_ptr member;
+  bool is_broken{false};
+};
+
 /// This process was removed from the cluster while it was alive. The driver replaces the `participant` with a new
 /// one whose incarnation is higher than `above`. The other members forget the old incarnation's state.
 struct rejoin {
@@ -59,6 +66,7 @@ struct join_refusal {
 struct ready {
   std::vector<outgoing> messages;
   std::vector<event> events;
+  std::vector<link_change> links;
   /// `participant::members()` has changed. The new list is built only when that function is called.
   bool members_changed{false};
   /// This process has joined its cluster or started a new one. Reported once.
@@ -85,8 +93,8 @@ struct ready {
 
   [[nodiscard]] bool ended() const noexcept { return left || rejoin || must_leave || replaced; }
   [[nodiscard]] bool empty() const noexcept {
-    return messages.empty() && events.empty() && !members_changed && !joined && refusals.empty() && !serves &&
-           silenced.empty() && !ended();
+    return messages.empty() && events.empty() && links.empty() && !members_changed && !joined && refusals.empty() &&
+           !serves && silenced.empty() && !ended();
   }
 };
 

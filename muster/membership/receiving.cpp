@@ -22,9 +22,8 @@ void participant::protocol::receive(const message& message) {
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
         for (seed& seed : seeds_) {
-          seed.is_self = seed.is_self || seed.address == pending->second.address;
+          seed.leads_to_self = seed.leads_to_self || seed.address == pending->second.address;
         }
-        pending_hellos_.erase(pending);
       }
     }
     return;
@@ -140,8 +139,11 @@ claim participant::protocol::refutation() const {
 }
 
 void participant::protocol::handle(const member_ptr& from, const ack& answer) {
-  if (const slot index = table_.find(*from); majority_lease_ && index != none) {
-    majority_lease_->handle_answer(index, answer.sequence, message_calls_us_unreachable_, now_with_pauses_);
+  if (const slot index = table_.find(*from); index != none) {
+    end_link_check(index);
+    if (majority_lease_) {
+      majority_lease_->handle_answer(index, answer.sequence, message_calls_us_unreachable_, now_with_pauses_);
+    }
   }
   if (const auto found_relayed = relayed_probes_.find(answer.sequence); found_relayed != relayed_probes_.end()) {
     if (*found_relayed->second.target == *from) {
@@ -161,6 +163,7 @@ void participant::protocol::handle(const member_ptr& from, const ack& answer) {
     const bool was_hello = found->second.is_hello;
     end_probe(answer.sequence);
     awareness_.lower_score();
+    if (*target != *from) begin_link_check(target);
     // If we consider the target suspect or unreachable, the target must hear this claim in order to refute it. A
     // `hello` carries no claims, so send a ping as well.
     if (const slot index = table_.find(*target);

@@ -105,6 +105,7 @@ void participant::protocol::update_lease() {
   if (changes.serves) out_.serves = changes.serves;
   // A *silenced* member has certainly stopped serving, so its work may be taken over.
   for (const slot index : changes.silenced) out_.silenced.push_back(table_.at(index).member);
+  for (const slot index : changes.to_probe) start_probe(index, /*is_urgent=*/true);
   if (changes.must_rejoin && is_staying) {
     request_rejoin(self_->incarnation, /*invited_by=*/{},
                    "a removed member may have taken over the work of this incarnation");

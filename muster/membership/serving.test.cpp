@@ -63,6 +63,17 @@ TEST(serving, of_a_killed_process_may_be_taken_over_immediately) {
   }
 }
 
+TEST(serving, a_member_that_is_killed_just_after_it_joined_is_not_probed_in_a_tight_loop) {
+  majority_cluster net{4};
+  net.start(majority_options("n04"));
+  net.run(seconds{1});
+  std::size_t sent_count = 0;
+  net.on_send = [&](const auto&, const auto&) { ++sent_count; };
+  net.crash("n04");
+  EXPECT_TRUE(net.run_until([&] { return net.has_silenced("n00", "n04"); }, milliseconds{4200}));
+  EXPECT_LT(sent_count, 600U);
+}
+
 TEST(serving, ends_as_soon_as_a_process_resumes_from_a_pause_longer_than_the_lease) {
   majority_cluster net{5};
   net.pause("n01");

@@ -55,12 +55,10 @@ void participant::protocol::join_seeds() {
   bool has_asked_seed = false;
   bool may_start_cluster = seeds_.empty();
   for (const seed& seed : seeds_) {
-    if (seed.is_self) {
-      may_start_cluster = true;
-    } else {
-      send_hello(nullptr, seed.address, hello_purpose::join);
-      has_asked_seed = true;
-    }
+    may_start_cluster = may_start_cluster || seed.is_self || seed.leads_to_self;
+    if (seed.is_self) continue;
+    send_hello(nullptr, seed.address, hello_purpose::join);
+    has_asked_seed = true;
   }
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
   // it counts as joined, and finds the other seeds later.

@@ -222,6 +222,11 @@ bool vote_ledger::settle_removals(instant now) {
   };
   if (!std::ranges::all_of(maybe_running, is_confirmed)) return true;
   if (!std::ranges::all_of(maybe_running, is_outvoted)) return false;
+  for (const std::uint64_t key : maybe_running) {
+    if (const entry& removed = members_.at(key); removed.met_at && is_excluded(removed, now)) {
+      outvoted_.push_back(removed.member);
+    }
+  }
   for (const std::uint64_t key : maybe_running) forget(key);
   return true;
 }

@@ -76,6 +76,8 @@ class vote_ledger {
   /// Forgets removed members that can no longer affect a count. Returns false if there is a removed rival against which
   /// this participant can never win its count.
   [[nodiscard]] bool settle_removals(instant now);
+  /// The removed rivals against which `settle_removals` has found the count won. They cannot win theirs.
+  [[nodiscard]] std::vector<member_ptr> take_outvoted() { return std::exchange(outvoted_, {}); }
   /// The next time after `now` at which `allows_serving` may turn false.
   [[nodiscard]] instant next_expiry(instant now) const;
 
@@ -123,6 +125,7 @@ class vote_ledger {
   std::string own_address_;
   duration lease_;
   std::map<std::uint64_t, entry> members_;  // by `member::key`; all members except this participant
+  std::vector<member_ptr> outvoted_;
 };
 
 }  // namespace muster::membership

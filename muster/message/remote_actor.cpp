@@ -19,12 +19,20 @@ class untyped_actor final : public actor_kernel::remote_target {
   }
 };
 
+thread_local std::vector<actor_kernel::endpoint_ptr>* unsent_refs = nullptr;
+
 }  // namespace
+
+unsent_refs_scope::unsent_refs_scope(std::vector<actor_kernel::endpoint_ptr>& refs) noexcept
+    : outer_{std::exchange(unsent_refs, &refs)} {}
+
+unsent_refs_scope::~unsent_refs_scope() { unsent_refs = outer_; }
 
 void write_ref(writer& into, const any_ref& ref) {
   if (!ref) return into.string({});
   // If `ref` is the `reply_to` of an ask, record that the node which receives the ref may answer the ask.
-  actor_kernel::refs::target(ref)->handle_ref_sent();
+  const auto& target = actor_kernel::refs::target(ref);
+  unsent_refs != nullptr ? unsent_refs->push_back(target) : target->handle_ref_sent();
   const actor_address address = ref.address();
   into.string(address.path);
   into.u64(address.incarnation.value());

@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "muster/actor/remote_ref.hpp"
 #include "muster/message/sendable.hpp"
@@ -48,6 +49,19 @@ template <typename M>
   target->handle_ref_received();
   return actor_kernel::refs::typed<M>(target, &remote_actor<M>::template accept<M>);
 }
+
+/// While it exists, the refs that this thread encodes do not count as sent; they are added to `refs`. If the bytes do
+/// go to another node, call `handle_ref_sent` for each.
+class unsent_refs_scope {
+ public:
+  explicit unsent_refs_scope(std::vector<actor_kernel::endpoint_ptr>& refs) noexcept;
+  unsent_refs_scope(const unsent_refs_scope&) = delete;
+  unsent_refs_scope& operator=(const unsent_refs_scope&) = delete;
+  ~unsent_refs_scope();
+
+ private:
+  std::vector<actor_kernel::endpoint_ptr>* const outer_;
+};
 
 /// Reads the address of an actor ref. The address has an empty path if the ref is null or the input is invalid.
 [[nodiscard]] actor_address read_address(reader& from);

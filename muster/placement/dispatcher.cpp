@@ -52,6 +52,25 @@ std::size_t dispatcher::waiting_count() const {
   return state_.with([](const state& locked) { return locked.waiting_count; });
 }
 
+bool dispatcher::has_room(const key_endpoint& to) const {
+  return state_.with([&](const state& locked) {
+    // Messages wait for a reason that more messages would not remove, so the sender should pause.
+    if (locked.waiting.contains(to.key()) || !can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
+    return !locked.local[to.slot()] || locked.actors->has_room(to);
+  });
+}
+
+cluster::tenant_figures dispatcher::figures() const {
+  return state_.with([&](const state& locked) {
+    return cluster::tenant_figures{.kind = setup_.kind == layout::singleton ? "singleton" : "entities",
+                                   .name = setup_.name,
+                                   .actors = locked.actors ? locked.actors->size() : 0,
+                                   .waiting_messages = locked.waiting_count,
+                                   .slots_gained = locked.slots_gained,
+                                   .slots_lost = locked.slots_lost};
+  });
+}
+
 // --- messages ---
 
 tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
@@ -69,7 +88,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
     if (!locked.waiting.contains(to.key())) {
       if (const auto outcome = try_send(locked, to, item, encoded)) return *outcome;
     }
-    if (!has_room(locked, to.key(), encoded.size())) return tell_outcome::full;
+    if (!can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
     ++locked.waiting_count;
     locked.waiting_bytes += encoded.size();
     const instant deadline =
@@ -80,7 +99,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
   });
 }
 
-bool dispatcher::has_room(const state& locked, std::string_view key, std::size_t size_bytes) const {
+bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t size_bytes) const {
   // `waiting_max` limits the waiting messages of all entities together. The messages that already wait for `key` count
   // twice in this check, so that one stuck entity can use only half of the limit.
   const auto key_queue = locked.waiting.find(key);
@@ -98,7 +117,10 @@ std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoi
   if (cluster_route == nullptr) return std::nullopt;
   const auto outcome =
       cluster_route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
-  if (outcome) return tell_outcome::accepted;
+  if (outcome) {
+    item->handle_sent();
+    return tell_outcome::accepted;
+  }
   if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }
@@ -149,6 +171,7 @@ void dispatcher::host(actor_factory factory, actor_ref<actor_ended> region) {
 
 void dispatcher::set_lease(std::shared_ptr<const actor_kernel::lease> lease) {
   state_.with([&](state& locked) {
+    locked.slots_lost += locked.local.count();
     locked.local.reset();
     locked.vacating.reset();
     if (locked.actors) locked.actors->set_lease(std::move(lease));
@@ -157,6 +180,8 @@ void dispatcher::set_lease(std::shared_ptr<const actor_kernel::lease> lease) {
 
 void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
   state_.with([&](state& locked) {
+    locked.slots_gained += (local & ~locked.local).count();
+    locked.slots_lost += (locked.local & ~local).count();
     locked.vacating |= locked.local & ~local;
     locked.local = local;
     locked.remote = std::move(remote);
@@ -183,8 +208,8 @@ any_ref dispatcher::start_singleton() {
   }));
 }
 
-void dispatcher::handle_ended(const actor_ended& notice) {
-  state_.with([&](state& locked) { locked.actors->handle_ended(notice); });
+bool dispatcher::handle_ended(const actor_ended& notice) {
+  return state_.with([&](state& locked) { return locked.actors->handle_ended(notice); });
 }
 
 void dispatcher::stop_idle() {

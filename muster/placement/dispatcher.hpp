@@ -11,6 +11,7 @@
 
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/mount.hpp"
+#include "muster/cluster/tenant.hpp"
 #include "muster/placement/local_actors.hpp"
 #include "muster/placement/ownership.hpp"
 
@@ -43,6 +44,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
+  [[nodiscard]] bool has_room(const key_endpoint& to) const;
+  [[nodiscard]] cluster::tenant_figures figures() const;
 
   // --- from `region_actor` only ---
 
@@ -56,7 +59,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] slot_set vacate(const slot_set& slots);
   /// Returns the new actor, or null if the singleton already runs or may not run on this node.
   [[nodiscard]] any_ref start_singleton();
-  void handle_ended(const actor_ended& notice);
+  /// Returns true if the actor has failed at its start.
+  bool handle_ended(const actor_ended& notice);
   void stop_idle();
   /// Sends the waiting messages that have a route now, and turns those that have waited too long into dead letters.
   void flush();
@@ -85,12 +89,14 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     std::map<std::string, message_queue, std::less<>> waiting;
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
+    std::uint64_t slots_gained{0};
+    std::uint64_t slots_lost{0};
     bool is_closed{false};
 
     [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
   };
 
-  [[nodiscard]] bool has_room(const state& locked, std::string_view key, std::size_t size_bytes) const;
+  [[nodiscard]] bool can_wait(const state& locked, std::string_view key, std::size_t size_bytes) const;
   /// Returns nullopt if the message has to wait.
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
                                                                    erased_message_ptr& item, byte_view encoded) const;

@@ -4,8 +4,10 @@
 #include <type_traits>
 #include <utility>
 #include <variant>
+#include <vector>
 
 #include "muster/actor/actor.hpp"
+#include "muster/message/remote_actor.hpp"
 #include "muster/message/sendable.hpp"
 
 namespace muster::placement {
@@ -19,11 +21,14 @@ class erased_message : public actor_kernel::envelope {
   /// A pointer to an instantiation of `deliver_as`.
   using deliver_function = void (*)(erased_message& item, actor_kernel::cell& receiver);
 
-  virtual void write(byte_writer& into) const = 0;
+  /// Call `handle_sent` if the bytes then go to another node.
+  virtual void write(byte_writer& into) = 0;
+  virtual void handle_sent() noexcept = 0;
+  [[nodiscard]] bool outlives_instance() const noexcept final { return true; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
   /// function is not a constructor argument, because the message's sender does not know the actor's type.
   void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }
-  void deliver(actor_kernel::cell& to) final { deliver_function_(*this, to); }
+  void deliver(actor_kernel::cell& to) override { deliver_function_(*this, to); }
 
  private:
   deliver_function deliver_function_{nullptr};
@@ -36,11 +41,18 @@ class typed_message final : public erased_message {
   explicit typed_message(T&& content) : content_{std::move(content)} {}
 
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &actor_kernel::type_of<T>; }
-  void write(byte_writer& into) const override { message::content_codec<T>::write(content_, into); }
+  void write(byte_writer& into) override {
+    const message::unsent_refs_scope scope{refs_};
+    message::content_codec<T>::write(content_, into);
+  }
+  void handle_sent() noexcept override {
+    for (const auto& ref : refs_) ref->handle_ref_sent();
+  }
   [[nodiscard]] T&& take() noexcept { return std::move(content_); }
 
  private:
   T content_;
+  std::vector<actor_kernel::endpoint_ptr> refs_;  // those in `content_`, once it is encoded
 };
 
 /// Passes the content of `item` to `receiver`, an actor with message type M. T is the type that senders may send; M may

@@ -1,6 +1,7 @@
 #include "muster/placement/key_endpoint.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/undecoded_message.hpp"
 #include "muster/placement/dispatcher.hpp"
 
 namespace muster::placement {
@@ -12,6 +13,17 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
   path.append(parent).append(1, '/').append(key);
   return path;
 }
+
+/// A message from another node. It is routed as bytes, and decoded only in the turn of the key's actor.
+struct routed_bytes final : erased_message {
+  [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return decoded_type; }
+  void write(byte_writer& into) override { into.raw(message->content()); }
+  void handle_sent() noexcept override { message->handle_passed_on(); }
+  void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }
+
+  const actor_kernel::message_type* decoded_type{nullptr};
+  std::unique_ptr<actor_kernel::undecoded_message> message;
+};
 
 }  // namespace
 
@@ -26,8 +38,23 @@ actor_node key_endpoint::node() const { return kernel().node(); }
 const actor_kernel::kernel_state& key_endpoint::kernel() const noexcept { return *dispatcher_->setup().kernel; }
 
 actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::message_type& type) const noexcept {
-  return dispatcher_->setup().find_acceptor(type);
+  return dispatcher_->setup().types.find_acceptor(type);
 }
+
+actor_kernel::tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
+                                                         actor_kernel::cell& /*spare*/) {
+  const auto* const type = dispatcher_->setup().types.find_type(message->type().name);
+  if (type == nullptr) return actor_kernel::tell_outcome::unsendable;
+  auto routed = std::make_unique<routed_bytes>();
+  routed->decoded_type = type;
+  routed->message = std::move(message);
+  erased_message_ptr item = std::move(routed);
+  const auto outcome = send(item, actor_kernel::on_refusal::report);
+  if (outcome != actor_kernel::tell_outcome::accepted) message = std::move(static_cast<routed_bytes&>(*item).message);
+  return outcome;
+}
+
+bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 
 actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode) {
   const auto outcome = dispatcher_->send(*this, item);

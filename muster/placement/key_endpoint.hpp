@@ -20,6 +20,25 @@ class key_endpoint final : public actor_kernel::endpoint {
   /// The function that `find_acceptor` delegates to. For a message type A that the ref takes, it returns a pointer to
   /// `accept<A>` (below), which sends such a message. For any other type it returns null.
   using acceptor_finder = actor_kernel::erased_acceptor (*)(const actor_kernel::message_type&) noexcept;
+  /// Returns the message type with this name if the ref takes it, or else null.
+  using type_finder = const actor_kernel::message_type* (*)(std::string_view name) noexcept;
+  struct accepted_types {
+    acceptor_finder find_acceptor{nullptr};
+    type_finder find_type{nullptr};
+  };
+
+  template <typename T>
+  [[nodiscard]] static const actor_kernel::message_type* find_type(std::string_view name) noexcept {
+    if constexpr (actor_kernel::is_variant<T>) {
+      return [&]<typename... As>(std::type_identity<std::variant<As...>>) {
+        const actor_kernel::message_type* found = nullptr;
+        (void)(((found = find_type<As>(name)) != nullptr) || ...);
+        return found;
+      }(std::type_identity<T>{});
+    } else {
+      return name == message_name<T> ? &actor_kernel::type_of<T> : nullptr;
+    }
+  }
 
   /// `region_dispatcher` routes this node's messages for the singleton, or for all entities of this kind.
   key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);
@@ -39,6 +58,10 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept override;
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
       const actor_kernel::message_type& type) const noexcept override;
+  [[nodiscard]] actor_kernel::tell_outcome offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
+                                                           actor_kernel::cell& spare) override;
+  [[nodiscard]] bool has_room() const override;
+  [[nodiscard]] bool stands_for_key() const noexcept override { return true; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
   void add_watcher(const actor_kernel::endpoint_ptr&) override {}
   void remove_watcher(const actor_kernel::endpoint_ptr&) override {}

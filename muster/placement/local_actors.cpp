@@ -32,7 +32,8 @@ std::optional<actor_kernel::tell_outcome> local_actors::deliver(const key_endpoi
   item->set_deliver_function(factory_.deliver);
   const auto outcome = found->second.actor->offer(*item);
   if (outcome == actor_kernel::tell_outcome::accepted) (void)item.release();
-  return outcome;
+  // The actor may have stopped since the check above. Then the message is for its successor.
+  return outcome == actor_kernel::tell_outcome::stopped ? std::nullopt : std::optional{outcome};
 }
 
 actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_view key) {
@@ -44,6 +45,7 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   // log readable. The key must come last, because `by_slot_` stores it as a view of the path's last bytes.
   args->path = fmt::format("{}/{}/{}", args->path, setup_.name, key);
   args->run_lease = lease_;
+  args->renews = setup_.kind == layout::entities;
   const auto new_cell = factory_.make_cell(*std::move(args), key, region_);
   if (!actor_kernel::add_and_start(new_cell, /*parent=*/nullptr)) return nullptr;
   const std::string_view path = new_cell->path();
@@ -53,13 +55,20 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   return new_cell;
 }
 
-void local_actors::handle_ended(const actor_ended& notice) {
+bool local_actors::has_room(const key_endpoint& to) const {
+  const auto found = by_slot_[to.slot()].find(to.key());
+  return found == by_slot_[to.slot()].end() || found->second.actor->has_room();
+}
+
+bool local_actors::handle_ended(const actor_ended& notice) {
   auto& actors = by_slot_[slot_of(setup_.kind, notice.key)];
   const auto found = actors.find(notice.key);
   // An actor that could not start also sends `actor_ended`, but it has no entry here.
-  if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return;
+  if (found == actors.end() || found->second.actor->incarnation() != notice.incarnation) return false;
+  const bool has_failed_to_start = found->second.actor->has_failed_to_start();
   actors.erase(found);
   --size_;
+  return has_failed_to_start;
 }
 
 bool local_actors::stop_all(std::size_t slot) {

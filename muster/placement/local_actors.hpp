@@ -33,7 +33,9 @@ class local_actors {
   [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, erased_message_ptr& item);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
-  void handle_ended(const actor_ended& notice);
+  /// Returns true if the actor has failed at its start.
+  bool handle_ended(const actor_ended& notice);
+  [[nodiscard]] bool has_room(const key_endpoint& to) const;
 
   /// Asks the slot's actors to handle their queued messages and then stop. Returns true if all have already ended.
   [[nodiscard]] bool stop_all(std::size_t slot);

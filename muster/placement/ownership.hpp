@@ -66,6 +66,7 @@ class ownership {
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
   /// True if this node has ever been allowed to become a host.
   [[nodiscard]] bool was_admitted() const noexcept { return was_admitted_; }
+  [[nodiscard]] bool is_admitted() const noexcept { return is_admitted_; }
   [[nodiscard]] bool has_claims() const noexcept { return announced_.claimed.any(); }
   [[nodiscard]] bool has_other_hosts() const noexcept { return !other_hosts_.empty(); }
 

@@ -16,7 +16,7 @@ void throw_if_failed(const result<T>& outcome) {
 }  // namespace
 
 region::region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind,
-               std::string_view name, placement_options options, key_endpoint::acceptor_finder find_acceptor)
+               std::string_view name, placement_options options, key_endpoint::accepted_types types)
     : was_host_called_{std::make_shared<std::atomic<bool>>(false)} {
   const bool is_singleton = kind == layout::singleton;
   throw_if_failed(
@@ -32,13 +32,16 @@ region::region(actor_system& system, const std::shared_ptr<cluster::node>& clust
   }
 
   const std::string actor_name = fmt::format("{}/{}", is_singleton ? "singleton" : "entities", name);
-  dispatcher_ = std::make_shared<dispatcher>(region_setup{system.kernel(), kind, std::string{name},
-                                                          "/system/" + actor_name, std::move(options), find_acceptor});
+  dispatcher_ = std::make_shared<dispatcher>(
+      region_setup{system.kernel(), kind, std::string{name}, "/system/" + actor_name, std::move(options), types});
   const auto new_actor = system.spawn_system<region_actor>({.name = actor_name, .is_brief = true}, dispatcher_);
   actor_ = new_actor;
   // Let the dispatcher resolve the paths below the region's own, such as "/system/entities/cart/42".
   system.kernel()->add_mount(new_actor.path() + '/', dispatcher_);
-  cluster_node->add_tenant(new_actor);
+  cluster_node->add_tenant(new_actor, [weak = std::weak_ptr{dispatcher_}] {
+    const auto source = weak.lock();
+    return source ? source->figures() : cluster::tenant_figures{};
+  });
 }
 
 void region::host(host_request request) const {

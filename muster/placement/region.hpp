@@ -29,16 +29,15 @@ class region {
  public:
   /// `kind` is `layout::singleton` or `layout::entities`.
   region(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, layout kind, std::string_view name,
-         placement_options options, key_endpoint::acceptor_finder find_acceptor);
+         placement_options options, key_endpoint::accepted_types types);
 
-  /// Returns the constructor's `find_acceptor` for actors that take messages of type T. Also registers T's decoder.
-  /// An *acceptor* is the function that a ref calls to send a message of one type. `find_acceptor` returns one for T
-  /// and, if T is a variant, for each of its alternatives. For other types it returns null.
+  /// Returns the constructor's `types` for refs that take T, and each alternative if T is a variant. Also registers
+  /// their decoders.
   template <typename T>
-  [[nodiscard]] static key_endpoint::acceptor_finder acceptors_for() noexcept {
+  [[nodiscard]] static key_endpoint::accepted_types acceptors_for() noexcept {
     message::require_sendable<T>();
     message::make_decodable<T>();
-    return &actor_kernel::select_acceptor<T, key_endpoint>;
+    return {&actor_kernel::select_acceptor<T, key_endpoint>, &key_endpoint::find_type<T>};
   }
 
   void host(host_request request) const;

@@ -15,8 +15,23 @@ constexpr std::chrono::milliseconds retry_interval{200};
 /// The minimum time between two starts of a singleton. Without it, a singleton that fails at its start would restart in
 /// a tight loop.
 constexpr std::chrono::seconds restart_interval{1};
+constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
+
+std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t reachable_count,
+                             std::size_t needed_count) {
+  const auto& members = *update.members;
+  if (members.phase == cluster::phase::joining) return "it has not joined a cluster, because no seed has answered";
+  if (!members.why_ended.empty()) return "it had to leave the cluster: " + members.why_ended;
+  if (members.phase != cluster::phase::joined) return "it has left the cluster";
+  if (reachable_count < needed_count) {
+    return fmt::format("it reaches {} of the {} members that members_min and a majority of the seeds require",
+                       reachable_count, needed_count);
+  }
+  if (!members.serves) return "it is not sure of a majority of the members; see cluster.keep-majority";
+  return update.lease ? "" : "too few members have answered its pings lately";
+}
 
 }  // namespace
 
@@ -60,6 +75,7 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   const auto reachable_count = std::ranges::count_if(update.members->members, &cluster::member::is_reachable);
   const bool has_enough_members = std::cmp_greater_equal(reachable_count, needed_count);
   core_.set_members_min(needed_count);
+  node_obstacle_ = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
   const bool is_first_update = !std::exchange(has_had_update_, true);
   if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving_) {
@@ -99,15 +115,25 @@ void region_actor::handle(context& self, host_request& request) {
 }
 
 void region_actor::handle(context& self, const actor_ended& notice) {
-  dispatcher_->handle_ended(notice);
-  if (setup_.kind == layout::singleton) {
-    self.write(event{severity::info, "singleton_stopped"}.with("name", setup_.name));
-  }
+  const bool has_failed_to_start = dispatcher_->handle_ended(notice);
+  if (setup_.kind != layout::singleton) return;
+  self.write(event{severity::info, "singleton_stopped"}.with("name", setup_.name));
+  failed_starts_ = has_failed_to_start ? failed_starts_ + 1 : 0;
+  if (failed_starts_ < failed_starts_max) return;
+  failed_starts_ = 0;
+  stands_aside_until_ = self.now() + restart_interval;
+  self.write(
+      event{severity::warning, "not_hosting"}
+          .with("name", setup_.name)
+          .with("why", fmt::format("the singleton has failed to start here {} times in a row", failed_starts_max)));
 }
 
 void region_actor::handle(context& self, region_timer timer) {
   switch (timer) {
-    case region_timer::retry: core_.handle_retry(); return warn_if_stalled(self);
+    case region_timer::retry:
+      core_.handle_retry();
+      warn_of_obstacle(self);
+      return warn_if_stalled(self);
     case region_timer::idle_sweep: dispatcher_->stop_idle(); return;
     case region_timer::allow_restart: has_just_started_singleton_ = false; return;
     case region_timer::first_host_wait: core_.set_first_host_members_min(0); return;
@@ -124,9 +150,10 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
+  if (stands_aside_until_ <= self.now() && !core_.has_other_hosts()) stands_aside_until_.reset();
   // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
   // give the actors up now, while they can still stop gracefully.
-  core_.set_wants_to_host(has_factory_ && !is_leaving_ && has_quorum_);
+  core_.set_wants_to_host(has_factory_ && !is_leaving_ && has_quorum_ && !stands_aside_until_);
   while (apply(self, core_.poll_effects())) {
   }
   if (leave_guard_ && has_handed_over()) leave_guard_.reset();
@@ -164,6 +191,27 @@ void region_actor::warn_if_stalled(context& self) {
   self.write(event{severity::warning, "placement_stalled"}
                  .with("name", setup_.name)
                  .with("awaited", fmt::format("{}", fmt::join(awaited_peers, ","))));
+}
+
+std::string region_actor::obstacle() const {
+  if (!has_factory_) {
+    if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
+    return "messages wait, but no member that it reaches has called host and may run the actors";
+  }
+  if (!node_obstacle_.empty() || core_.is_admitted()) return node_obstacle_;
+  if (const auto awaited = core_.awaited_peers(); !awaited.empty()) {
+    return fmt::format("it lacks the consent of {}", fmt::join(awaited, ", "));
+  }
+  return "it does not reach all seeds, so it waits for cluster.majority-delay";
+}
+
+void region_actor::warn_of_obstacle(context& self) {
+  auto current = obstacle();
+  obstructed_for_ = current.empty() ? duration{0} : obstructed_for_ + retry_interval;
+  if (current.empty()) last_obstacle_.clear();
+  if (obstructed_for_ < stall_warning_delay || current == last_obstacle_) return;
+  last_obstacle_ = std::move(current);
+  self.write(event{severity::warning, "not_hosting"}.with("name", setup_.name).with("why", last_obstacle_));
 }
 
 bool region_actor::has_handed_over() const {

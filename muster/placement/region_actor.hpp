@@ -2,6 +2,7 @@
 
 #include <memory>
 #include <optional>
+#include <string>
 #include <variant>
 
 #include "muster/cluster/tenant.hpp"
@@ -41,6 +42,9 @@ class region_actor final : public actor<region_message> {
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
   void warn_if_stalled(context& self);
+  /// Why this node cannot run the actors, although it was asked to or messages wait for them; empty if it can.
+  [[nodiscard]] std::string obstacle() const;
+  void warn_of_obstacle(context& self);
   void start_singleton(context& self);
   [[nodiscard]] bool has_handed_over() const;
 
@@ -50,6 +54,13 @@ class region_actor final : public actor<region_message> {
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
   duration stalled_for_{0};
+  std::string node_obstacle_;  // the part of `obstacle` that follows from the last `tenant_news`
+  std::string last_obstacle_;
+  duration obstructed_for_{0};
+  std::size_t failed_starts_{0};  // of the singleton, in a row
+  // Set while this node leaves the singleton to other hosts. It offers again when none is left, and not before this
+  // time.
+  std::optional<instant> stands_aside_until_;
   bool has_had_update_{false};
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};

@@ -22,8 +22,7 @@ struct region_setup {
   std::string name;
   std::string path;  ///< the path of the `region_actor`, which is the same on all nodes
   placement_options options;
-  /// Given a message type, returns the function that sends such a message, or null if the refs do not take that type.
-  key_endpoint::acceptor_finder find_acceptor{nullptr};
+  key_endpoint::accepted_types types;
 };
 
 }  // namespace muster::placement

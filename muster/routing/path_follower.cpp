@@ -64,9 +64,8 @@ class follower_actor final : public actor<follower_message> {
   }
 
   void on_drained(context& self) override {
-    const bool is_settled = table_.is_settled();
-    on_change_(table_.routees(), is_settled);
-    if (is_settled && is_subscribed_) return;
+    on_change_(table_.routees(), table_.is_settled());
+    if (!table_.wants_retry() && is_subscribed_) return;
     if (!std::exchange(is_retry_pending_, true)) self.after(question_retry_delay, retry_questions{});
   }
 

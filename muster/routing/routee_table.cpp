@@ -73,8 +73,11 @@ void routee_table::handle_watch_ended(const actor_address& target) {
 }
 
 void routee_table::handle_retry() {
+  // A member may only seem to run an old build: its watch was refused, and its answer lost. So ask it now and then.
+  constexpr std::size_t retries_per_unsupported_question = 4;
+  const bool asks_unsupported = ++retry_count_ % retries_per_unsupported_question == 0;
   for (auto& [node, entry] : candidates_) {
-    if (!is_awaited(node, entry)) continue;
+    if (!is_awaited(node, entry) && !(asks_unsupported && entry.stage == query_stage::unsupported)) continue;
     entry.last_answer.reset();
     ask(node);
   }
@@ -100,6 +103,12 @@ std::vector<actor_address> routee_table::routees() const {
 
 bool routee_table::is_settled() const {
   return std::ranges::none_of(candidates_, [&](const auto& entry) { return is_awaited(entry.first, entry.second); });
+}
+
+bool routee_table::wants_retry() const {
+  return !is_settled() || std::ranges::any_of(candidates_, [](const auto& entry) {
+    return entry.second.stage == query_stage::unsupported;
+  });
 }
 
 bool routee_table::is_awaited(const actor_node& node, const candidate& entry) const {

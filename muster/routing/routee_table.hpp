@@ -35,8 +35,9 @@ class routee_table {
   void handle_members(const cluster::member_news& update);
   void handle_answer(const actor_address& answer);
   void handle_watch_ended(const actor_address& target);
-  /// Repeats the unanswered questions. Call it periodically until `is_settled` is true.
+  /// Repeats the unanswered questions. Call it periodically while `wants_retry` is true.
   void handle_retry();
+  [[nodiscard]] bool wants_retry() const;
   [[nodiscard]] effects poll_effects() { return std::exchange(effects_, {}); }
 
   /// Returns the routees, sorted by node. The addresses for this node and for members that have not answered yet have
@@ -69,6 +70,7 @@ class routee_table {
   std::string role_;
   std::shared_ptr<const cluster::member_snapshot> members_;
   std::map<actor_node, candidate> candidates_;  // the other members that have the role
+  std::size_t retry_count_{0};
   effects effects_;
 };
 

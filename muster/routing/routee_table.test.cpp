@@ -43,6 +43,19 @@ TEST_F(routees_of_one_peer, include_a_peer_that_refuses_the_watch_and_then_answe
   EXPECT_EQ(table_.routees(), std::vector{worker_});
 }
 
+TEST_F(routees_of_one_peer, include_a_peer_that_refuses_the_watch_although_the_first_question_is_lost) {
+  table_.handle_watch_ended(node_actor_);
+  std::size_t questions = 0;
+  for (int i = 0; i < 8 && table_.wants_retry(); ++i) {
+    table_.handle_retry();
+    questions += table_.poll_effects().questions.size();
+  }
+  EXPECT_EQ(questions, 2U);
+  table_.handle_answer(worker_);
+  EXPECT_EQ(table_.routees(), std::vector{worker_});
+  EXPECT_FALSE(table_.wants_retry());
+}
+
 TEST_F(routees_of_one_peer, include_a_peer_that_answers_and_then_refuses_the_watch) {
   table_.handle_answer(worker_);
   table_.handle_watch_ended(node_actor_);

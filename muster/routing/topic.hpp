@@ -7,6 +7,7 @@
 #include <string_view>
 #include <utility>
 
+#include "muster/actor/room.hpp"
 #include "muster/message/required.hpp"
 #include "muster/receptionist/receptionist.hpp"
 #include "muster/routing/local_topics.hpp"
@@ -34,9 +35,33 @@ class topic {
     static_assert(named_message<T>, "the type of a topic needs a muster::message_name, even if it is a variant");
   }
 
-  /// Returns the number of nodes to which the message was sent. A message without subscribers is not a dead letter.
+  /// Returns the number of nodes to which the message was sent. For a node whose queue is full, it becomes a dead
+  /// letter. A message without subscribers is not a dead letter.
   std::size_t publish(const T& content) const {
-    return for_each_relay([&](const actor_ref<T>& relay) { relay.tell(content); });
+    std::size_t count = 0;
+    for_each_relay([&](const actor_ref<T>& relay) {
+      count += actor_kernel::refs::tell(relay, T(content)) == actor_kernel::tell_outcome::accepted ? 1U : 0U;
+    });
+    return count;
+  }
+  /// Like `publish`, but sends to no node and fails with `limit_exceeded` unless all `has_room`, so that the caller can
+  /// repeat the call. It also fails if there are nodes with subscribers, and none has taken the message.
+  [[nodiscard]] result<std::size_t> try_publish(const T& content) const {
+    if (!has_room()) return fail(errc::limit_exceeded, "a queue of the topic '{}' is full; try again later", name());
+    std::size_t count = 0;
+    result<void> outcome;
+    for_each_relay([&](const actor_ref<T>& relay) {
+      outcome =
+          actor_kernel::to_result(actor_kernel::refs::tell(relay, T(content)), *actor_kernel::refs::target(relay));
+      count += outcome ? 1U : 0U;
+    });
+    return count > 0 || outcome ? result<std::size_t>{count} : fail(std::move(outcome).error());
+  }
+  /// Whether every node with subscribers can take a message now. To wait for that, see actor/room.hpp.
+  [[nodiscard]] bool has_room() const {
+    bool all_have_room = true;
+    for_each_relay([&](const actor_ref<T>& relay) { all_have_room = all_have_room && relay.has_room(); });
+    return all_have_room;
   }
   /// The number of reachable nodes that are known to have subscribers.
   [[nodiscard]] std::size_t node_count() const {

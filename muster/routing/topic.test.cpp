@@ -76,6 +76,39 @@ TEST_F(publishing, delivers_in_order_and_once_although_the_network_reorders_and_
   EXPECT_EQ(texts(remote), sent);
 }
 
+TEST_F(publishing, reports_only_the_messages_that_arrive) {
+  cluster.network.in_flight_bytes_max = std::size_t{4} * 1024 * 1024;
+  nodes.start_all(2);
+  const auto subscriber = subscriber_on("B");
+  ASSERT_TRUE(wait_for_node_count("A", 1));
+  std::size_t reported = 0;
+  for (int i = 0; i < 500; ++i) reported += topic_on("A").publish({std::string(20'000, 'x')});
+  cluster.run(seconds{1});
+  EXPECT_LT(reported, 500U);
+  EXPECT_EQ(subscriber.messages().size(), reported);
+  EXPECT_EQ(dead_letters_of("A"), 500 - reported);
+}
+
+TEST_F(publishing, with_try_publish_and_waiting_for_room_loses_and_repeats_nothing) {
+  cluster.network.in_flight_bytes_max = std::size_t{4} * 1024 * 1024;
+  nodes.start_all(2);
+  const auto local = subscriber_on("A");
+  const auto remote = subscriber_on("B");
+  ASSERT_TRUE(wait_for_node_count("A", 2));
+  std::size_t refusals = 0;
+  for (int i = 0; i < 500; ++i) {
+    while (!topic_on("A").try_publish({std::string(20'000, 'x')})) {
+      ++refusals;
+      ASSERT_TRUE(wait_for_room(cluster.system("A"), topic_on("A"), seconds{1}));
+    }
+  }
+  cluster.run(seconds{1});
+  EXPECT_GT(refusals, 0U);
+  EXPECT_EQ(local.messages().size(), 500U);
+  EXPECT_EQ(remote.messages().size(), 500U);
+  EXPECT_EQ(dead_letters_of("A"), 0U);
+}
+
 TEST_F(publishing, reaches_no_subscriber_of_a_topic_with_another_name_or_type) {
   nodes.start_all(2);
   subscriber_on("A");

@@ -52,16 +52,20 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   if (codecs == nullptr) {
     codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->transport_options.properties, log));
   }
-  auto ice_transport = ice::cluster_transport::make(std::move(plan->transport_options), *log);
-  if (!ice_transport) return fail(std::move(ice_transport).error());
-  const bool has_seed_names = !plan->seed_names.empty();
-  auto seed_transport = std::make_shared<named_seeds>(std::move(log), *std::move(ice_transport),
-                                                      std::move(plan->seed_names), make_lookup(has_seed_names));
+  auto make_transport = [log, options = std::move(plan->transport_options), names = plan->seed_names,
+                         look_up = make_lookup(!plan->seed_names.empty())]() -> result<std::shared_ptr<transport>> {
+    auto ice_transport = ice::cluster_transport::make(options, *log);
+    if (!ice_transport) return fail(std::move(ice_transport).error());
+    return std::make_shared<named_seeds>(log, *std::move(ice_transport), names, look_up);
+  };
+  auto first_transport = make_transport();
+  if (!first_transport) return fail(std::move(first_transport).error());
   return try_join(system, std::move(plan->node),
-                  attachment{.over = std::move(seed_transport),
+                  attachment{.over = *std::move(first_transport),
                              .codecs = std::move(codecs),
                              .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
-                             .seed = os::entropy_seed()});  // for random numbers; not a seed node
+                             .seed = os::entropy_seed(),  // for random numbers; not a seed node
+                             .make_transport = std::move(make_transport)});
 }
 
 std::shared_ptr<node> join(actor_system& system, join_options settings) {

@@ -59,6 +59,8 @@ struct join_options {
   /// Decodes messages from other nodes. The default decodes all message types that are registered in this process. It
   /// creates an Ice communicator of its own to decode proxies and Slice class instances.
   std::shared_ptr<const inbound_codecs> codecs{};
+  /// `rejoin`: if the node is forced to leave, it joins again by itself, unless another process has taken its name.
+  std::optional<bool> rejoin{};
 };
 
 /// Makes the system a cluster node, over Ice. The call returns as soon as the node listens, and the node is usable from

@@ -97,6 +97,7 @@ void read_settings(config::property_reader& reader, options& node, ice::cluster_
   reader.time("drain-timeout", node.drain_timeout, /*minimum=*/duration{0});
   reader.flag("keep-majority", membership.keep_majority);
   reader.time("majority-delay", membership.majority_delay);
+  reader.flag("rejoin", node.rejoin);
   reader.number("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
                 fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
   // The largest frame must fit into the node's queues. No property sets the limits of the queues, so raise them here.
@@ -210,6 +211,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
+  if (settings.rejoin) out.node.rejoin = *settings.rejoin;
   if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
   if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
 

@@ -1,5 +1,7 @@
 #include "muster/runtime/named_seeds.hpp"
 
+#include <algorithm>
+
 #include <fmt/format.h>
 
 #include "muster/config/endpoint_text.hpp"
@@ -25,8 +27,13 @@ named_seeds::named_seeds(std::shared_ptr<event_log> log, std::shared_ptr<transpo
 }
 
 result<std::string> named_seeds::start(std::shared_ptr<transport_receiver> receiver) {
-  auto address = inner_->start(std::move(receiver));
-  if (address) add_own_addresses(*address);
+  auto address = inner_->start(receiver);
+  if (!address) return address;
+  {
+    const std::lock_guard lock{mutex_};
+    receiver_ = std::move(receiver);
+  }
+  add_own_addresses(*address);
   return address;
 }
 
@@ -53,6 +60,7 @@ void named_seeds::stop() {
   {
     const std::lock_guard lock{mutex_};
     is_stopped_ = true;
+    receiver_ = nullptr;
     for (auto& [address, seed] : seeds_) seed.waiting_frames.clear();
   }
   inner_->stop();
@@ -95,6 +103,7 @@ bool named_seeds::queue_for_lookup(const std::string& address, channel channel, 
 void named_seeds::handle_resolved(const std::string& address, const result<std::vector<std::string>>& hosts) {
   std::vector<std::pair<channel, shared_frame>> frames;
   std::vector<std::string> targets;
+  std::shared_ptr<transport_receiver> own_receiver;
   bool must_warn = false;
   {
     const std::lock_guard lock{mutex_};
@@ -105,11 +114,20 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
     seed.has_warned = !hosts;
     if (is_stopped_) return;
     if (hosts) {
+      // A host's addresses in the other IP version may be this machine too, as those of "localhost" are.
+      std::set<bool> versions_of_self;
+      std::set<bool> versions_of_others;
       for (const auto& host : *hosts) {
         auto numeric_address = ice::format_endpoint(seed.name.transport, host, seed.name.port);
-        if (!own_addresses_.contains(numeric_address)) targets.push_back(std::move(numeric_address));
+        const bool is_self = own_addresses_.contains(numeric_address);
+        (is_self ? versions_of_self : versions_of_others).insert(/*is version 6:*/ host.find(':') != std::string::npos);
+        if (!is_self) targets.push_back(std::move(numeric_address));
       }
+      if (!std::ranges::includes(versions_of_others, versions_of_self)) own_receiver = receiver_;
     }
+  }
+  if (own_receiver) {
+    for (const auto& [channel, frame] : frames) own_receiver->handle_frame(*frame, /*authenticated_name=*/{});
   }
   if (must_warn) {
     log_->write(event{severity::warning, "seed_not_found"}.with("seed", address).with("why", hosts.error().message));

@@ -19,8 +19,9 @@
 namespace muster::cluster {
 
 /// Wraps a transport so that a seed (an endpoint through which to join the cluster) may have a host name. A frame for
-/// such a seed goes to all IP addresses of the host, except this node's own. The name is resolved in the background for
-/// each send, so a new or changed DNS record is picked up. Other frames pass through unchanged. Any thread may use this
+/// such a seed goes to all IP addresses of the host, except this node's own. If the host is this node alone, the node
+/// gets the frame back, and so learns that it may start the cluster. The name is resolved in the background for each
+/// send, so a new or changed DNS record is picked up. Other frames pass through unchanged. Any thread may use this
 /// transport. Internal to this folder.
 class named_seeds final : public transport, public std::enable_shared_from_this<named_seeds> {
  public:
@@ -35,6 +36,9 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   void stop() override;
   [[nodiscard]] send_outcome send(const std::string& address, channel channel, const shared_frame& frame) override;
   [[nodiscard]] bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const override;
+  [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, channel channel) const override {
+    return inner_->in_flight_bytes(address, channel);
+  }
   void connect(const std::string& address, channel channel) override { inner_->connect(address, channel); }
   void disconnect(const std::string& address) override { inner_->disconnect(address); }
   void expect(const std::string& address, std::string_view name) override;
@@ -62,6 +66,7 @@ class named_seeds final : public transport, public std::enable_shared_from_this<
   mutable std::mutex mutex_;  // never held during a call to another object
   std::map<std::string, name_state, std::less<>> seeds_;
   std::set<std::string, std::less<>> own_addresses_;
+  std::shared_ptr<transport_receiver> receiver_;
   bool is_stopped_{false};
 };
 

@@ -50,13 +50,13 @@ class placement_workload final : public programs::workload {
 
   void start(process& started) override {
     // Sometimes node E neither hosts actors nor sends messages, and sometimes node D only sends messages.
-    if (started.name == "E" && run_.random.chance(1, 3)) return;
+    if (started.place == 'E' && run_.random.chance(1, 3)) return;
     const auto services = receptionist::start(*started.system, started.node);
     const handles new_handles{services,
                               {*started.system, started.node, services, singleton_key_, options_},
                               {*started.system, started.node, "cart", options_}};
     handles_.emplace(&started, new_handles);
-    if (started.name == "D" && run_.random.chance(1, 3)) return;
+    if (started.place == 'D' && run_.random.chance(1, 3)) return;
     new_handles.singleton.host<reporting_actor>(std::string{singleton_key_.id()}, &checker_, &started);
     new_handles.carts.host<reporting_actor>(&checker_, &started);
   }

@@ -27,8 +27,10 @@ class traced_log final : public event_log {
 
 fleet::fleet(run_state& run, workload& work)
     : run_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, /*seed=*/0), run.random()} {
-  for (std::size_t i = 0; i < run_.node_count; ++i) names_.emplace_back(1, static_cast<char>('A' + i));
-  for (const std::string& name : names_) current_.push_back(start(name));
+  for (char place = 'A'; seeds_.size() < run_.node_count; ++place) seeds_.push_back(seed_of(place));
+  for (char place = 'A'; current_.size() < run_.node_count; ++place) {
+    current_.push_back(start(place, std::string(1, place)));
+  }
 }
 
 fleet::~fleet() {
@@ -40,8 +42,12 @@ fleet::~fleet() {
   }
 }
 
-process* fleet::start(const std::string& name) {
+std::string fleet::seed_of(char place) const { return fmt::format("{}{}", run_.has_pods ? "seed-" : "", place); }
+
+process* fleet::start(char place, const std::string& name) {
+  if (run_.has_pods) network_.set_alias(seed_of(place), name);
   process& started = run_.processes.emplace_back();
+  started.place = place;
   started.name = name;
   started.executor = std::make_shared<process_executor>(run_.clock, run_.random());
   started.log = std::make_unique<traced_log>(run_, started);
@@ -56,18 +62,21 @@ void fleet::join(process& target) {
   run_.log.line(run_.clock.now(), target.name, "joins");
   cluster::options settings;
   settings.cluster = "sim";
-  settings.seeds = names_;
+  settings.seeds = seeds_;
+  settings.rejoin = run_.rejoins;
   settings.roles = workload_.roles_of(target);
   settings.membership.keep_majority = run_.keeps_majority;
-  settings.membership.majority_delay = std::chrono::seconds{3};
-  settings.membership.removal_timeout = std::chrono::seconds{8};
+  settings.membership.majority_delay = majority_delay;
+  settings.membership.removal_timeout = removal_timeout;
   settings.membership.heal_interval = std::chrono::seconds{1};
   const auto since_start = std::chrono::duration_cast<std::chrono::milliseconds>(run_.clock.now().time_since_epoch());
+  const auto make_transport = [this, name = target.name] { return network_.make_transport(name); };
   target.node = cluster::join(*target.system, std::move(settings),
-                              {.over = network_.make_transport(target.name),
+                              {.over = make_transport(),
                                .codecs = message::inbound_messages(),
                                .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
-                               .seed = run_.random()});
+                               .seed = run_.random(),
+                               .make_transport = make_transport});
 }
 
 void fleet::stop(process& target) {
@@ -85,11 +94,26 @@ void fleet::kill(process& target) {
   target.system->begin_shutdown();
 }
 
+void fleet::vanish(process& target) {
+  run_.log.line(run_.clock.now(), target.name, "vanishes");
+  network_.vanish(target.name);
+  target.state = process::lifecycle::killed;
+  target.system->begin_shutdown();
+  std::erase(current_, &target);
+}
+
+void fleet::replace(const process& vanished) {
+  const auto count = std::ranges::count(run_.processes, vanished.place, &process::place);
+  current_.push_back(
+      start(vanished.place, run_.has_pods ? fmt::format("{}{}", vanished.place, count + 1) : vanished.name));
+}
+
 void fleet::repair() {
   for (process*& latest : current_) {
     if (latest->state == process::lifecycle::killed || latest->system->has_stopped()) {
-      latest = start(latest->name);
-    } else if (latest->state == process::lifecycle::running && !latest->system->find("/system/cluster/node")) {
+      latest = start(latest->place, latest->name);
+    } else if (!run_.rejoins && latest->state == process::lifecycle::running &&
+               !latest->system->find("/system/cluster/node")) {
       join(*latest);
     }
   }
@@ -103,8 +127,14 @@ bool fleet::is_healthy() const {
       return found != nullptr && found->is_reachable;
     };
     return viewer->state == process::lifecycle::running && !viewer->executor->is_paused() && view->serves &&
-           view->phase == cluster::phase::joined && std::ranges::all_of(current_, is_reachable_peer);
+           view->phase == cluster::phase::joined && std::ranges::all_of(current_, is_reachable_peer) &&
+           std::ranges::none_of(view->members, &cluster::member::has_broken_link);
   });
+}
+
+bool fleet::has_removed_all_others() const {
+  return std::ranges::all_of(
+      current_, [&](const process* viewer) { return viewer->node->members()->members.size() == current_.size(); });
 }
 
 }  // namespace muster::sim::programs

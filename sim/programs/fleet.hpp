@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <vector>
 
@@ -11,12 +12,15 @@ namespace muster::sim::programs {
 /// Starts, stops and restarts the processes of a simulated cluster, as an operator would.
 class fleet {
  public:
+  static constexpr duration majority_delay = std::chrono::seconds{3};
+  static constexpr duration removal_timeout = std::chrono::seconds{8};
+
   fleet(run_state& run, workload& work);
   fleet(const fleet&) = delete;
   fleet& operator=(const fleet&) = delete;
   ~fleet();
 
-  /// The latest process of each node.
+  /// The latest process of each node whose machine exists.
   [[nodiscard]] const std::vector<process*>& current() const noexcept { return current_; }
   [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
 
@@ -24,20 +28,26 @@ class fleet {
   void stop(process& target);
   /// Simulates a crash: the process goes off the network at once.
   void kill(process& target);
+  /// The process's machine disappears without a sound, until `replace` is called.
+  void vanish(process& target);
+  void replace(const process& vanished);
   /// Restarts the processes that have ended. Makes a running process join again if it had to leave the cluster.
   void repair();
   /// True if all nodes run, have joined the cluster and reach each other. With the option `keep_majority`, each node
   /// must also have had recent contact with a majority.
   [[nodiscard]] bool is_healthy() const;
+  /// True if no node still lists a process that has ended.
+  [[nodiscard]] bool has_removed_all_others() const;
 
  private:
-  [[nodiscard]] process* start(const std::string& name);
+  [[nodiscard]] std::string seed_of(char place) const;
+  [[nodiscard]] process* start(char place, const std::string& name);
   void join(process& target);
 
   run_state& run_;
   workload& workload_;
   cluster::testing::memory_network network_;
-  std::vector<std::string> names_;  // the nodes' names, which are also their network addresses
+  std::vector<std::string> seeds_;
   std::vector<process*> current_;
 };
 

@@ -8,6 +8,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
+/// The bound of docs/actors/guide-cluster.md, with the default timing of probes.
+constexpr duration recovery_bound = 10s + fleet::removal_timeout + 3 * fleet::majority_delay;
+constexpr duration rejoin_delay_max = 30s;
+
 /// Runs a series of episodes. Each episode causes a graceful restart or a fault, and waits until the cluster recovers.
 class fault_injector {
  public:
@@ -15,15 +19,20 @@ class fault_injector {
 
   void run_episodes(std::size_t episodes) {
     recover();
-    for (std::size_t i = 0; i < episodes; ++i) run_.random.chance(1, 3) ? restart_gracefully() : inject_faults();
-    wait(1s);
-    for (process* running : fleet_.current()) workload_.probe(*running);
-    wait(2s);
+    for (std::size_t i = 0; i < episodes; ++i) {
+      switch (run_.random.below(6)) {
+        case 0: restart_gracefully(); break;
+        case 1: lose_machine_after_restart(); break;
+        case 2: replace_machines(); break;
+        default: inject_faults();
+      }
+    }
+    probe();
     workload_.check_at_end();
   }
 
  private:
-  [[nodiscard]] process& random_process() { return *fleet_.current()[run_.random.below(run_.node_count)]; }
+  [[nodiscard]] process& random_process() { return *fleet_.current()[run_.random.below(fleet_.current().size())]; }
 
   void wait(duration length) {
     const instant end = run_.clock.now() + length;
@@ -51,18 +60,63 @@ class fault_injector {
     recover();
   }
 
+  /// A node that has just restarted is a newcomer, whose vote counts for less. The others must do without the lost
+  /// node.
+  void lose_machine_after_restart() {
+    process& restarted = random_process();
+    fleet_.stop(restarted);
+    run_workload_for(fault_length(run_.random, 2s));
+    recover(/*calm=*/100ms);
+    run_workload_for(fault_length(run_.random, 6s));
+    begin_fault();
+    process& lost = random_process();
+    fleet_.vanish(lost);
+    end_fault();
+    begin_fault();
+    fleet_.replace(lost);
+    end_fault();
+  }
+
+  /// Replaces machines one after the other. The next one vanishes only when the last has been removed.
+  void replace_machines() {
+    for (std::uint64_t count = 1 + run_.random.below(run_.node_count); count > 0; --count) {
+      begin_fault();
+      process& lost = *fleet_.current().front();  // the one that was not replaced for longest
+      fleet_.vanish(lost);
+      run_workload_for(fault_length(run_.random, 12s));
+      fleet_.replace(lost);
+      end_fault();
+    }
+  }
+
+  void begin_fault() { run_.faults.emplace_back(run_.clock.now(), instant_never); }
+
+  void end_fault() {
+    recover();
+    run_.faults.back().second = run_.clock.now();
+    probe();
+  }
+
+  /// From now on nothing excuses the loss of a message, so the workload's checks show whether every actor answers.
+  void probe() {
+    wait(1s);
+    for (process* running : fleet_.current()) workload_.probe(*running);
+    wait(2s);
+  }
+
   void inject_faults() {
-    run_.faults.emplace_back(run_.clock.now(), instant_never);
+    begin_fault();
     const duration length = fault_length(run_.random, 13s);
     if (run_.random.chance(1, 3)) {
       // Begin a graceful stop first, so that the fault occurs while that node hands over its work.
       fleet_.stop(random_process());
       run_workload_for(std::chrono::microseconds{run_.random.below(5000)}, 300us);
     }
-    switch (run_.random.below(4)) {
+    switch (run_.random.below(5)) {
       case 0: fleet_.kill(random_process()); break;
       case 1: pause(random_process(), length); break;
       case 2: partition_network(); break;
+      case 3: break_link(); break;
       default:
         run_.log.line(run_.clock.now(), "net", "loses, duplicates and reorders frames");
         fleet_.network().link_faults = {
@@ -75,8 +129,15 @@ class fault_injector {
     run_.log.line(run_.clock.now(), "net", "is healed");
     fleet_.network().heal_all();
     fleet_.network().link_faults = {};
-    recover();
-    run_.faults.back().second = run_.clock.now();
+    end_fault();
+  }
+
+  void break_link() {
+    const std::size_t first = run_.random.below(run_.node_count);
+    const std::string& left = fleet_.current()[first]->name;
+    const std::string& right = fleet_.current()[(first + 1) % run_.node_count]->name;
+    run_.log.line(run_.clock.now(), "net", "cuts the link between {} and {}", left, right);
+    fleet_.network().cut(left, right);
   }
 
   void pause(process& target, duration length) {
@@ -98,17 +159,17 @@ class fault_injector {
     }
   }
 
-  /// Restarts the processes that have ended, and waits until the cluster has been healthy for 4 s. By then no node
+  /// Restarts the processes that have ended, and waits until the cluster has been healthy for `calm`. After 4 s no node
   /// still suspects another of having failed.
-  void recover() {
-    const instant deadline = run_.clock.now() + 120s;
-    for (instant healthy_since = run_.clock.now(); run_.violation.empty() && run_.clock.now() < healthy_since + 4s;) {
+  void recover(duration calm = 4s) {
+    const instant deadline = run_.clock.now() + recovery_bound + (run_.rejoins ? rejoin_delay_max : 0s);
+    for (instant healthy_since = run_.clock.now(); run_.violation.empty() && run_.clock.now() < healthy_since + calm;) {
       const std::size_t process_count = run_.processes.size();
       fleet_.repair();
       if (run_.processes.size() != process_count) run_workload_burst();
       run_workload_for(100ms);
-      if (!fleet_.is_healthy()) healthy_since = run_.clock.now();
-      if (healthy_since > deadline) run_.report_violation("the cluster has not recovered within 120 s");
+      if (!fleet_.is_healthy() || !fleet_.has_removed_all_others()) healthy_since = run_.clock.now();
+      if (healthy_since > deadline) run_.report_violation("the cluster has not recovered within the guide's bound");
     }
   }
 
@@ -124,13 +185,16 @@ run_outcome run_cluster(std::uint64_t seed, const seed_options& options,
   run_state state{.random = prng{seed}, .log = trace{options.trace}};
   state.node_count = 3 + state.random.below(3);
   state.keeps_majority = state.random.chance(3, 4);
+  state.rejoins = state.random.chance(1, 2);
+  state.has_pods = state.random.chance(1, 2);
   const auto work = make_workload(state);
   fault_injector injector{state, *work};
   injector.run_episodes(options.is_long ? 18 : 3);
 
   run_outcome out;
   out.seed = seed;
-  out.scenario = fmt::format("{} nodes, {} keep_majority", state.node_count, state.keeps_majority ? "with" : "without");
+  out.scenario = fmt::format("{} {}, {} keep_majority{}", state.node_count, state.has_pods ? "pods" : "nodes",
+                             state.keeps_majority ? "with" : "without", state.rejoins ? ", with rejoin" : "");
   out.work_done = state.work_done;
   finish_outcome(out, state.violation, state.clock, state.log);
   return out;

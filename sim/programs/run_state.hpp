@@ -23,7 +23,8 @@ struct process {
     killed,    ///< it is cut off from the network; its actors still shut down, but checkers must ignore them
   };
 
-  std::string name;
+  char place{'A'};   ///< which of the nodes it is, from 'A' on
+  std::string name;  ///< also its address: "A", or "A2" for the first replacement of a machine
   lifecycle state{lifecycle::running};
   std::shared_ptr<process_executor> executor;
   std::unique_ptr<event_log> log;
@@ -37,6 +38,8 @@ struct run_state {
   trace log;
   std::size_t node_count{0};
   bool keeps_majority{false};      ///< the value of the nodes' option `keep_majority`
+  bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
+  bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   scheduler clock{};
   std::deque<process> processes{};
@@ -67,9 +70,9 @@ class workload {
   virtual void start(process& started) = 0;
   /// Makes the running process `host` perform one random action.
   virtual void act(process& host) = 0;
-  /// Sends test messages. Called for each running process, once the cluster has recovered from the last fault.
+  /// Sends test messages. Called for each running process, whenever the cluster has recovered from a fault.
   virtual void probe(process& from) = 0;
-  /// Called two seconds after the calls of `probe`.
+  /// Called two seconds after the last calls of `probe`.
   virtual void check_at_end() = 0;
 };
 

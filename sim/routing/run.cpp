@@ -54,7 +54,7 @@ class routing_workload final : public programs::workload {
     std::array<receiver*, slot_count> slots{};  ///< slot 0 holds the worker, the others hold subscribers
   };
 
-  static bool has_worker_role(const process& host) { return host.name != "C"; }
+  static bool has_worker_role(const process& host) { return host.place != 'C'; }
 
   /// If `slots[slot]` is empty, starts a worker or a subscriber there. Otherwise stops or unsubscribes the actor in
   /// that slot.

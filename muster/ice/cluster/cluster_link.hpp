@@ -20,7 +20,7 @@ namespace muster::ice {
 
 /// A frame is "in flight" from when `cluster_link::send` accepts it until it is written to the socket or lost.
 /// This overhead is added to the size of each such frame, to account for the objects that Ice allocates for it.
-inline constexpr std::size_t flight_overhead_bytes = 512;
+inline constexpr std::size_t flight_overhead_bytes = cluster::transport_overhead_bytes_max;
 
 /// The connection to one address for one `cluster::channel` (a kind of traffic), and the frames queued for it.
 ///
@@ -37,7 +37,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   enum class send_result : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] send_result send(const cluster::shared_frame& frame);
   /// Whether a frame of this size fits under the in-flight limit, with a sixteenth of the limit to spare. The spare
-  /// room is for a caller that passes the total size of many frames: each of them adds `flight_overhead_bytes`.
+  /// room is for the frames that a node sends without asking, such as those of watches.
   [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
     return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
   }

@@ -80,7 +80,7 @@ class cluster_transport final : public cluster::transport {
 
   [[nodiscard]] cluster_transport_counters counters() const;
   /// The number of bytes that were accepted for this address and are not sent yet.
-  [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const;
+  [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const override;
 
  private:
   class parts;

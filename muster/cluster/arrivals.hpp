@@ -1,0 +1,49 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string_view>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/cluster/inbound_codecs.hpp"
+#include "muster/cluster/node_state.hpp"
+#include "muster/cluster/ready.hpp"
+
+namespace muster::cluster {
+
+/// Hands the messages from other nodes to their receivers. Users' codecs may be slow, so a message enters the mailbox
+/// as bytes and is decoded in the receiver's turn. If there is no such turn, the actor /system/cluster/decoder stands
+/// in: for the answer to a thread's `ask`, and to release the `reply_to` in a dead letter. Internal to this folder.
+class arrivals final : public std::enable_shared_from_this<arrivals> {
+ public:
+  /// `codecs` may be null. Fails if the system is shutting down.
+  [[nodiscard]] static result<std::shared_ptr<arrivals>> make(actor_system& system, std::shared_ptr<node_state> state,
+                                                              std::shared_ptr<const inbound_codecs> codecs);
+
+  /// Returns a failure that is known at once. A later one reaches the node's actor as `node_input::undelivered`. Leaves
+  /// `incoming` as it is, but for its content.
+  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, delivery& incoming) const;
+
+ private:
+  class message;
+
+  arrivals(actor_system& system, std::shared_ptr<node_state> state, std::shared_ptr<const inbound_codecs> codecs,
+           any_ref decoder_actor);
+  [[nodiscard]] actor_kernel::cell& decoder_cell() const noexcept;
+  /// Calls `decode`, and logs what it throws.
+  template <typename Decode>
+  std::optional<delivery_failure> run_codec(const Decode& decode) const noexcept;
+
+  const actor_system& system_;
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
+  const std::shared_ptr<node_state> state_;
+  const std::shared_ptr<const inbound_codecs> codecs_;
+  const any_ref decoder_actor_;
+  const std::shared_ptr<std::atomic<std::size_t>> dead_bytes_;  // of the dead letters that wait for `decoder_actor_`
+};
+
+/// A stand-in for the type of a message of which only the name is known. It lives as long as the process. Peers can
+/// send any name, so a new one gets a general stand-in if `count_max` are kept already.
+[[nodiscard]] const actor_kernel::message_type& type_named(std::string_view name, std::size_t count_max);
+
+}  // namespace muster::cluster

@@ -1,0 +1,114 @@
+// `node::metrics`: the node's figures in Prometheus' text format.
+
+#include <algorithm>
+#include <array>
+#include <iterator>
+
+#include <fmt/format.h>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/cluster/node_state.hpp"
+
+namespace muster::cluster {
+namespace {
+
+std::string metric_label(std::string_view name, std::string_view value) {
+  std::string out = fmt::format("{}=\"", name);
+  for (const char c : value) {
+    if (c == '\\' || c == '"' || c == '\n') out += '\\';
+    out += c == '\n' ? 'n' : c;
+  }
+  return out + '"';
+}
+
+class metrics_text {
+ public:
+  /// Begins a metric. A name that ends in "_total" is a counter, any other a gauge.
+  metrics_text& begin(std::string_view name, std::string_view help) {
+    name_ = name;
+    fmt::format_to(std::back_inserter(text_), "# HELP muster_cluster_{0} {1}\n# TYPE muster_cluster_{0} {2}\n", name,
+                   help, name.ends_with("_total") ? "counter" : "gauge");
+    return *this;
+  }
+  metrics_text& sample(std::string_view labels, std::uint64_t value) {
+    const std::string braced = labels.empty() ? std::string{} : fmt::format("{{{}}}", labels);
+    fmt::format_to(std::back_inserter(text_), "muster_cluster_{}{} {}\n", name_, braced, value);
+    return *this;
+  }
+  [[nodiscard]] std::string take() { return std::move(text_); }
+
+ private:
+  std::string_view name_;
+  std::string text_;
+};
+
+void write_members(metrics_text& out, const member_snapshot& snapshot) {
+  const auto count = [&](auto matches) {
+    return static_cast<std::uint64_t>(std::ranges::count_if(snapshot.members, matches));
+  };
+  out.begin("members", "The members that this node knows, itself included.")
+      .sample(R"(state="reachable")", count([](const member& m) { return m.is_reachable && !m.has_broken_link; }))
+      .sample(R"(state="link_broken")", count([](const member& m) { return m.is_reachable && m.has_broken_link; }))
+      .sample(R"(state="unreachable")", count([](const member& m) { return !m.is_reachable; }));
+  out.begin("serves", "1 if this node has joined and serves, otherwise 0.")
+      .sample({}, snapshot.serves && snapshot.phase == phase::joined ? 1 : 0);
+}
+
+void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
+  std::erase_if(tenants, [](const tenant_figures& tenant) { return tenant.name.empty(); });
+  const auto labels = [](const tenant_figures& tenant) {
+    return metric_label("kind", tenant.kind) + ',' + metric_label("name", tenant.name);
+  };
+  out.begin("hosted_actors", "The singletons and entities that run on this node.");
+  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.actors);
+  out.begin("waiting_messages", "The messages for singletons and entities that wait on this node.");
+  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.waiting_messages);
+  out.begin("moves_total", "How often a singleton, or one slot of entities, has come to this node or left it.");
+  for (const auto& tenant : tenants) {
+    out.sample(labels(tenant) + R"(,direction="in")", tenant.slots_gained);
+    out.sample(labels(tenant) + R"(,direction="out")", tenant.slots_lost);
+  }
+}
+
+}  // namespace
+
+std::string node::metrics() const {
+  const auto current = state();
+  metrics_text out;
+  write_members(out, *members());
+
+  const std::size_t own = current->own_registration_count.load(std::memory_order_relaxed);
+  const std::size_t all = current->registration_count.load(std::memory_order_relaxed);
+  out.begin("registrations", "The registrations that this node holds.")
+      .sample(R"(origin="self")", own)
+      .sample(R"(origin="others")", all - std::min(own, all));
+
+  out.begin("dead_letters_total", "The messages that were not delivered.");
+  if (const auto kernel = current->kernel.lock()) {
+    constexpr std::array<std::string_view, dead_letter_reasons> reasons{"stopped", "mailbox_full", "unreachable",
+                                                                        "unhandled", "unsendable"};
+    for (std::size_t i = 0; i < reasons.size(); ++i) {
+      out.sample(metric_label("reason", reasons[i]),
+                 kernel->dead_letter_sink().count(static_cast<dead_letter_reason>(i)));
+    }
+  }
+
+  std::size_t outgoing_bytes = 0;
+  for (const auto& [name, peer] : current->routes.with([](const auto& routes) { return routes; })) {
+    outgoing_bytes += peer.queue->waiting_bytes.load(std::memory_order_relaxed) +
+                      peer.queue->over->in_flight_bytes(peer.queue->address, channel::actors);
+  }
+  out.begin("queued_bytes", "The size of the messages that wait to be sent, and of the frames that wait to be read.")
+      .sample(R"(direction="out")", outgoing_bytes)
+      .sample(R"(direction="in")", current->arrived_bytes->load(std::memory_order_relaxed));
+
+  std::vector<tenant_figures> tenants;
+  for (const auto& source : figure_sources_.with([](const auto& sources) { return sources; })) {
+    tenants.push_back(source());
+  }
+  write_tenants(out, std::move(tenants));
+  return out.take();
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/cluster/node_state.hpp"
+
+namespace muster::cluster {
+
+/// Carries out `options::rejoin`: waits for the end of one node, starts the next if that end was forced, and stops.
+/// Internal to this folder.
+class rejoiner final : public actor<bool> {
+ public:
+  static constexpr duration delay_min = std::chrono::milliseconds{500};
+  static constexpr duration delay_max = std::chrono::seconds{30};
+
+  /// `delay` is the wait before the first attempt.
+  rejoiner(std::reference_wrapper<actor_system> system, std::shared_ptr<node_state> state, options settings,
+           attachment dependencies, duration delay);
+
+  void on_start(context& self) override;
+  /// Gets false when the node has ended, and true when an attempt is due.
+  void receive(context& self, bool is_due) override;
+
+ private:
+  [[nodiscard]] bool is_wanted() const;
+  [[nodiscard]] result<void> attempt();
+
+  actor_system& system_;
+  const std::shared_ptr<node_state> state_;
+  options options_;
+  attachment dependencies_;
+  duration delay_;
+  const instant started_at_;
+  prng random_;
+};
+
+/// `try_join`, with the `delay` for the new node's `rejoiner`. `is_rejoin` is true if a `rejoiner` calls it.
+[[nodiscard]] result<std::shared_ptr<node>> start_node(actor_system& system, options options, attachment dependencies,
+                                                       duration delay, bool is_rejoin);
+
+}  // namespace muster::cluster
