@@ -5,6 +5,7 @@
 
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/text_file.hpp"
+#include "muster/grid/plugins/plugin_libraries.hpp"
 #include "muster/grid/settings/process_properties.hpp"
 #include "muster/grid/settings/stock_properties.hpp"
 #include "muster/grid/settings/value_reader.hpp"
@@ -129,7 +130,8 @@ result<config::property_map> load_tool_properties(std::string_view program, cons
   auto loaded = load_configuration(arguments);
   if (!loaded) return fail(loaded.error());
   for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
-  return std::move(loaded->properties);
+  // The file may be a registry's, whose plug-ins would find no facade here.
+  return ice::without_registry_plugins(std::move(loaded->properties));
 }
 
 }  // namespace muster::apps

@@ -1,11 +1,12 @@
 """What `muster app` does to running servers, and what it says about that."""
 
+import concurrent.futures
 import json
 import unittest
 
 from support.commands import muster, run
 from support.descriptors import GATE, PROGRAMS, SCRATCH, application, server
-from support.grid import MUSTER
+from support.grid import MUSTER, wait_until
 from support.node_test import NodeTest
 
 
@@ -45,6 +46,25 @@ class AppUpdateTest(NodeTest):
         self.assertIn("servers left alone: a\n", self.app("sync", "--restart"))
         self.assertIn("excludes", self.app("sync", "--restart", "--no-restart", status=2))
 
+    def sync_undeliverable(self, first_value, *later_values):
+        for number, value in enumerate((first_value, *later_values)):
+            self.write(extra=f"""<server id="b" exe="{PROGRAMS}/test_server" activation="always">
+                <adapter name="Hello" endpoints="tcp -h 127.0.0.1"/><property name="Value" value="{value}"/>
+                <property name="Ice.Admin.Facets" value="Process"/></server>""")
+            self.app("sync", status=min(number, 1))
+            self.wait_registered("b")
+
+    def test_a_repeated_sync_fails_also_if_the_node_reconnects_during_the_call(self):
+        self.sync_undeliverable("1", "2")
+        self.master.stop()
+        self.node.suspend()
+        serial = self.master.start().health()["serial"]
+        with concurrent.futures.ThreadPoolExecutor() as pool:
+            output = pool.submit(self.app, "sync", status=1)
+            wait_until(lambda: self.master.health()["serial"] > serial, "the master has stored the change")
+            self.node.resume()
+        self.assertIn("were not delivered", output.result())
+
     def test_a_repeated_sync_fails_until_the_node_has_installed_the_server(self):
         obstacle = self.node.server_directory("b")
         obstacle.touch()
@@ -69,6 +89,11 @@ class AppUpdateTest(NodeTest):
             self.assertIn("server 'b': the changed properties were not delivered", self.app("sync", status=1))
         self.app("sync", "--restart")
         self.assertNotEqual(self.admin.getServerPid("b"), pid)
+
+    def test_restart_ends_the_failures_of_sync_after_an_undelivered_change_was_reverted(self):
+        self.sync_undeliverable("1", "2", "1")
+        self.app("sync", "--restart")
+        self.app("sync")
 
     def test_a_node_name_that_the_grid_has_never_seen_gets_a_warning_every_time(self):
         self.node.stop()

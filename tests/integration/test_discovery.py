@@ -42,6 +42,14 @@ class DiscoveryTest(unittest.TestCase):
     def query(self, client):
         return IceGrid.QueryPrx.checkedCast(client.stringToProxy(f"{INSTANCE}/Query").ice_locatorCacheTimeout(0))
 
+    def test_a_discovered_stranger_does_not_keep_a_master_from_starting(self):
+        master = self.grid.add("Master").start()
+        add(master, "own")
+        master.stop()
+        add(self.enterContext(Grid(properties=self.grid.properties)).add("Master").start(), "strange")
+        master.start(**self.plug_in_properties(Ice__Default__Locator=""))
+        self.assertEqual(master.health()["phase"], "serving")
+
     def test_a_stock_client_finds_the_grid_and_keeps_working_without_the_master(self):
         master, slave = self.grid.add("Master").start(), self.grid.add("slave1").start()
         wait_active_slaves(master, 1)

@@ -5,7 +5,7 @@ from pathlib import Path
 
 import Ice
 from support import objects
-from support.commands import run
+from support.commands import muster, run
 from support.descriptors import adapter, group, member, server, well_known
 from support.grid import MUSTER, PATIENCE_S, wait_until
 from support.ice_client import IceGrid
@@ -93,6 +93,14 @@ class FilterTest(NodeTest):
             self.assertEqual(self.slave.stop(), 0)
         self.assertRaises(Ice.LocalException, never_answered.result, PATIENCE_S)
 
+    def test_a_plugin_is_not_destroyed_while_its_filter_runs(self):
+        self.start_with(ordered("test"))
+        locator = self.locator(self.slave)
+        locator.findAdapterById("group")
+        locator.findAdapterByIdAsync("group", {"do": "slow"})
+        locator.findAdapterById("group")  # Calls begin in order, so the slow one runs now.
+        self.assertEqual(self.slave.stop(), 0)
+
     def test_a_registry_inside_a_node_runs_filters(self):
         self.master = self.grid.add("Master")
         self.node = self.grid.add_node("node1", IceGrid__Node__CollocateRegistry=1, Ice__Default__Locator=None,
@@ -101,6 +109,10 @@ class FilterTest(NodeTest):
         wait_until(lambda: self.admin.pingNode("node1"), "the node is connected")
         self.deploy(member("a", priority="1"), member("b", priority="2"), groups=[ordered("test", count="1")])
         self.assertEqual(self.members(do="reverse"), "b")
+
+    def test_a_tool_does_not_crash_on_the_configuration_of_a_registry_with_plugins(self):
+        master = self.grid.add("Master").start(**PLUGINS)
+        muster("ping", "--locator", self.grid.locator, f"--Ice.Config={master.configuration_file}")
 
     def test_the_program_exports_no_symbol_of_icegrid_that_could_replace_one_of_the_plugins_library(self):
         symbols = run("nm", "--dynamic", "--defined-only", "--demangle", MUSTER).stdout

@@ -121,6 +121,13 @@ class ScriptTest(NodeTest):
         self.admin.stopServer("a")
         self.assertFalse(is_alive(daemon))
 
+    def test_a_server_that_su_leaves_in_the_background_starts_and_stops(self):
+        like_su = 'exec prlimit --locks=unlimited setsid --wait sh -c \'"$0" "$@" & sleep 0.01\' "$0" "$@"'
+        self.deploy(server("a", **started_by(like_su)))
+        self.assertEqual(self.ask("a.Hello"), "a")
+        self.admin.stopServer("a")
+        self.assertEqual(self.grid.journal("a"), ["started", "shutdown", "ended"])
+
     def test_a_script_may_clean_up_after_its_server(self):
         self.deploy(server("a", **started_by(f'"$0" "$@"; echo cleaned >>{SCRATCH}/a.journal')))
         self.wait_registered("a")

@@ -60,6 +60,13 @@ class StrangerTest(NodeTest):
         self.master.start()
         self.assertEqual(self.master.log().count("replica_passed_over"), passed_over)
 
+    def test_a_stranger_at_a_former_slaves_configured_address_does_not_refuse_the_second_start(self):
+        self.replace_slave_by_stranger()
+        for _ in range(2):
+            self.master.stop()
+            self.master.start(**{"Ice.Default.Locator": self.grid.locator})
+        self.master.wait_log("take that out of Ice.Default.Locator")
+
     def test_the_node_follows_a_new_grid_at_the_endpoint_that_its_configuration_names(self):
         self.master.stop()
         self.start_stranger_at(self.master)

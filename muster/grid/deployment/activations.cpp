@@ -32,7 +32,13 @@ void activations::handle_outcome(const std::string& adapter, const request_outco
   if (attempt.is_late || (!outcome && outcome.error().origin == failure_origin::node)) {
     grid_.avoid_until(attempt.server, shared_.now + shared_.settings.failure_pause);
   }
-  if (outcome) return;
+  if (outcome) {
+    for (auto& [key, pending_search] : searches_) {
+      if (std::ranges::count(pending_search.candidates.adapters, adapter) == 0) continue;
+      pending_search.longest_start = std::max<duration>(pending_search.longest_start, shared_.now - attempt.start_time);
+    }
+    return;
+  }
   shared_.log(event{severity::warning, "activation_failed"}
                   .with("adapter", adapter)
                   .with("server", attempt.server)
@@ -76,11 +82,15 @@ bool activations::advance(search& pending_search) {
     }
     if (--remaining == 0) break;
   }
+  const auto lag = std::clamp(pending_search.longest_start, settings.member_lag_min, settings.member_lag_max);
   if (!has_active || shared_.now < std::max(pending_search.start_time + settings.member_timeout,
-                                            pending_search.first_active_at + settings.member_lag_max)) {
+                                            pending_search.first_active_at + lag)) {
     return !awaited.empty();
   }
-  for (const auto adapter : awaited) mark_late(running_.find(adapter)->second);
+  for (const auto adapter : awaited) {
+    // A member whose node has not connected has no activation.
+    if (const auto found = running_.find(adapter); found != running_.end()) mark_late(found->second);
+  }
   return false;
 }
 

@@ -89,6 +89,19 @@ TEST_F(activation, each_caller_waits_for_the_member_that_the_policy_chose_for_it
   EXPECT_TRUE(answers.contains(second));
 }
 
+TEST_F(activation, the_first_of_several_slow_members_does_not_get_all_clients) {
+  const auto caller = locate("group", {"b", "a"});
+  locate("group", {"a", "b"});
+  EXPECT_EQ(requested_adapters(), (names{"b", "a"}));
+  pass(3s);
+  send_from(node, wire::report{{active("a")}});
+  send_from(node, wire::reply{last_request_id});
+  pass(2s);
+  EXPECT_FALSE(answers.contains(caller));
+  pass(2s);
+  EXPECT_TRUE(answers.contains(caller));
+}
+
 TEST_F(activation, waits_for_the_first_report_after_the_replica_has_started) {
   restart();
   const auto running_server_caller = locate("a", {"a"});
@@ -98,6 +111,16 @@ TEST_F(activation, waits_for_the_first_report_after_the_replica_has_started) {
   node = connect("n", {active("a"), inactive("b")});
   EXPECT_TRUE(answers.contains(running_server_caller));
   EXPECT_EQ(requested_adapters(), names{"b"});
+}
+
+TEST_F(activation, the_first_node_that_connects_to_a_restarted_replica_does_not_get_all_clients) {
+  deploy(application_with({{"a"}, {.adapter = "b", .node = "other"}}));
+  restart();
+  const auto caller = locate("group", {"b", "a"});
+  connect("n", {active("a")});
+  EXPECT_FALSE(answers.contains(caller));
+  pass(3s);  // The other node stays away.
+  EXPECT_TRUE(answers.contains(caller));
 }
 
 TEST_F(activation, is_repeated_when_the_node_connects_again) {

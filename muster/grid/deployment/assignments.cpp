@@ -20,6 +20,9 @@ void assignments::subscribe(const std::string& node) {
   never_sent_.erase(node);
   draft update{.message = {.is_complete = true}, .expected = {{0, shared_.replica.status.log_position.serial}}};
   if (auto missed = missed_.extract(node)) update.is_live = std::move(missed.mapped());
+  if (const auto missed = missed_reviews_.extract(node)) {
+    update.reviewed.assign(missed.mapped().begin(), missed.mapped().end());
+  }
   for (const auto& server : shared_.replica.catalog.servers()) {
     if (server.entry.node == node) add_server(update, server.entry);
   }
@@ -115,6 +118,12 @@ bool assignments::handle_changes(const std::string& node, const std::vector<serv
     if (before != nullptr && after != nullptr && *before != *after) update.is_live[after->id] = style.is_live;
   }
   if (!subscribers_.contains(node)) {
+    // The caller waits for a node that is about to connect, and takes its first confirmation for the review.
+    for (const auto& [before, after] : changes) {
+      if (after == nullptr || !style.is_reviewed || !grid_.presence_of(node)) continue;
+      update.is_live[after->id] = style.is_live;
+      missed_reviews_[node].insert(after->id);
+    }
     remember_missed(node, update.is_live);
     return true;
   }

@@ -64,6 +64,7 @@ class assignments {
   void forget_own_changes() noexcept {
     removals_.clear();
     missed_.clear();
+    missed_reviews_.clear();
   }
   /// Sends the changed servers to the node, if it is subscribed. Returns whether the changes may affect the node, which
   /// is always true for a node that is not subscribed.
@@ -130,7 +131,8 @@ class assignments {
   const grid_state_builder& grid_;
   by_name<std::deque<unconfirmed_assignment>> subscribers_;
   by_name<by_name<serial_range>> withheld_;  ///< by node and server: the changes that wait for it; no map is empty
-  by_name<live_flags> missed_;  ///< by node: the changes that it may have missed while it was not subscribed
+  by_name<live_flags> missed_;        ///< by node: the changes that it may have missed while it was not subscribed
+  by_name<name_set> missed_reviews_;  ///< by node: the servers to review once it subscribes
   by_name<std::vector<pending_removal>> removals_;  ///< by node
   /// By node: the servers that were added while the node was not subscribed. Removing such a server deletes no data:
   /// this registry never sent it to the node, so any data under its id belongs to another registry.

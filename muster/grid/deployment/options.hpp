@@ -37,9 +37,11 @@ struct options {
   /// While a replica group has no active member, the number of members being activated doubles at this interval.
   duration activation_doubling_interval{std::chrono::seconds{2}};
   /// If another member of the group is active, a locate request waits for the members that the policy has chosen only
-  /// until it has waited `member_timeout`, and that other member has been active for `member_lag_max`.
+  /// until it has waited `member_timeout`, and that other member has been active for as long as it took to start,
+  /// within these two limits. Servers that start slowly also differ by more.
   duration member_timeout{std::chrono::seconds{2}};
-  duration member_lag_max{std::chrono::seconds{1}};
+  duration member_lag_min{std::chrono::seconds{1}};
+  duration member_lag_max{std::chrono::seconds{5}};
   /// For this long after a server has failed to start, locate requests prefer the other members of its replica group.
   duration failure_pause{std::chrono::seconds{5}};
 

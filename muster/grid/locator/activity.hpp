@@ -28,7 +28,7 @@ enum class startability : std::uint8_t {
 
 /// Whether a client should wait for such a member of a replica group although other members are active.
 [[nodiscard]] constexpr bool starts_soon(startability value) noexcept {
-  return value == startability::startable || value == startability::starting;
+  return value == startability::startable || value == startability::starting || value == startability::awaited;
 }
 
 enum class node_presence : std::uint8_t {

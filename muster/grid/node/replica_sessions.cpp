@@ -65,6 +65,8 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
                  fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
   }
   if (is_stranger(peer, message.status)) return dismiss(peer, message.status.log_position.database);
+  // Decide now, because a stranger may answer at an address that this replica lists before the node has a source.
+  if (!database_ && peer.is_named) database_ = message.status.log_position.database;
   peer.is_open = true;
   peer.version = message.version;
   peer.name = message.replica;
@@ -220,6 +222,11 @@ void replica_sessions::search_if_due() {
 
 bool replica_sessions::may_be_source(const replica& peer) const {
   if (!peer.is_open || is_stranger(peer, peer.status)) return false;
+  const auto may_name_grid = [](const auto& entry) { return entry.second.is_named && entry.second.link.has_value(); };
+  if (!database_ && !peer.is_named && shared_.now < master_wait_deadline_ &&
+      std::ranges::any_of(replicas_, may_name_grid)) {
+    return false;
+  }
   const auto& position = peer.status.log_position;
   if (peer.status.is_master) {
     // Accept a master even if it is behind the node's last assignment: its database may be new, or from a backup. But

@@ -110,6 +110,16 @@ TEST(source, a_running_node_obeys_a_master_of_another_database_only_if_its_confi
   }
 }
 
+TEST(source, a_starting_node_does_not_obey_a_strange_master_at_an_address_that_its_slave_lists) {
+  test_node node;
+  const auto slave = node.connect(/*port=*/2, {.replicas = {{"former", proxy_at(3)}}});
+  const auto stranger = node.connect(/*port=*/3, {.is_master = true, .log_position = {.database = uuid{{7}}}},
+                                     /*session_timeout=*/{}, found_by::hearsay);
+  node.advance_time(500ms);
+  EXPECT_FALSE(node.subscribes_to(stranger));
+  EXPECT_TRUE(node.subscribes_to(slave));
+}
+
 TEST(source, a_starting_node_waits_briefly_for_the_master_that_a_slave_names) {
   test_node node;
   const auto slave = node.connect(/*port=*/2, {.replicas = {{"Master", proxy_at(1)}}});

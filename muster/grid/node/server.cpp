@@ -70,7 +70,8 @@ void server::review(bool is_live) {
   if (!install_failure_.empty()) installed_plan_.reset();
   if (!started_plan_) return;
   repeats_delivery_ = !undelivered_.empty();
-  if (!is_live && !property_changes(*started_plan_, *desired_plan_).empty()) require_new_process();
+  const bool may_differ = repeats_delivery_ || !property_changes(*started_plan_, *desired_plan_).empty();
+  if (!is_live && may_differ) require_new_process();
 }
 
 void server::require_new_process() {

@@ -1,5 +1,6 @@
 #include "muster/grid/plugins/filter_threads.hpp"
 
+#include <algorithm>
 #include <condition_variable>
 #include <cstdint>
 #include <map>
@@ -34,10 +35,14 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
 
   void close() {
     std::unique_lock lock{mutex_};
-    is_closed_ = true;
+    if (std::exchange(is_closed_, true)) return;
     for (auto& [name, lane] : lanes_) lane.has_work.notify_all();
     closed_.notify_all();
     while (!unanswered_.empty()) fail_oldest(lock, closed_error());
+    // Ice destroys the plug-ins next, and with them the data that running filters use.
+    thread_ended_.wait_for(lock, limits_.close_timeout, [&] {
+      return std::ranges::all_of(lanes_, [](const auto& entry) { return entry.second.thread_count == 0; });
+    });
   }
 
  private:
@@ -103,6 +108,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
       lock.lock();
     }
     --lane.thread_count;
+    thread_ended_.notify_all();
   }
 
   static result<void> call(const std::function<void()>& users_code) {
@@ -150,6 +156,7 @@ class filter_threads::state : public std::enable_shared_from_this<state> {
   event_log& log_;
   std::mutex mutex_;
   std::condition_variable closed_;
+  std::condition_variable thread_ended_;
   std::map<std::string, lane_state> lanes_;
   std::map<std::uint64_t, pending_job> unanswered_;
   std::uint64_t last_number_{0};

@@ -11,13 +11,15 @@
 
 namespace muster::ice {
 
-/// Gives each lane its own queue and threads. Threads start on demand, and nothing ever waits for one to end.
+/// Gives each lane its own queue and threads. Threads start on demand.
 class filter_threads final : public filter_executor {
  public:
   struct limits {
     std::size_t threads_per_lane{32};
     std::size_t waiting_per_lane{10'000};
     duration timeout{std::chrono::seconds{10}};  ///< from `run` until `call` has returned
+    /// How long `close` waits for the calls in progress.
+    duration close_timeout{std::chrono::seconds{2}};
   };
 
   /// The log gets each lane's failures, at most one in ten seconds. It is not used after `close`.

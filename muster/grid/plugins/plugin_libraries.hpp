@@ -16,7 +16,7 @@ namespace muster::ice {
 [[nodiscard]] result<void> offer_facade(const config::property_map& properties,
                                         const std::shared_ptr<IceGrid::RegistryPluginFacade>& facade);
 
-/// The properties for the communicator of a node whose registry has a communicator of its own.
+/// The properties for the communicator of a tool, or of a node whose registry has a communicator of its own.
 [[nodiscard]] result<config::property_map> without_registry_plugins(config::property_map properties);
 
 }  // namespace muster::ice

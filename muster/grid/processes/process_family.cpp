@@ -21,6 +21,14 @@ bool looks_like_ice_server(const listed_process& member) {
          });
 }
 
+/// `su` and `sudo` remove the mark. What they leave in the background becomes a child of the node.
+bool is_unmarked_orphan(const listed_process& listed, const std::string& configuration) {
+  if (listed.mark != 0 || configuration.empty() || listed.parent != ::getpid()) return false;
+  return std::ranges::any_of(command_line_of(listed.pid), [&](const std::string& argument) {
+    return argument.find("--Ice.Config=" + configuration) != std::string::npos;
+  });
+}
+
 void signal_member(const listed_process& member, int number) {
   if (const auto opened = process::open(member.id())) (void)opened->signal(number);
 }
@@ -44,7 +52,8 @@ process_family::member_list process_family::members_in(const std::vector<listed_
   std::set<pid_t> pids;
   for (const auto& listed : processes) {  // a parent comes before its children
     const bool is_member = (server_.mark != 0 && listed.mark == server_.mark) || listed.pid == watched_pid ||
-                           listed.group == group || known_.contains(listed.id()) || pids.contains(listed.parent);
+                           listed.group == group || known_.contains(listed.id()) || pids.contains(listed.parent) ||
+                           (server_.mark != 0 && is_unmarked_orphan(listed, server_.configuration));
     if (!is_member || listed.pid == node) continue;
     pids.insert(listed.pid);
     // The node would wait forever for a process that it may not end.

@@ -22,6 +22,7 @@ class process_family {
     std::uint64_t mark{};
     std::string failure_hint{};  ///< appended to the cause if the server fails
     std::int32_t deactivation_timeout_s{};
+    std::string configuration{};  ///< the path of the server's configuration file
   };
 
   /// `first` is the node's child, or the server's process from before the node restarted. If `is_server_known` is

@@ -189,7 +189,8 @@ class server_host::parts {
     const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), mark);
     if (!child) return fail(child.error());
     auto outcome = process::open(child->pid).and_then([&](process running) {
-      const process_family::description described{mark, failure_hint(server, *child), plan.deactivation_timeout_s};
+      const process_family::description described{mark, failure_hint(server, *child), plan.deactivation_timeout_s,
+                                                  files_.configuration_path(server)};
       return processes_.add(server, {std::move(running), described, processes_.reaper()});
     });
     if (outcome) {

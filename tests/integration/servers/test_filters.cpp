@@ -5,20 +5,27 @@
 //   do=last      keeps only the last object
 //   do=throw     throws
 //   do=block     returns once a request with do=release has run
+//   do=slow      takes half a second; the process aborts if the plug-in is destroyed meanwhile
 //   do=remove    removes the filter "test"
 //   do=describe  throws the facade's answers about the first adapter, because a filter has no other way to show them
 
 #include <algorithm>
+#include <atomic>
+#include <chrono>
 #include <condition_variable>
+#include <cstdlib>
 #include <memory>
 #include <mutex>
 #include <stdexcept>
 #include <string>
+#include <thread>
 
 #include <Ice/Ice.h>
 #include <IceGrid/IceGrid.h>
 
 namespace {
+
+std::atomic<int> slow_call_count{0};
 
 std::string describe(const IceGrid::RegistryPluginFacade& facade, const std::string& adapter) {
   const auto server = facade.getAdapterServer(adapter);
@@ -63,6 +70,11 @@ class test_filter final : public IceGrid::ReplicaGroupFilter,
   List act(List list, const std::string& action) {
     if (action == "throw") throw std::runtime_error{"no mood"};
     if (action == "reverse") std::ranges::reverse(list);
+    if (action == "slow") {
+      ++slow_call_count;
+      std::this_thread::sleep_for(std::chrono::milliseconds{500});  // tidy: allow, because it stands for work
+      --slow_call_count;
+    }
     std::unique_lock lock{mutex_};
     is_released_ |= action == "release";
     changed_.notify_all();
@@ -83,7 +95,9 @@ class test_plugin final : public Ice::Plugin {
     IceGrid::getRegistryPluginFacade()->addReplicaGroupFilter("", filter);
     IceGrid::getRegistryPluginFacade()->addTypeFilter("::Test::Hello", filter);
   }
-  void destroy() override {}
+  void destroy() override {
+    if (slow_call_count != 0) std::abort();
+  }
 };
 
 }  // namespace

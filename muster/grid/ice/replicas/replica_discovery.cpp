@@ -22,6 +22,7 @@ class replica_transport::discovery_round {
   discovery_round(const discovery_round&) = delete;
   discovery_round& operator=(const discovery_round&) = delete;
   ~discovery_round() {
+    forget_strangers();
     {
       const std::lock_guard lock{transport_->mutex_};
       transport_->logged_failures_ = std::move(failures_);
@@ -127,20 +128,28 @@ class replica_transport::discovery_round {
     const bool is_other_grid = sender.history.has_database() ? sender.history.database != own_history.database
                                                              : sender.role == replication::role::master;
     if (!own_history.has_database() || !is_other_grid) return false;
-    std::unique_lock lock{mutex_};
-    const trail way = trails_[key];
-    lock.unlock();
+    const std::lock_guard lock{mutex_};
+    const trail& way = trails_[key];
     if (way.is_configured && way.recorded.empty()) return false;
-    if (!sender.history.has_database()) return true;  // It has only just started.
-    for (const auto& replica : way.recorded) {
-      transport_->service_->forget_replica(replica);
-      log_once(fmt::format("replica '{}'", replica.name),
-               fmt::format("database {} answers at its address, which is forgotten", sender.history.database));
-    }
+    // A replica without a database has only just started.
+    if (sender.history.has_database()) strangers_[key] = sender.history.database;
     return true;
   }
 
  private:
+  /// Keeps an address that the configuration names too. Without its record, the stranger would refuse the next start.
+  void forget_strangers() {
+    for (const auto& [key, database] : strangers_) {
+      const trail& way = trails_[key];
+      for (const auto& replica : way.recorded) {
+        if (!way.is_configured) transport_->service_->forget_replica(replica);
+        log_once(fmt::format("replica '{}'", replica.name),
+                 fmt::format("database {} answers at its address{}", database,
+                             way.is_configured ? "; take that out of Ice.Default.Locator" : ", which is forgotten"));
+      }
+    }
+  }
+
   /// The endpoints without their timeouts, which differ between the proxies for one replica.
   static std::string key_of(const Ice::ObjectPrx& internal) {
     std::string key;
@@ -307,9 +316,10 @@ class replica_transport::discovery_round {
   const std::shared_ptr<replica_transport> transport_;
   const replication::describe question_;
   std::mutex mutex_;
-  std::set<std::string> asked_;          ///< one key for each locator endpoint that this round asked
-  std::map<std::string, trail> trails_;  ///< for each replica that it asked
-  std::set<std::string> failures_;       ///< all failures of this round, including those that were not logged again
+  std::set<std::string> asked_;            ///< one key for each locator endpoint that this round asked
+  std::map<std::string, trail> trails_;    ///< for each replica that it asked
+  std::map<std::string, uuid> strangers_;  ///< those of them that have another database
+  std::set<std::string> failures_;         ///< all failures of this round, including those that were not logged again
 };
 
 void replica_transport::discover(replication::discover request) {
@@ -351,13 +361,12 @@ void replica_transport::discover(replication::discover request) {
         communicator_->stringToProxy(communicator_->identityToString({"Query", options_.instance_name}))
             ->ice_locatorCacheTimeout(0)
             ->ice_invocationTimeout(timeout_ms));
+    // Any grid on the network can answer a discovery, so the answer must not keep a master from starting.
+    const discovery_round::trail way{.is_configured = request.question.from.phase != replication::phase::asking};
     query->findObjectByIdAsync(
         {"Locator", options_.instance_name},
-        [round](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
-          if (all_locators) {
-            discovery_round::ask_locator(round, all_locators, discovery_round::source::configured,
-                                         {.is_configured = true});
-          }
+        [round, way](const std::shared_ptr<Ice::ObjectPrx>& all_locators) {
+          if (all_locators) discovery_round::ask_locator(round, all_locators, discovery_round::source::configured, way);
         },
         [round](const std::exception_ptr&) {});
   } catch (const Ice::LocalException& exception) {
