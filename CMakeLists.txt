@@ -70,7 +70,7 @@ endif()
 if(MUSTER_REGISTRY)
   set(grid
       settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
-      observation node registry transfer store http daemon processes)
+      observation problems node registry api transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
     list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins)
   endif()

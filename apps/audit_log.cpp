@@ -6,6 +6,8 @@
 #include <boost/json/serialize.hpp>
 
 #include "apps/json_text.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/grid/api/texts.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
@@ -34,14 +36,26 @@ void append_member(std::string& line, std::string_view name, std::uint64_t numbe
 
 }  // namespace
 
-std::string to_event_time(std::int64_t time_ms) {
-  const std::chrono::sys_time<std::chrono::milliseconds> time{std::chrono::milliseconds{time_ms}};
-  const auto midnight = std::chrono::floor<std::chrono::days>(time);
-  const std::chrono::year_month_day date{midnight};
-  const std::chrono::hh_mm_ss clock{time - midnight};
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", static_cast<int>(date.year()),
-                     static_cast<unsigned>(date.month()), static_cast<unsigned>(date.day()), clock.hours().count(),
-                     clock.minutes().count(), clock.seconds().count(), clock.subseconds().count());
+result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor) {
+  constexpr std::size_t page_lines_max = 2000;
+  os::event_file_reader files{directory};
+  if (!cursor.empty()) {
+    const auto file = config::parse_integer(cursor.substr(0, cursor.find(':'))).value_or(-1);
+    const auto offset = config::parse_integer(cursor.substr(cursor.find(':') + 1)).value_or(-1);
+    if (file < 0 || offset < 0) return fail(errc::invalid_argument, "the cursor is not from an earlier answer");
+    files.seek(static_cast<std::uint64_t>(file), static_cast<std::uint64_t>(offset));
+  }
+  api::event_page page;
+  while (!page.is_at_end && page.lines.size() < page_lines_max) {
+    auto line = files.next_line();
+    if (!line) return fail(std::move(line).error());
+    page.is_at_end = !line->has_value();
+    if (*line) page.lines.push_back(std::move(**line));
+  }
+  const auto [file, offset] = files.position();
+  page.cursor = fmt::format("{}:{}", file, offset);
+  page.has_gap = files.take_missed_files() != 0;
+  return page;
 }
 
 void audit_log::append(std::span<const registry::audit_record> records) {
@@ -50,7 +64,7 @@ void audit_log::append(std::span<const registry::audit_record> records) {
   std::string lines;
   for (const auto& record : records) {
     const auto time_ms = (wall_time - (monotonic_now - record.time)) / std::chrono::milliseconds{1};
-    lines.append(R"({"time":")").append(to_event_time(time_ms)).append("\"");
+    lines.append(R"({"time":")").append(api::to_time_text(time_ms)).append("\"");
     append_member(lines, "event", record.action);
     append_member(lines, "subject", record.subject);
     append_member(lines, "user", record.caller.user);

@@ -6,14 +6,15 @@
 #include <utility>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/api/routes.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/store/event_files.hpp"
 
 namespace muster::apps {
 
-/// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
-[[nodiscard]] std::string to_event_time(std::int64_t time_ms);
+/// See `api::backend::read_events`.
+[[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor);
 
 /// Writes a replica's event log, one JSON object per line (docs/grid/events.md). If records cannot be written, they are
 /// counted and dropped, and the replica continues. Only the replica's strand uses this object.

@@ -1,11 +1,13 @@
 #include "apps/daemon.hpp"
 
+#include <atomic>
 #include <csignal>
 #include <utility>
 
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/daemon.hpp"
 #include "muster/grid/daemon/log.hpp"
+#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/service_notify.hpp"
 #include "muster/grid/settings/value_reader.hpp"
 #include "muster/os/signals.hpp"
@@ -13,14 +15,29 @@
 namespace muster::apps {
 namespace {
 
+bool may_reload(const daemon_description& description, const os::own_program& program, event_log& log) {
+  auto allowed =
+      description.check_configuration ? program.check() : fail(errc::unsupported, "only a node can be reloaded");
+  // The names of the configuration files may be relative.
+  if (allowed && program.is_in_first_directory()) allowed = description.check_configuration();
+  if (!allowed) log.write(event{severity::error, "reload_refused"}.with("message", allowed.error().message));
+  return allowed.has_value();
+}
+
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
 // standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
-int serve(const daemon_description& description, event_log& log, os::daemon_link* link) {
+int serve(const daemon_description& description, const os::own_program& program, event_log& log,
+          os::daemon_link* link) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
   const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
-  const auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP}, [&](int signal) {
-    if (signal != SIGHUP || !ignores_hangup) process_lifetime.end(/*reason=*/{});
+  std::atomic<bool> wants_reload{false};
+  std::atomic<bool> wants_stop{false};
+  auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
+    if (signal == SIGHUP && ignores_hangup) return;
+    if (signal == SIGUSR2 && !may_reload(description, program, log)) return;
+    (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
+    process_lifetime.end(/*reason=*/{});
   });
   if (!listener) return fail_start(description.program, listener.error());
 
@@ -41,7 +58,14 @@ int serve(const daemon_description& description, event_log& log, os::daemon_link
     }
     process->start();
   }
-  const auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
+  auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
+  std::optional running_listener{*std::move(listener)};
+  if (wants_reload) running_listener.reset();  // later signals wait for the successor
+  if (reason.empty() && wants_reload && !wants_stop) {
+    log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
+    process->hand_over();
+    reason = program.replace().message;
+  }
   os::notify_stopping();
   if (!reason.empty()) {
     // The reason must appear exactly once on standard error.
@@ -96,7 +120,8 @@ int run_daemon(const daemon_description& description) {
   // Block the signals and fork before other threads exist: new threads inherit the signal mask, and a fork copies only
   // the calling thread.
   os::ignore_write_signals();
-  os::block_signals({SIGINT, SIGTERM, SIGHUP});
+  os::block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR2});
+  const os::own_program program;
   std::optional<os::daemon_link> link;
   if (const auto& background = description.background; background.is_enabled) {
     auto forked = os::daemonise({.program = std::string{description.program},
@@ -104,7 +129,8 @@ int run_daemon(const daemon_description& description) {
                                  .keeps_file_descriptors = background.keeps_file_descriptors,
                                  .keeps_directory = background.keeps_directory,
                                  .redirects_output = !description.log.output_file.empty(),
-                                 .redirects_error = !description.log.error_file.empty()});
+                                 .redirects_error = !description.log.error_file.empty(),
+                                 .is_daemon_already = program.is_successor()});
     if (!forked) return fail_start(description.program, forked.error());
     link.emplace(std::move(*forked));
   }
@@ -112,7 +138,7 @@ int run_daemon(const daemon_description& description) {
   const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
   const auto log = redirected.and_then([&] { return os::log::open(description.log); });
   if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
-  const int status = log ? serve(description, **log, link ? &*link : nullptr) : 1;
+  const int status = log ? serve(description, program, **log, link ? &*link : nullptr) : 1;
   // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();

@@ -56,6 +56,8 @@ class daemon_process {
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void start() = 0;
+  /// Before a reload: ends what must end cleanly. The object is then replaced with the process, and not destroyed.
+  virtual void hand_over() {}
   /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };
@@ -69,6 +71,8 @@ struct daemon_description {
   configuration loaded_configuration;
   std::vector<std::string> warnings;  ///< about the settings
   std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
+  /// Set for a daemon that SIGUSR2 reloads. Reads the configuration again, and fails if a new process would.
+  std::function<result<void>()> check_configuration{};
 };
 
 /// Runs a daemon until a signal or `lifetime::end` ends it, and returns the exit code. Call this function

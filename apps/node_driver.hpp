@@ -5,8 +5,10 @@
 #include <optional>
 #include <vector>
 
+#include "apps/condition_watch.hpp"
 #include "apps/daemon.hpp"
 #include "apps/inspector.hpp"
+#include "muster/grid/http/port_checker.hpp"
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/ice/nodes/replica_search.hpp"
 #include "muster/grid/ice/nodes/server_calls.hpp"
@@ -28,9 +30,11 @@ class node_driver {
   /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
-             ice::server_calls::accounts users);
+             ice::server_calls::accounts users, ice::own_certificate certificate);
   /// Blocks until all servers have stopped.
-  void stop();
+  void stop() { end_with(&grid_node::node::handle_stop); }
+  /// Leaves the servers running. A later `stop` does nothing.
+  void hand_over() { end_with(&grid_node::node::handle_reload); }
 
   /// Reached when the node has installed the servers that the registry has assigned to it.
   [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }
@@ -42,6 +46,12 @@ class node_driver {
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
   void apply_effects();
+  void end_with(void (grid_node::node::*last_input)(instant));
+  using call_answer = ice::server_calls::answer_callback;
+  void perform(const grid_node::remote_call& call);
+  void perform(const grid_node::check_port& call, const call_answer& finish);
+  void perform(const grid_node::read_error_output& call, const call_answer& finish);
+  void perform(const auto& call, const call_answer& finish) { calls_->perform(call, finish); }
   void inspect(const grid_node::inspection_job& job);
 
   const config::node_settings& settings_;
@@ -60,6 +70,8 @@ class node_driver {
   std::optional<ice::server_calls> calls_;
   os::strand strand_{{.name = "node"}};
   std::unique_ptr<os::server_host> host_;
+  std::optional<os::port_checker> ports_;  ///< made for the first check
+  std::optional<condition_watch> condition_;
 };
 
 }  // namespace muster::apps

@@ -40,6 +40,11 @@ node_process::~node_process() {
   inspector_.close();  // destroys the communicator
 }
 
+void node_process::hand_over() {
+  driver_.hand_over();
+  registry_.reset();
+}
+
 result<void> node_process::open(std::function<void()> on_ready) {
   on_ready_ = std::move(on_ready);
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
@@ -85,7 +90,7 @@ void node_process::start() {
     // A collocated registry logs this warning itself.
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
-  driver_.start(communicator_, collocated_locator, std::move(users_));
+  driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
   // After a timeout, report ready anyway, unless the daemon is shutting down. Then keep waiting for the servers.
   if (!lifetime_.wait(driver_.servers_installed(), install_timeout) && !lifetime_.ends_within(/*timeout=*/{})) {
     notify_ready();

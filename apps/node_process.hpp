@@ -24,6 +24,7 @@ class node_process final : public daemon_process {
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
+  void hand_over() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:

@@ -17,6 +17,7 @@
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
+#include "muster/grid/ice/admin/session_host.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/plugins/filter_threads.hpp"
@@ -47,7 +48,8 @@ os::health to_health(const registry::published_state& state, bool is_open, const
           .master = state.master_name,
           .term = state.term.number,
           .serial = state.serial.value(),
-          .trouble = state.trouble};
+          .trouble = state.trouble,
+          .problems = state.problems.size()};
 }
 
 ice::password_check make_password_check(os::crypt_password_worker& worker) {
@@ -177,6 +179,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
 
   strand_ = std::make_unique<os::strand>(os::strand::options{.name = "replica"});
   background_ = std::make_unique<os::strand>(os::strand::options{.name = "background"});
+  routes_ = std::make_unique<os::strand>(os::strand::options{.name = "routes", .queue_max = 1024});
   peers_ = ice::replica_transport::make(communicator_,
                                         {.instance_name = settings_.instance_name,
                                          .replica_name = settings_.replica_name,
@@ -187,14 +190,14 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .requires_certificate_name = settings_.require_replica_certificate_name},
                                         log_);
 
-  auto host =
-      ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
-                               {.add_servants = {[this, passwords](const ice::servant_context& adapters) {
-                                  return ice::add_administration(adapters, passwords, read_default_templates,
-                                                                 std::bind_front(&ice::plugin_facade::attach, facade_));
-                                }},
-                                .on_ready = std::move(on_ready),
-                                .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
+  auto host = ice::registry_host::make(
+      communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
+      {.add_servants = {[this, passwords](const ice::servant_context& adapters) {
+         return ice::add_administration(adapters, passwords, read_default_templates,
+                                        [this](const auto& sessions) { attach_to_sessions(sessions); });
+       }},
+       .on_ready = std::move(on_ready),
+       .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
   if (!host) return fail(std::move(host).error());
   host_ = std::move(*host);
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
@@ -218,7 +221,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .log = log_,
                                           .metrics = metrics_,
                                           .listener = *host_,
-                                          .audit = make_audit_sink()},
+                                          .audit = make_audit_sink(),
+                                          .wall_clock_ms = os::wall_clock_ms},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);
@@ -240,6 +244,28 @@ void registry_process::start() {
   host_->start();
   service_->start();
   has_started_ = true;
+  condition_.emplace(condition_watch::subjects{{directory_->path()}, certificate_, [this] { return map_warning(); }},
+                     std::bind_front(&registry::service::set_condition, service_.get()));
+}
+
+void registry_process::attach_to_sessions(const std::shared_ptr<ice::session_host>& sessions) {
+  facade_->attach(sessions);
+  const api::backend replica{settings_, *service_, sessions->administration().shared_from_this(), os::wall_clock_ms,
+                             std::bind_front(read_event_page, directory_->path())};
+  sessions->offer_api([this, replica](const registry::requester& caller, api::request asked,
+                                      const api::responder& done) {
+    const auto posted = routes_->try_post([=, asked = std::move(asked)] { api::handle(replica, caller, asked, done); });
+    if (!posted) done(api::to_response(posted.error()));
+  });
+}
+
+std::string registry_process::map_warning() const {
+  const auto usage = store_->current_usage();
+  const auto percent =
+      usage.used_bytes * 100 / std::max<std::uint64_t>(usage.map_limit_bytes - usage.reserved_bytes, 1);
+  return percent < settings_.database.map_warn_percent
+             ? ""
+             : fmt::format("the database has {}% of its largest size", percent);
 }
 
 result<void> registry_process::start_http() {
@@ -269,6 +295,11 @@ std::string registry_process::metrics_text() {
   metrics_.map_used_bytes.set_count(usage.used_bytes);
   metrics_.map_bytes.set_count(usage.map_bytes);
   metrics_.map_limit_bytes.set_count(usage.map_limit_bytes);
+  const auto state = service_->current();
+  metrics::registry_metrics::counts by_kind;
+  for (const auto kind : problems::kind_names) by_kind[kind] = 0;
+  for (const auto& problem : state->problems) ++by_kind[to_string(problem.kind)];
+  metrics_.set_problems_and_servers(std::move(by_kind), api::count_servers(*state));
   return metrics::to_prometheus_text(metrics_, MUSTER_VERSION);
 }
 
@@ -279,6 +310,8 @@ std::string registry_process::locator() const {
 
 registry_process::~registry_process() {
   http_.reset();
+  condition_.reset();
+  if (routes_) routes_->stop();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.
   if (service_ && has_started_) service_->allocation_service().stop();

@@ -7,12 +7,14 @@
 
 #include <Ice/Ice.h>
 
+#include "apps/condition_watch.hpp"
 #include "apps/daemon.hpp"
 #include "apps/inspector.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/http/http_server.hpp"
+#include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
 #include "muster/grid/ice/nodes/node_listener.hpp"
@@ -52,6 +54,8 @@ class registry_process final : public daemon_process {
   [[nodiscard]] result<void> open_database();
   [[nodiscard]] registry::audit_sink make_audit_sink();
   [[nodiscard]] result<void> open_passwords(ice::verifier_sources& passwords);
+  void attach_to_sessions(const std::shared_ptr<ice::session_host>& sessions);
+  [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] result<void> start_http();
   [[nodiscard]] std::string metrics_text();
   [[nodiscard]] os::health health() const;
@@ -73,6 +77,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;
   std::unique_ptr<os::strand> background_;      ///< for slow work, such as opening endpoints and calling observers
+  std::unique_ptr<os::strand> routes_;          ///< for `api::handle`
   std::shared_ptr<ice::plugin_facade> facade_;  ///< plug-ins keep it until the process ends
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
@@ -80,6 +85,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<registry::service> service_;
   std::optional<ice::node_listener> nodes_;
   std::unique_ptr<os::http_server> http_;
+  std::optional<condition_watch> condition_;
   bool has_started_{false};
 };
 

@@ -1,6 +1,3 @@
-#include <poll.h>
-#include <unistd.h>
-
 #include <chrono>
 #include <cstdio>
 
@@ -9,8 +6,11 @@
 
 #include "apps/audit_log.hpp"
 #include "apps/configuration.hpp"
+#include "apps/operate/api_client.hpp"
+#include "apps/operate/terminal.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/log_line.hpp"
+#include "muster/grid/api/texts.hpp"
 #include "muster/grid/settings/events_command_line.hpp"
 #include "muster/os/clock.hpp"
 
@@ -18,7 +18,8 @@ namespace muster::apps {
 namespace {
 
 constexpr std::string_view events_program = "muster events";
-constexpr int follow_interval_ms = 100;
+constexpr std::chrono::milliseconds follow_interval{100};
+constexpr std::string_view gap_warning = "events are missing here: their files were deleted before they could be read";
 
 int fail_events_command(std::string_view message, int exit_code) {
   print_error(events_program, message);
@@ -52,10 +53,18 @@ void print_stored_event(const std::string& json_line, const config::events_comma
   if (time >= options.since_time) fmt::print("{}\n", options.writes_json ? json_line : to_event_line(record));
 }
 
-/// Waits for `follow_interval_ms`. Returns false if standard output is closed or is a broken pipe.
-bool wait_for_next_poll() {
-  pollfd output{.fd = STDOUT_FILENO, .events = 0, .revents = 0};
-  return std::fflush(stdout) == 0 && ::poll(&output, 1, follow_interval_ms) <= 0;
+int print_remote_events(const config::events_command_line& options) {
+  const operate::api_client registry{options.properties};
+  for (std::string cursor;;) {
+    const auto page = registry.call("GET", {"events"}, {{"since", options.since_time}, {"cursor", cursor}});
+    if (!page) return fail_events_command(page.error().message, /*exit_code=*/1);
+    if (page->at("gap").as_bool()) print_warning(events_program, gap_warning);
+    for (const auto& record : page->at("events").as_array()) {
+      print_stored_event(boost::json::serialize(record), options);
+    }
+    cursor = operate::field(*page, "cursor");
+    if (page->at("at_end").as_bool() && !(options.follows && operate::pause_while_read(follow_interval))) return 0;
+  }
 }
 
 int print_events(const config::events_command_line& options) {
@@ -63,12 +72,10 @@ int print_events(const config::events_command_line& options) {
   while (true) {
     const auto json_line = files.next_line();
     if (!json_line) return fail_events_command(json_line.error().message, /*exit_code=*/1);
-    if (files.take_missed_files() != 0) {
-      print_warning(events_program, "events are missing here: their files were deleted before they could be read");
-    }
+    if (files.take_missed_files() != 0) print_warning(events_program, gap_warning);
     if (const auto& text = *json_line) {
       print_stored_event(*text, options);
-    } else if (!options.follows || !wait_for_next_poll()) {
+    } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
       return 0;
     }
   }
@@ -83,20 +90,25 @@ int run(const config::run_events& command) {
     fmt::print("{}", options->help);
     return 0;
   }
+  if (const auto age = options->since_age) {
+    options->since_time = api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
+  }
+  if (options->is_remote) return print_remote_events(*options);
   if (options->database.empty()) {
     const auto properties = load_tool_properties("muster events", options->properties);
     if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
     options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
+    if (options->database.empty() && !config::value_of(*properties, "Ice.Default.Locator").empty()) {
+      return print_remote_events(*options);
+    }
   }
   if (options->database.empty()) {
-    return fail_events_command("no database is specified; give its directory, or the replica's --Ice.Config=FILE",
-                               /*exit_code=*/2);
+    return fail_events_command(
+        "no database is specified; give its directory, the replica's --Ice.Config=FILE or --locator",
+        /*exit_code=*/2);
   }
   if (const auto checked = os::check_event_directory(options->database); !checked) {
     return fail_events_command(checked.error().message, /*exit_code=*/1);
-  }
-  if (const auto age = options->since_age) {
-    options->since_time = to_event_time(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
   }
   return print_events(*options);
 }

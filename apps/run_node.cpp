@@ -29,8 +29,14 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
     return std::make_unique<node_process>(parsed->settings, loaded->properties, line->deploy, log, process_lifetime);
   };
+  const auto check_configuration = [&] {
+    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start)
+        .and_then([&](const auto& next) {
+          return config::read_node_settings(next.properties, line->start).map([](const auto&) {});
+        });
+  };
   return run_daemon({program, "node", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
-                     parsed->warnings, make_process});
+                     parsed->warnings, make_process, check_configuration});
 }
 
 }  // namespace muster::apps

@@ -10,6 +10,9 @@ install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPON
 install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
 # Both packages include the licence, and a note on the consequences of linking with Ice.
+install(FILES packaging/prometheus/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
+install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
+install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)
 file(READ LICENSE MUSTER_LICENSE)
 configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)

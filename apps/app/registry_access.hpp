@@ -1,12 +1,10 @@
 #pragma once
 
-#include <optional>
-
 #include <Ice/Initialize.h>
 
+#include "apps/registry_login.hpp"
 #include "muster/grid/catalog/state.hpp"
 #include "muster/grid/descriptor/xml/reader.hpp"
-#include "muster/grid/ice/admin/admin_client.hpp"
 #include "muster/grid/settings/app_command_line.hpp"
 
 namespace muster::apps::app {
@@ -17,10 +15,9 @@ class registry_access {
  public:
   /// `line` must outlive this object.
   registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
-      : line_{line}, purpose_{session_purpose} {}
+      : line_{line}, login_{line.properties, session_purpose} {}
 
-  /// Logs in at the first call. If that fails, later calls return the same error.
-  [[nodiscard]] const result<ice::admin_client>& client();
+  [[nodiscard]] const result<ice::admin_client>& client() { return login_.client(); }
 
   /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
   /// registered objects and adapters.
@@ -32,12 +29,8 @@ class registry_access {
   [[nodiscard]] descriptor::xml::options reader_options();
 
  private:
-  [[nodiscard]] result<ice::admin_client> log_in();
-
   const config::app_command_line& line_;
-  ice::admin_client::purpose purpose_;
-  Ice::CommunicatorHolder communicator_;
-  std::optional<result<ice::admin_client>> client_;
+  registry_login login_;
 };
 
 }  // namespace muster::apps::app

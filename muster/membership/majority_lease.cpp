@@ -71,9 +71,13 @@ bool majority_lease::is_majority(const Agrees& agrees) const {
     return is_majority(voter_set::established, agrees, follows_newcomer ? tie_break::wins : own_tie_break()) &&
            is_majority(voter_set::all, agrees, own_tie_break());
   }
-  return absent_voters_.empty() && std::ranges::all_of(voters_, [&](const auto& entry) {
-           return entry.second.is_stopped || agrees(entry.second);
-         });
+  // The only established members may have been removed before this participant could meet them, so that it can never
+  // outvote them. It then follows the others, if those outnumber them.
+  const auto answering_count = std::ranges::count_if(
+      voters_, [](const auto& entry) { return entry.second.has_answered && !entry.second.is_stopped; });
+  if (!absent_voters_.empty() && std::cmp_less_equal(answering_count, absent_voters_.size())) return false;
+  return std::ranges::all_of(voters_,
+                             [&](const auto& entry) { return entry.second.is_stopped || agrees(entry.second); });
 }
 
 bool majority_lease::knows_established() const {

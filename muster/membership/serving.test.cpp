@@ -96,6 +96,21 @@ TEST(serving, continues_when_one_of_three_is_restarted_while_another_host_is_dea
   EXPECT_FALSE(net.at("n02").participant && net.at("n02").serves);
 }
 
+TEST(serving, begins_for_the_replacement_of_the_last_old_member_although_it_never_met_that) {
+  majority_cluster net{3};
+  net.run(minutes{2});
+  for (const auto* name : {"n01", "n02"}) {
+    net.start(majority_options(name));
+    net.run(seconds{15});
+  }
+  net.isolate("n00");
+  net.cut("n00", "n03");
+  net.run(seconds{2});
+  net.start(majority_options("n03"));
+  net.run(seconds{100});
+  EXPECT_TRUE(net.at("n01").serves && net.at("n02").serves && net.at("n03").serves);
+}
+
 TEST(serving, is_not_resumed_by_a_minority_whose_members_come_back_and_meet_each_other) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     majority_cluster net{5, seed};

@@ -144,8 +144,13 @@ TEST_F(a_fast_sender, that_waits_for_room_loses_nothing_on_the_way_to_a_remote_a
   EXPECT_EQ(singleton_history_.numbers.size(), 500U);
 
   nodes_.network.stall("at-A", seconds{1});
-  while (remote.has_room()) remote.tell({0, std::string(4000, 'x')});
-  EXPECT_EQ(wait_for_room(nodes_.system("B"), remote, milliseconds{100}).error().code, errc::timed_out);
+  result<void> room;
+  for (int sent = 0; room && sent < 100; ++sent) {
+    remote.tell({0, std::string(4000, 'x')});
+    room = wait_for_room(nodes_.system("B"), remote, milliseconds{100});
+  }
+  ASSERT_FALSE(room);
+  EXPECT_EQ(room.error().code, errc::timed_out);
 }
 
 TEST_F(a_fast_sender, that_is_an_actor_continues_when_there_is_room) {

@@ -4,6 +4,9 @@
 #include <future>
 
 #include "muster/cluster/node_core.hpp"
+#include "muster/placement/entities.hpp"
+#include "muster/placement/singleton.hpp"
+#include "muster/routing/topic.hpp"
 #include "muster/runtime/programs.test.hpp"
 
 namespace muster::cluster::testing {

@@ -40,6 +40,8 @@ class machine {
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
   [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
   [[nodiscard]] std::vector<grid_node::found_server> scan() const;
+  void store(const grid_node::adoption_record& record) { records_[record.server] = record.content; }
+  [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
   void crash(const std::string& server) { end_process(server, /*has_failed=*/true); }
   void lose_power() noexcept {
     processes_.clear();
@@ -63,7 +65,6 @@ class machine {
   void shut_down(const std::string& server);
   void end_process(const std::string& server, bool has_failed);
   void end_leftover(const std::string& server);
-  [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
 
   run_state& run_;
   const history& history_;
@@ -73,6 +74,7 @@ class machine {
   std::map<std::string, process> processes_;
   std::map<std::string, leftover> leftovers_;
   std::map<std::string, directory> directories_;
+  std::map<std::string, bytes> records_;
   std::int32_t last_pid_;  ///< unique across machines, because a process's proxies use its pid as their port
 };
 

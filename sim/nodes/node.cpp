@@ -25,19 +25,36 @@ void node::start() {
                               .traces_adapters = true,
                               .traces_replicas = true};
   core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
-  timer_.wake();
+  turn();
+  check_adoption();
+}
+
+void node::check_adoption() {
+  const auto statuses = core_->statuses();
+  for (const auto& [server, pid] : std::exchange(active_at_end_, {})) {
+    if (!machine_.is_running(server, pid)) continue;
+    const auto found = std::ranges::find(statuses, pid, &node_protocol::server_status::pid);
+    if (found == statuses.end() || found->state != node_protocol::server_state::active || found->adapters.empty()) {
+      run_.report_violation("{} has not adopted {} with its endpoints", machine_.name(), server);
+    }
+  }
 }
 
 void node::stop() {
   if (!core_) return;
-  run_.log_line(machine_.name(), "** is told to stop");
-  core_->handle_stop(run_.clock.now());
+  is_stopping_ = is_stopping_ || run_.random.chance(1, 2);
+  run_.log_line(machine_.name(), "** is told to {}", is_stopping_ ? "stop" : "reload");
+  is_stopping_ ? core_->handle_stop(run_.clock.now()) : core_->handle_reload(run_.clock.now());
   timer_.wake();
 }
 
 void node::kill() {
   if (!core_) return;
   run_.log_line(machine_.name(), "** ends");
+  is_stopping_ = false;
+  for (const auto& status : core_->statuses()) {
+    if (status.state == node_protocol::server_state::active) active_at_end_[status.id] = status.pid;
+  }
   core_.reset();
   ++incarnation_;
   for (const auto& [link, entry] : std::exchange(links_, {})) entry.conn->to_replica.close();
@@ -55,6 +72,9 @@ void node::turn() {
   if (!core_) return;
   auto effects = core_->poll_ready(run_.clock.now());
   run_.log_events(machine_.name(), effects.events);
+  for (const auto& record : effects.records) {
+    input_in_order(last_action_times_[record.server], [this, record] { machine_.store(record); });
+  }
   for (const auto& action : effects.actions) {
     input_in_order(last_action_times_[action.server], [this, action] {
       const auto done = machine_.perform(action);
@@ -64,7 +84,8 @@ void node::turn() {
   }
   for (auto& message : effects.messages) send(std::move(message));
   for (const auto& call : effects.calls) {
-    input_at(run_.clock.now() + run_.delay(run_.settings.host_delay_max),
+    const instant start_time = std::max(run_.clock.now(), last_action_times_[call.server]);
+    input_at(start_time + run_.delay(run_.settings.host_delay_max),
              [this, call] { core_->handle_call_done(machine_.perform(call), run_.clock.now()); });
   }
   for (const auto link : effects.closed_links) {
@@ -75,7 +96,7 @@ void node::turn() {
   timer_.wake_at(core_->next_deadline());
   if (!core_->has_stopped()) return;
   if (!core_->failure().empty()) run_.report_violation("{} gives up: {}", machine_.name(), core_->failure());
-  if (!machine_.processes().empty()) {
+  if (is_stopping_ && !machine_.processes().empty()) {
     run_.report_violation("{} has stopped but left a process running", machine_.name());
   }
   kill();

@@ -37,6 +37,7 @@ class node {
   };
 
   void turn();  ///< carries out the pending effects of the core
+  void check_adoption();
   void connect(const grid_node::new_link& request);
   void receive(node_protocol::link_id link, std::optional<node_protocol::to_node> message);
   void send(grid_node::outgoing message);
@@ -53,6 +54,8 @@ class node {
   network& network_;
   node_index index_;
   machine machine_;
+  bool is_stopping_{false};                            ///< and not reloading
+  std::map<std::string, std::int32_t> active_at_end_;  ///< the process ids that the last core has left
   turn_timer timer_;
 
   std::unique_ptr<grid_node::node> core_;

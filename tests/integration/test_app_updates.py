@@ -52,7 +52,7 @@ class AppUpdateTest(NodeTest):
                 <adapter name="Hello" endpoints="tcp -h 127.0.0.1"/><property name="Value" value="{value}"/>
                 <property name="Ice.Admin.Facets" value="Process"/></server>""")
             self.app("sync", status=min(number, 1))
-            self.wait_registered("b")
+            self.wait_new_process("b")
 
     def test_a_repeated_sync_fails_also_if_the_node_reconnects_during_the_call(self):
         self.sync_undeliverable("1", "2")

@@ -121,8 +121,8 @@ class RunTest(DevTest):
             run.wait_ready()
             self.add_object(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
-            old_pid = re.fullmatch(greeting + r"active \(pid = \1, enabled\)\n", run.run_suggestion(1))[1]
-            new_pid = re.fullmatch(greeting, run.run_suggestion(2))[1]
+            old_pid = re.fullmatch(greeting + r"ID .*\nhello-1 +node-1 +active +\1 .*\n", run.run_suggestion(1))[1]
+            new_pid = re.fullmatch("hello-1: inactive\n" + greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")

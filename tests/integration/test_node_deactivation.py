@@ -4,6 +4,7 @@ A server with `Test.StartGate` or `Test.StopGate` pauses in its start or stop un
 `assert_duration()` without arguments checks that its block ends promptly, within `IMMEDIATE_S` seconds.
 """
 
+import shutil
 import signal
 import unittest
 
@@ -141,7 +142,7 @@ class NodeStopTest(DeactivationTest):
 
 
 class PredecessorTest(DeactivationTest):
-    """A node is killed and restarted. It finds the servers that its previous process has left running."""
+    """A node is killed and restarted. It finds servers that it cannot adopt, as after release 0.1.0."""
 
     def kill_node(self) -> None:
         """Kills the node once all servers have registered their endpoints and received the reply.
@@ -151,6 +152,7 @@ class PredecessorTest(DeactivationTest):
         count = len(self.admin.getAllServerIds())
         wait_until(lambda: self.node.log().count("test_server has registered") == count, "the servers have registered")
         self.node.kill()
+        shutil.rmtree(self.node.data / "muster/adoption")
 
     def test_the_old_process_ends_cleanly_before_the_new_one_starts(self) -> None:
         self.deploy(server("a", {"Test.StopGate": GATE}, activation="always"), server("b", activation="always"))

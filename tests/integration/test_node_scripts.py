@@ -73,9 +73,9 @@ class ScriptTest(NodeTest):
         self.node.kill()
         self.node.start()
         for name in START_SCRIPTS:
-            self.wait_event(name, "ended")
             self.wait_registered(name)
-            self.assertEqual(self.grid.journal(name)[-2:], ["ended", "started"], name)
+            self.admin.stopServer(name)
+            self.assertEqual(self.grid.journal(name), ["started", "shutdown", "ended"], name)
 
     def test_a_server_whose_script_is_killed_stays_active_and_does_not_outlive_the_node(self):
         self.deploy(server("a", activation="always", **started_by(START_SCRIPTS["foreground"])))

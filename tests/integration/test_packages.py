@@ -91,6 +91,9 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/doc/muster/icegridnode.md": "-rw-r--r--",
             "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
             "/usr/share/man/man1/muster.1": "-rw-r--r--",
+            "/usr/share/muster/alerts.yml": "-rw-r--r--",
+            "/usr/share/bash-completion/completions/muster": "-rw-r--r--",
+            "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
         })
         self.assertIn("muster 0.2.0", run(self.root + "/usr/bin/muster", "--version"))
 

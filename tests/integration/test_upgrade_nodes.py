@@ -1,14 +1,16 @@
 """Nodes and replicas of the released version beside those of this build, and a node's directory across the upgrade."""
 
+import signal
 import unittest
 
 from support.descriptors import application, server
 from support.grid import MUSTER
-from support.node_test import NodeTest, State
+from support.node_test import State
+from support.operator_test import OperatorTest
 from test_upgrade import RELEASED
 
 
-class MixedGridTest(NodeTest):
+class MixedGridTest(OperatorTest):
     def start_mixed(self, registry_program, node_program):
         self.master = self.grid.add("Master")
         self.master.program = registry_program
@@ -37,6 +39,7 @@ class MixedGridTest(NodeTest):
     def test_a_released_node_serves_a_current_registry(self):
         self.start_mixed(MUSTER, RELEASED)
         self.check_life_of_a_server()
+        self.assertIn("upgrade it", self.muster("nodes", "drain", "node1", status=1))
 
     def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
         self.start_mixed(MUSTER, RELEASED)
@@ -50,6 +53,22 @@ class MixedGridTest(NodeTest):
     def test_a_current_node_serves_a_released_registry(self):
         self.start_mixed(RELEASED, MUSTER)
         self.check_life_of_a_server()
+        self.assertIn("Muster 0.2 or later", self.muster("status", status=1))
+
+    def test_the_servers_of_a_released_node_restart_at_the_first_upgrade_and_not_at_the_next(self):
+        self.start_mixed(RELEASED, RELEASED)
+        self.deploy(server("a", activation="always"))
+        old_pid = self.wait_new_process("a")
+        self.wait_registered("a")
+        self.master.stop()
+        self.master.program = MUSTER
+        self.master.start()
+        self.node.kill()  # as SIGUSR2 does to it
+        self.start_node(MUSTER)
+        pid = self.wait_new_process("a", old_pid)
+        self.node.signal(signal.SIGUSR2)
+        self.node.wait_log("event=server_adopted")
+        self.assertEqual((self.ask("a.Hello"), self.admin.getServerPid("a")), ("a", pid))
 
     def test_a_node_of_either_version_opens_the_directory_of_the_other_without_a_master(self):
         self.start_mixed(RELEASED, RELEASED)

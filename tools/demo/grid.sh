@@ -51,7 +51,7 @@ follow_registry() {
 }
 
 replica_answers() { "$muster" ping --locator "MusterGrid/Locator:tcp -h 127.0.0.1 -p $1" --timeout 1; }
-node_answers() { [[ $(icegridadmin --Ice.Config="$data/client.conf" -e 'node ping node-1') == *'is up'* ]]; }
+node_answers() { [[ $("$muster" nodes describe node-1 --Ice.Config="$data/client.conf") == *version:* ]]; }
 
 wait_until_ready() { # wait_until_ready NAME COMMAND...
   local name=$1 deadline=$((SECONDS + 60))
@@ -108,13 +108,14 @@ run_registry() { # run_registry REPLICAS PORT
 }
 
 print_things_to_try() { # print_things_to_try REPLICA...
-  local admin client suggestion_2
-  printf -v admin 'icegridadmin --Ice.Config=%q' "$data/client.conf"
+  local tool login client suggestion_2
+  printf -v tool %q "$muster"
+  printf -v login -- '--Ice.Config=%q' "$data/client.conf"
   printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/client.conf"
   if (($# > 1)); then
     suggestion_2="Kill the master, stop the server and call again. The slave asks the node to start the server.
        kill -9 ${pid_of[master]}
-       $admin --replica $2 -e 'server stop hello-1'
+       $tool servers stop hello-1 $login
        $client"
   else
     suggestion_2="Show which replica answers at which endpoint.
@@ -129,7 +130,7 @@ Ice.Default.Locator=$locator
 Three things to try, in another terminal:
   1. Call the example. The node starts its server on demand:
        $client
-       $admin -e 'server state hello-1'
+       $tool servers list $login
   2. $suggestion_2
   3. Press Ctrl-C here and start again with the same command: everything is still there.
 

@@ -118,6 +118,14 @@ result<daemon_link> daemonise(const daemon_options& options) {
     return fail(errc::invalid_argument, "--pidfile {}: {}", options.pid_file.string(), path_error.message());
   }
 
+  if (options.is_daemon_already) {
+    if (!options.keeps_directory) std::filesystem::current_path("/", path_error);
+    daemon_link link;
+    link.pid_file_ = pid_file;
+    if (!pid_file.empty()) link.open_pid_file_ = open_pid_file(pid_file);
+    return link;
+  }
+
   open_missing_standard_streams();
   int pipe_ends[2] = {-1, -1};
   if (::pipe2(pipe_ends, O_CLOEXEC) != 0) {

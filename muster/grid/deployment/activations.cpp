@@ -65,7 +65,10 @@ void activations::fail_all(const request_failure& failure) {
 bool activations::advance(search& pending_search) {
   const auto& [adapters, wanted_count] = pending_search.candidates;
   const auto& settings = shared_.settings;
-  const auto is_active = [&](const auto& id) { return grid_.current().activity.adapters.find(id) != nullptr; };
+  const auto& activity = grid_.current().activity;
+  const auto is_active = [&](const auto& id) {
+    return activity.adapters.find(id) != nullptr && !activity.is_failing(id);
+  };
   const bool has_active = std::ranges::any_of(adapters, is_active);
   pending_search.first_active_at = has_active ? std::min(pending_search.first_active_at, shared_.now) : instant_never;
   if (shared_.now - pending_search.doubled_at >= settings.activation_doubling_interval) {

@@ -11,14 +11,16 @@ namespace muster::deployment {
 
 /// A node that has a session with this replica and has reported its servers.
 struct active_node final : catalog::counted<active_node> {
-  active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load)
-      : facts{std::move(in_facts)}, address{std::move(in_address)}, load{in_load} {}
+  active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
+              std::optional<node_protocol::node_condition> in_condition = {})
+      : facts{std::move(in_facts)}, address{std::move(in_address)}, load{in_load}, condition{std::move(in_condition)} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
   descriptor::node_facts facts;
   std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
+  std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
 };
 
 struct reported_server final : catalog::counted<reported_server> {

@@ -57,10 +57,9 @@ void grid_state_builder::handle_opened(const connecting_node& node) {
   expect(node.name());
 }
 
-result<void> grid_state_builder::handle_report(const std::string& node,
-                                               std::vector<node_protocol::server_status> servers) {
+result<void> grid_state_builder::handle_report(const std::string& node, node_protocol::report report) {
   auto& reporter = nodes_.at(node);
-  for (auto& status : servers) {
+  for (auto& status : report.servers) {
     if (const auto previous = reporter.servers.erase(status.id)) remove_server(*previous);
     if (status.state == server_state::destroyed) continue;
     if (reporter.servers.size() >= shared_.settings.servers_max) {
@@ -72,7 +71,8 @@ result<void> grid_state_builder::handle_report(const std::string& node,
     reporter.servers.set(server);
     add_server(reporter, *server);
   }
-  if (!std::exchange(reporter.has_reported, true)) {
+  const bool has_new_condition = std::exchange(reporter.condition, report.node) != report.node;
+  if (!std::exchange(reporter.has_reported, true) || has_new_condition) {
     awaited_.erase(node);
     update_node(node);
   }
@@ -107,6 +107,7 @@ void grid_state_builder::handle_applications_changed() {
   current_.leaving_servers = {};
   current_.activity.servers = {};
   current_.activity.adapters = {};
+  current_.activity.failing_adapters = {};
   current_.activity.disabled_servers = 0;
   avoided_.clear();  // the change may have repaired the servers that failed to start
   for (const auto& [name, node] : nodes_) {
@@ -140,7 +141,7 @@ void grid_state_builder::update_node(const std::string& name) {
   auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    const auto record = make_record<active_node>(node.facts, node.address, node.load);
+    const auto record = make_record<active_node>(node.facts, node.address, node.load, node.condition);
     current_.nodes.set(record);
     if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);
@@ -178,8 +179,10 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
   }
   for (const auto& adapter : status.adapters) {
     if (adapter.proxy.is_null() || !belongs_to(adapter, status.id)) continue;
-    current_.activity.adapters.set(
-        catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0));
+    const auto record =
+        catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0);
+    current_.activity.adapters.set(record);
+    if (!status.condition.check_failure.empty()) current_.activity.failing_adapters.set(record);
   }
 }
 
@@ -193,7 +196,9 @@ void grid_state_builder::remove_server(const reported_server& server) {
   current_.activity.servers.erase(status.id);
   if (!status.is_enabled) --current_.activity.disabled_servers;
   for (const auto& adapter : status.adapters) {
-    if (belongs_to(adapter, status.id)) current_.activity.adapters.erase(adapter.id);
+    if (!belongs_to(adapter, status.id)) continue;
+    current_.activity.adapters.erase(adapter.id);
+    current_.activity.failing_adapters.erase(adapter.id);
   }
 }
 

@@ -24,7 +24,7 @@ class grid_state_builder {
   /// The node has opened a session with this replica.
   void handle_opened(const connecting_node& node);
   /// Fails with `limit_exceeded` if the node reports too many servers.
-  [[nodiscard]] result<void> handle_report(const std::string& node, std::vector<node_protocol::server_status> servers);
+  [[nodiscard]] result<void> handle_report(const std::string& node, node_protocol::report report);
   void handle_load(const std::string& node, const node_protocol::load_averages& load);
   /// A node is *silent* while it does not answer pings.
   void handle_silence(const std::string& node, bool is_silent);
@@ -53,6 +53,7 @@ class grid_state_builder {
     std::string address;
     node_protocol::load_averages load;
     reported_server_map servers{};
+    std::optional<node_protocol::node_condition> condition{};
     bool has_reported{false};
     bool is_silent{false};
   };

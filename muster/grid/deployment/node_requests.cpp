@@ -94,6 +94,10 @@ void node_requests::advance_all(const std::string& node, queue& requests) {
 bool node_requests::advance(const std::string& node, pending_request& entry) {
   const auto presence = grid_.presence_of(node);
   const bool is_responsive = presence == node_presence::responsive;
+  // A node that is being reloaded forgets its requests. Those of clients and servers are safe to repeat.
+  if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
+    entry.is_sent = !is_registration(command) && !std::holds_alternative<node_protocol::activate_adapter>(command);
+  }
   if (is_responsive && !entry.is_sent) {
     entry.is_sent = true;
     entry.deadline = shared_.now + timeout_for(entry.request.content);

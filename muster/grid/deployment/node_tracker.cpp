@@ -116,6 +116,9 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     if (const auto confirmed = assignments_.handle_applied(*node, *applied)) {
       rollouts_.handle_confirmation(*node, *confirmed);
     }
+  } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
+    grid_.expect(*node);
+    sessions_.close_link(link, "it is being reloaded");
   } else if (std::get<node_protocol::subscription>(message).is_wanted) {
     assignments_.subscribe(*node);
   } else {
@@ -125,7 +128,7 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
 
 void node_tracker::handle_report(node_protocol::link_id link, const std::string& node, node_protocol::report report) {
   const bool is_first_report = grid_.current().nodes.find(node) == nullptr;
-  if (const auto outcome = grid_.handle_report(node, std::move(report.servers)); !outcome) {
+  if (const auto outcome = grid_.handle_report(node, std::move(report)); !outcome) {
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
   } else if (is_first_report) {

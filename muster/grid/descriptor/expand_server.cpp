@@ -7,6 +7,7 @@
 
 #include "muster/grid/descriptor/communicators.hpp"
 #include "muster/grid/descriptor/expand_adapters.hpp"
+#include "muster/grid/descriptor/health_check.hpp"
 #include "muster/grid/descriptor/templates.hpp"
 #include "muster/grid/descriptor/values.hpp"
 
@@ -48,6 +49,12 @@ void check_endpoints(const descriptor_scope& owner_scope, const IceGrid::Communi
   }
 }
 
+void check_health_check(descriptor_scope& scope, const IceGrid::ServerDescriptor& expanded) {
+  const property_index properties{expanded.propertySet.properties};
+  const auto check = read_health_check([&](const std::string& name) -> std::string_view { return properties[name]; });
+  if (!check) scope.refuse(check.error().message);
+}
+
 /// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
 /// For a server without a template, pass an empty `instance` to `run`.
 class server_expansion {
@@ -68,6 +75,7 @@ class server_expansion {
     expand_communicator(scope_, source_, *out_.server);
     scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
     check_endpoints(scope_, *out_.server);
+    check_health_check(scope_, *out_.server);
     for (const auto& [service, set] : instance.servicePropertySets) {
       scope_.flatten(set, service_properties_[scope_.text(service, "service")]);
     }

@@ -26,6 +26,7 @@ http_response to_http(const health& replica) {
       {"term", replica.term},
       {"serial", replica.serial},
       {"trouble", text_or_null(replica.trouble)},
+      {"problems", replica.problems},
   };
   return {replica.is_serving ? 200U : 503U, "application/json", boost::json::serialize(body) + "\n"};
 }

@@ -17,6 +17,7 @@ struct health {
   std::uint64_t term{};
   std::uint64_t serial{};  ///< the sequence number of the replica's last change
   std::string trouble;     ///< a problem that needs an operator, in one sentence; empty if there is none
+  std::size_t problems{};  ///< in the whole grid
 };
 
 /// The response for load balancers: status 200 while the replica serves, else 503. In both cases the body holds the

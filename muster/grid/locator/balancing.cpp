@@ -37,7 +37,8 @@ usable_members usable_members_of(const catalog::replica_group& group, const acti
       if (proxy.is_null() || !supports_encoding(proxy, requested)) continue;
       const auto* node = activity.nodes.find(adapter.node);
       const bool is_silent = node != nullptr && node->presence == node_presence::silent;
-      (is_silent ? members.last_resort : members.preferred).push_back({&adapter, proxy});
+      (is_silent || activity.is_failing(adapter.id) ? members.last_resort : members.preferred)
+          .push_back({&adapter, proxy});
     } else if (const auto start = activity.startability_of(adapter); start == startability::last_resort) {
       members.last_resort.push_back({&adapter});
     } else if (start != startability::none) {

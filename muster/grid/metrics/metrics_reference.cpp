@@ -54,7 +54,8 @@ std::string metrics_reference() {
 
 The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
 `trouble` is null. If an operator has to act, it holds one sentence, for example when the master refuses this replica or
-the replica cannot store new data.
+the replica cannot store new data. The field `problems` counts the [problems](problems.md) of the whole grid; they do
+not change the status.
 
 Counters start at 0 when the process starts. A test compares this table with the program's metrics.
 
@@ -64,6 +65,7 @@ Counters start at 0 when the process starts. A test compares this table with the
   registry_metrics example;
   // Add a dummy slave, so that the per-slave metrics have a sample that shows their labels.
   example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
+  example.set_problems_and_servers({{"", 0}}, {{"", 0}});
   for (const prometheus::MetricFamily& family : example.collect(/*version=*/"")) {
     out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
                        family.help);
@@ -71,15 +73,9 @@ Counters start at 0 when the process starts. A test compares this table with the
   out += R"(
 ## Alerts
 
-| condition | meaning |
-| --- | --- |
-| `muster_serving == 0` | The replica answers no clients. |
-| `muster_active_slaves` is below the number of slaves that you run | A slave is down, unreachable or refused. |
-| `muster_slaves_dropped_total` rises | Slaves lose their connection or answer too slowly. |
-| `muster_slave_lag_changes` rises for minutes | A slave does not catch up. |
-| `muster_database_used_bytes / muster_database_map_limit_bytes > 0.8` | The database will soon be full. |
-| `muster_changes_refused_total{reason="storage_full"}` rises | The database or the disk is full. |
-| `muster_replica_role{role="master"} == 1` on two replicas | Two masters run. |
+Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.yml)) to Prometheus' `rule_files`. Give
+each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
+slaves that keep dropping out, and changes that are refused for lack of space.
 
 [Recovery](recovery.md) says how to free space, and what to do about replicas that are refused.
 )";

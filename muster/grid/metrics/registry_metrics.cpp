@@ -292,6 +292,12 @@ void registry_metrics::set_slave(const std::string& name, std::uint64_t lag_chan
   slaves_[name] = {lag_changes, is_active};
 }
 
+void registry_metrics::set_problems_and_servers(counts problems_by_kind, counts servers_by_state) {
+  const std::lock_guard guard{slaves_mutex_};
+  problems_ = std::move(problems_by_kind);
+  servers_ = std::move(servers_by_state);
+}
+
 void registry_metrics::remove_slave(const std::string& name) {
   const std::lock_guard guard{slaves_mutex_};
   slaves_.erase(name);
@@ -309,6 +315,12 @@ std::vector<prometheus::MetricFamily> registry_metrics::collect(std::string_view
   collect_replication(*this, out);
 
   const std::lock_guard guard{slaves_mutex_};
+  out.begin_family("muster_problems", "Current problems, as `muster status` lists them.",
+                   prometheus::MetricType::Gauge);
+  for (const auto& [kind, count] : problems_) out.add_sample(count, {{"kind", std::string{kind}}});
+  out.begin_family("muster_servers", "Deployed servers. The state is unknown while their node is down.",
+                   prometheus::MetricType::Gauge);
+  for (const auto& [state, count] : servers_) out.add_sample(count, {{"state", std::string{state}}});
   out.begin_family("muster_slave_lag_changes",
                    "Changes that a connected slave does not have yet. A snapshot in transit counts as received.",
                    prometheus::MetricType::Gauge);

@@ -124,6 +124,10 @@ class registry_metrics {
   void set_slave(const std::string& name, std::uint64_t lag_changes, bool is_active);
   void remove_slave(const std::string& name);
 
+  /// By the value of their label, which is a literal.
+  using counts = std::map<std::string_view, std::uint64_t>;
+  void set_problems_and_servers(counts problems_by_kind, counts servers_by_state);
+
   /// Returns all metrics with their current values. `version` is the program's version.
   [[nodiscard]] std::vector<prometheus::MetricFamily> collect(std::string_view version) const;
 
@@ -137,6 +141,8 @@ class registry_metrics {
   // does not delay locate requests.
   mutable std::mutex slaves_mutex_;
   std::map<std::string, slave> slaves_;
+  counts problems_;  ///< under the same lock
+  counts servers_;   ///< likewise
 };
 
 /// The response to `GET /metrics`, in Prometheus' exposition format 0.0.4.

@@ -27,6 +27,12 @@ struct context {
   /// Answers to replicas. `node::poll_ready` first reports the changed servers, and then sends these answers.
   std::vector<outgoing> answers{};
   std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
+  duration wall_clock_offset{};
+  std::optional<instant> drained_at{};  ///< set while the node is drained: when its servers stop
+
+  [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {
+    return (now.time_since_epoch() + wall_clock_offset) / std::chrono::milliseconds{1};
+  }
 
   void answer(const caller& requester, const result<void>& outcome) {
     node_protocol::reply reply{requester.request};

@@ -6,6 +6,7 @@
 #include <string>
 #include <variant>
 
+#include "muster/base/bytes.hpp"
 #include "muster/base/error.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/descriptor/server_plan.hpp"
@@ -34,6 +35,11 @@ struct erase_data {
 /// Stores durably whether an administrator has disabled the server.
 struct store_enabled {
   bool is_enabled{true};
+};
+
+/// Stores durably whether the node is drained. This action has no server.
+struct store_drained {
+  bool is_drained{true};
 };
 
 /// Starts the server's process.
@@ -65,7 +71,9 @@ struct note_registration {
 struct host_action {
   std::string server;
   std::uint64_t ticket{0};
-  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration> content;
+  std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration,
+               store_drained>
+      content;
 };
 
 struct action_done {
@@ -91,6 +99,12 @@ struct process_replaced {
   std::int32_t pid{0};
 };
 
+/// What the node's successor needs to adopt the server. It need not outlast the machine's processes.
+struct adoption_record {
+  std::string server;
+  bytes content;  ///< an encoded `running_server`; empty if the successor must stop what it finds
+};
+
 /// A server's directory, as the node finds it when the node starts.
 struct found_server {
   std::string id;
@@ -99,6 +113,7 @@ struct found_server {
   std::int32_t pid{0};
   /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
   std::int32_t deactivation_timeout_s{0};
+  bytes adoption{};  ///< the last `adoption_record::content`; empty if `pid` is only a leftover
 };
 
 }  // namespace muster::grid_node

@@ -6,6 +6,7 @@ namespace muster::grid_node {
 
 node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
     : shared_{std::move(settings), random, now}, sessions_{shared_} {
+  if (shared_.settings.is_drained) shared_.drained_at = now;
   for (const auto& directory : directories) {
     servers_.try_emplace(directory.id, directory, shared_);
     found_on_disk_.insert(directory.id);
@@ -30,7 +31,7 @@ void node::handle_connected(link_id link, instant now) {
 
 void node::handle_closed(link_id link, const std::string& reason, instant now) {
   shared_.now = now;
-  sessions_.handle_closed(link, reason);
+  if (std::erase(notified_links_, link) == 0) sessions_.handle_closed(link, reason);
 }
 
 void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
@@ -101,12 +102,13 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     dropped.erase(id);
   }
   for (auto& plan : message.servers) {
+    const bool has_new_properties = modify_server(plan.id).note_assigned_properties(hash_of_properties(plan));
     auto configured_plan =
         std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
     const auto& id = configured_plan->id;
     dropped.erase(id);
     const bool is_live = are_all_live || live.contains(id);
-    modify_server(id).assign(configured_plan, is_live);
+    modify_server(id).assign(configured_plan, is_live || !has_new_properties);
     if (reviewed.contains(id)) modify_server(id).review(is_live);
   }
   for (const auto& id : dropped) {
@@ -167,6 +169,24 @@ void node::execute(const node_protocol::shut_down_node& /*command*/, const calle
   handle_stop(shared_.now);
 }
 
+void node::execute(const node_protocol::drain_node& command, const caller& requester) {
+  shared_.effects.actions.push_back({/*server=*/{}, ++shared_.last_ticket, store_drained{command.is_drained}});
+  drains_[shared_.last_ticket] = {command, requester};
+}
+
+void node::set_drained(const node_protocol::drain_node& command) {
+  auto& time = shared_.drained_at;
+  time = std::min(time.value_or(instant_never), shared_.now + command.delay);
+  if (!command.is_drained) time.reset();
+  shared_.effects.events.push_back(event{severity::info, command.is_drained ? "node_drained" : "node_resumed"});
+  for (const auto& [id, record] : servers_) advance(id);
+}
+
+void node::handle_condition(node_protocol::daemon_condition condition, instant now) {
+  shared_.now = now;
+  condition_ = std::move(condition);
+}
+
 void node::receive(link_id link, const node_protocol::request& message) {
   std::visit([&](const auto& command) { execute(command, caller{link, message.id}); }, message.content);
 }
@@ -182,7 +202,15 @@ void node::pass_to_server(const Input& input, instant now) {
   advance(input.server);
 }
 
-void node::handle_action_done(const action_done& done, instant now) { pass_to_server(done, now); }
+void node::handle_action_done(const action_done& done, instant now) {
+  const auto drain = drains_.extract(done.ticket);
+  if (!drain) return pass_to_server(done, now);
+  shared_.now = now;
+  const auto& [command, requester] = drain.mapped();
+  if (!done.failure) set_drained(command);
+  shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
+}
+
 void node::handle_call_done(const call_done& done, instant now) { pass_to_server(done, now); }
 void node::handle_process_ended(const process_ended& ended, instant now) { pass_to_server(ended, now); }
 void node::handle_process_replaced(const process_replaced& replaced, instant now) { pass_to_server(replaced, now); }
@@ -190,7 +218,26 @@ void node::handle_process_replaced(const process_replaced& replaced, instant now
 void node::handle_stop(instant now) {
   shared_.now = now;
   shared_.is_stopping = true;
+  reload_deadline_ = instant_never;
   for (const auto& [id, record] : servers_) advance(id);
+}
+
+void node::handle_reload(instant now) {
+  shared_.now = now;
+  if (shared_.is_stopping || reload_deadline_ != instant_never) return;
+  reload_deadline_ = now + std::chrono::seconds{1};
+  for (const auto link : sessions_.open_links()) {
+    if (sessions_.version_of(link) < node_protocol::version_with_conditions) continue;
+    shared_.effects.messages.push_back({link, node_protocol::reload_notice{}});
+    notified_links_.push_back(link);
+  }
+}
+
+bool node::may_end() const {
+  if (shared_.is_stopping) {
+    return std::ranges::all_of(servers_, [](const auto& item) { return item.second.life_cycle.is_idle(); });
+  }
+  return reload_deadline_ != instant_never && (notified_links_.empty() || shared_.now >= reload_deadline_);
 }
 
 void node::advance(const std::string& id) {
@@ -208,14 +255,14 @@ ready node::poll_ready(instant now) {
   if (has_stopped_) return {};
   shared_.now = now;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
-  sessions_.advance();
+  if (reload_deadline_ == instant_never) sessions_.advance();
+  for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();
   for (auto& answer : std::exchange(shared_.answers, {})) {
     if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
-  const auto is_idle = [](const auto& item) { return item.second.life_cycle.is_idle(); };
-  if (shared_.is_stopping && std::ranges::all_of(servers_, is_idle)) {
+  if (may_end()) {
     has_stopped_ = true;
     sessions_.close_all();
     shared_.effects.new_links.clear();
@@ -265,10 +312,14 @@ void node::send_reports() {
   // A replica treats the node as active from its first report on. So send no report until the node knows its servers.
   if (!sessions_.has_assignment()) return;
   auto links = sessions_.open_links();
+  const node_protocol::node_condition condition{condition_, shared_.drained_at.has_value()};
+  const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {
+    const bool takes_conditions = sessions_.version_of(link) >= node_protocol::version_with_conditions;
+    changes.node = takes_conditions ? std::optional{condition} : std::nullopt;
     if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
-      shared_.effects.messages.push_back({link, node_protocol::report{statuses()}});
-    } else if (!changes.servers.empty()) {
+      shared_.effects.messages.push_back({link, node_protocol::report{statuses(), changes.node}});
+    } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }
   }
@@ -277,6 +328,7 @@ void node::send_reports() {
 
 instant node::next_deadline() const noexcept {
   if (has_stopped_) return instant_never;
+  if (reload_deadline_ != instant_never) return reload_deadline_;
   return std::min(sessions_.next_deadline(), deadlines_.empty() ? instant_never : deadlines_.begin()->first);
 }
 

@@ -30,6 +30,11 @@ class node {
   void handle_closed(link_id link, const std::string& reason, instant now);
   /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
+  /// `wall_clock` is the time since 1970 at `now`. It only stamps conditions.
+  void handle_wall_clock(duration wall_clock, instant now) noexcept {
+    shared_.wall_clock_offset = wall_clock - now.time_since_epoch();
+  }
+  void handle_condition(node_protocol::daemon_condition condition, instant now);
 
   void handle_action_done(const action_done& done, instant now);
   void handle_call_done(const call_done& done, instant now);
@@ -40,6 +45,8 @@ class node {
 
   /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
   void handle_stop(instant now);
+  /// Ends the node and leaves its servers to a successor. It waits up to a second for the replicas to take note.
+  void handle_reload(instant now);
 
   [[nodiscard]] ready poll_ready(instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -86,16 +93,22 @@ class node {
   void execute(const node_protocol::inspect& command, const caller& requester);
   void execute(const node_protocol::ping_node& command, const caller& requester);
   void execute(const node_protocol::shut_down_node& command, const caller& requester);
+  void execute(const node_protocol::drain_node& command, const caller& requester);
+  void set_drained(const node_protocol::drain_node& command);
 
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
   void advance(const std::string& id);
   void settle_assignments();
   void send_reports();
+  [[nodiscard]] bool may_end() const;
 
   context shared_;
   replica_sessions sessions_;
   node_protocol::load_averages load_{};
+  node_protocol::daemon_condition condition_;
+  node_protocol::node_condition reported_condition_;
+  std::map<std::uint64_t, std::pair<node_protocol::drain_node, caller>> drains_;  ///< being stored; by ticket
 
   std::map<std::string, entry> servers_;
   std::set<std::pair<instant, std::string>> deadlines_;
@@ -108,6 +121,8 @@ class node {
   std::vector<link_id> reported_links_;            ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};
+  instant reload_deadline_{instant_never};
+  std::vector<link_id> notified_links_;  ///< of the reload
   bool has_stopped_{false};
   std::string failure_;
 };

@@ -22,6 +22,7 @@ struct options {
   bool traces_servers{false};             ///< log each change of a server's state
   bool traces_adapters{false};            ///< log each registration of an adapter
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
+  bool is_drained{false};                 ///< as `store_drained` has last stored it
 };
 
 }  // namespace muster::grid_node

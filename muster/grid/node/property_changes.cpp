@@ -35,4 +35,19 @@ properties_by_facet property_changes(const descriptor::server_plan& before, cons
   return changes;
 }
 
+std::uint64_t hash_of_properties(const descriptor::server_plan& plan) {
+  std::uint64_t hash = 0xcbf29ce484222325;  // FNV-1a
+  const auto add = [&](const std::string& text) {
+    for (const char c : text + '\0') hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3;
+  };
+  for (const auto& communicator : plan.communicators) {
+    add(communicator.service);
+    for (const auto& [name, value] : communicator.properties) {
+      add(name);
+      add(value);
+    }
+  }
+  return hash;
+}
+
 }  // namespace muster::grid_node

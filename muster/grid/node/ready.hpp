@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/descriptor/health_check.hpp"
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node_protocol/messages.hpp"
 
@@ -36,18 +37,38 @@ struct map_user {
   std::string user;
 };
 
+/// Succeeds if a thread of the adapter behind the proxy answers, whether or not the object exists.
+struct ping_adapter {
+  catalog::encoded_proxy proxy;
+  duration timeout{};
+};
+
+/// Runs a check whose protocol is not Ice.
+struct check_port {
+  descriptor::health_check check;
+};
+
+/// Reads the last lines of the server's error output.
+struct read_error_output {
+  shared_plan plan;
+};
+
 /// The driver answers each call with one `call_done`, within a bounded time.
 struct remote_call {
   std::string server;
   std::uint64_t ticket{0};
-  std::variant<shut_down_process, set_properties, map_user> content;
+  std::variant<shut_down_process, set_properties, map_user, ping_adapter, check_port, read_error_output> content;
+
+  [[nodiscard]] bool changes_process() const noexcept {
+    return std::holds_alternative<shut_down_process>(content) || std::holds_alternative<set_properties>(content);
+  }
 };
 
 struct call_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::string account{};  ///< the result of `map_user`
+  std::string text{};  ///< the result of `map_user` or `read_error_output`
 };
 
 /// A request to call an admin facet or to read a file. The driver carries it out, and passes the reply to
@@ -81,6 +102,8 @@ struct outgoing {
 /// The effects that one call of `node::poll_ready` returns. The driver performs them in the order of the members.
 struct ready {
   std::vector<event> events;
+  /// The host stores them in order with the server's actions. A call that `changes_process` waits for that.
+  std::vector<adoption_record> records;
   std::vector<host_action> actions;
   std::vector<outgoing> messages;
   /// Calls come after the messages, so that replicas stop giving out a server's endpoints before the server is asked to

@@ -13,20 +13,6 @@ using descriptor::activation_mode;
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
 
-std::string_view name_of(node_protocol::server_state state) {
-  using enum node_protocol::server_state;
-  switch (state) {
-    case inactive: return "inactive";
-    case activating: return "activating";
-    case activation_timed_out: return "activation-timed-out";
-    case active: return "active";
-    case deactivating: return "deactivating";
-    case destroying: return "destroying";
-    case destroyed: return "destroyed";
-  }
-  return {};
-}
-
 /// An empty `service` stands for the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
   return service.empty() || std::ranges::any_of(plan.communicators, [&](const auto& communicator) {
@@ -42,7 +28,7 @@ server::server(const found_server& directory, context& shared)
       is_disabled_{!directory.is_enabled},
       pid_{directory.pid},
       restart_backoff_{restart_delay_first} {
-  if (pid_ == 0) return;
+  if (pid_ == 0 || adopt(directory.adoption)) return;
   log(severity::warning, "server_left_over")
       .with("pid", pid_)
       .with("message", "an earlier node process started this server; it is stopped before it can start again");
@@ -60,6 +46,8 @@ void server::assign(shared_plan plan, bool is_live) {
   disabled_until_.reset();
   restart_at_.reset();
   restart_backoff_.reset();
+  forgive_failures();
+  configure_check();
   if (needs_new_process) require_new_process();
   if (desired_plan_) return;
   installed_plan_.reset();
@@ -107,9 +95,15 @@ void server::handle_deadlines() {
   }
   if (now >= ask_to_end_at_) ask_process_to_end();
   if (ending_) handle_leftover_deadlines();
+  if (now >= forgiveness_time()) forgive_failures();
+  if (now >= next_check_time()) begin_check();
   if (now < deadline_) return;
   deadline_ = instant_never;
   if (state_ == state::deactivating) return kill_processes();
+  if (may_lack_registration_) {
+    is_outdated_ = is_start_requested_ = true;
+    return;
+  }
   const auto missing_adapter = std::ranges::find_if(running_plan_->adapters, [&](const auto& adapter) {
     return adapter.has_server_lifetime && !adapters_.contains(adapter.id);
   });
@@ -119,6 +113,7 @@ void server::handle_deadlines() {
       to_duration_text(timeout_or_default(running_plan_->activation_timeout_s)));
   log(severity::warning, "server_activation_timed_out").with("message", message);
   set_state(state::activation_timed_out);
+  record_failure(message, now);
   fail_start({errc::timed_out, message});
 }
 
@@ -158,7 +153,7 @@ void server::install(const std::string& account) {
 
 void server::fail_install(const error& cause) {
   if (!desired_plan_ || installed_plan_ != desired_plan_) return;  // The plan has changed meanwhile.
-  install_failure_ = cause.message;
+  condition_.install_failure = install_failure_ = cause.message;
   log(severity::error, "server_not_installed").with("message", cause.message);
   if (state_ != state::inactive) return;
   fail_start({errc::unavailable, cause.message});
@@ -173,6 +168,9 @@ void server::spawn() {
   adapters_.clear();
   ever_registered_adapters_.clear();
   start_time_ = shared_.now;
+  activation_time_.reset();
+  condition_.started_at_ms = shared_.wall_clock_ms();
+  ++condition_.starts;
   set_state(state::activating);
   step_ = step::spawning;
   step_ticket_ = send_to_host(spawn_process{mapped_plan_});
@@ -183,6 +181,7 @@ void server::finish_spawn(const action_done& done) {
     log(severity::error, "server_start_failed").with("message", done.failure->message);
     fail_start({errc::unavailable, done.failure->message});
     disable_after_failure();
+    record_failure(done.failure->message, shared_.now);
     become_inactive();
     return;
   }
@@ -196,6 +195,7 @@ void server::check_activation() {
   if (pid_ == 0 || state_ == state::active || !is_running() || is_outdated_ || !stop_waiters_.empty()) return;
   if (!has_all_registrations(/*incoming=*/nullptr)) return;
   deadline_ = instant_never;
+  activation_time_ = shared_.now;
   set_state(state::active);
   for (const auto& [requester, adapter] : std::exchange(start_waiters_, {})) {
     if (adapter.empty()) {
@@ -241,6 +241,7 @@ void server::handle(const action_done& done) {
   // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` now, not when the erasure
   // is queued: an earlier command to disable the server may finish in between.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
+  if (finished_step == step::installing && !done.failure) condition_.install_failure.clear();
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);
   log(severity::error, finished_step != step::none ? "server_data_not_erased" : "server_not_signalled")
@@ -250,9 +251,11 @@ void server::handle(const action_done& done) {
 void server::handle(const call_done& done) {
   if (done.ticket == step_ticket_) {
     step_ = step::none;
-    return done.failure ? fail_install(*done.failure) : install(done.account);
+    return done.failure ? fail_install(*done.failure) : install(done.text);
   }
   if (delivery_tickets_.erase(done.ticket) != 0) finish_delivery(done);
+  if (checking_.tickets.erase(done.ticket) != 0) finish_check(done);
+  if (done.ticket == output_ticket_) condition_.last_failure.output = done.text;
   if (done.failure && done.ticket == shutdown_ticket_) send_to_host(signal_process{"SIGTERM"});
 }
 
@@ -261,8 +264,9 @@ void server::handle(const call_done& done) {
 instant server::next_deadline() const noexcept {
   const auto leftovers_at =
       ending_ ? std::min(ending_->terminate_helpers_at, ending_->terminate_all_at) : instant_never;
-  return std::min({deadline_, ask_to_end_at_, leftovers_at, restart_at_.value_or(instant_never),
-                   disabled_until_.value_or(instant_never)});
+  const auto drained_at = shared_.drained_at > shared_.now ? *shared_.drained_at : instant_never;
+  return std::min({forgiveness_time(), next_check_time(), drained_at, deadline_, ask_to_end_at_, leftovers_at,
+                   restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
 }
 
 node_protocol::server_status server::status() const {
@@ -271,6 +275,7 @@ node_protocol::server_status server::status() const {
     snapshot.state = is_idle() ? state::destroyed : state::destroying;
     return snapshot;
   }
+  snapshot.condition = condition_;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
   snapshot.deactivation_timeout =
@@ -312,7 +317,7 @@ duration server::timeout_or_default(std::int32_t seconds) const noexcept {
 
 void server::set_state(state next) {
   state_ = next;
-  if (shared_.settings.traces_servers) log(severity::info, "server_state_changed").with("state", name_of(next));
+  if (shared_.settings.traces_servers) log(severity::info, "server_state_changed").with("state", to_string(next));
 }
 
 std::uint64_t server::send_to_host(decltype(host_action::content) action) {

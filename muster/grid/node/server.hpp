@@ -22,17 +22,22 @@ namespace muster::grid_node {
 ///
 /// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
 /// operating system account for the `user` in the server's descriptor. server.cpp implements the steps,
-/// server_stopping.cpp the end of a process, server_properties.cpp the delivery of properties, and server_commands.cpp
-/// the requests of replicas.
+/// server_stopping.cpp the end of a process, server_properties.cpp the delivery of properties, server_health.cpp
+/// failures and checks, server_adoption.cpp adoption, and server_commands.cpp the requests of replicas.
 class server {
  public:
-  /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. Stops
-  /// the server's process if an earlier node process has left it running.
+  /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. If an
+  /// earlier node process has left the server running, this adopts it, or else stops it.
   server(const found_server& directory, context& shared);
 
   /// Sets the desired `server_plan`, which describes how to run the server. With a null plan the server stops, and its
   /// data stays. If only properties change and `is_live` is set, the process keeps running and gets the new values.
   void assign(shared_plan plan, bool is_live = false);
+  /// Call it before `assign`, with the `hash_of_properties` of the plan as the replica has sent it. Returns false if
+  /// they are the same as before, so that any difference comes from the node's own configuration.
+  bool note_assigned_properties(std::uint64_t hash) noexcept {
+    return std::exchange(assigned_properties_, hash) != hash;
+  }
   /// Checks an assigned server again; see `update_notice::reviewed`.
   void review(bool is_live);
   /// Erases the data of an IceBox service. An empty name erases all data of the server.
@@ -55,6 +60,8 @@ class server {
 
   /// Call it after each input, and at `next_deadline`.
   void advance();
+  /// Call it before the effects of `advance` are handed out.
+  void update_adoption_record();
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] node_protocol::server_status status() const;
@@ -72,6 +79,9 @@ class server {
   [[nodiscard]] bool is_idle() const noexcept;
 
  private:
+  /// A server that registers nothing is active at once. If it fails within this time, it has still failed to start.
+  static constexpr duration start_period = std::chrono::seconds{1};
+
   using state = node_protocol::server_state;
   enum class step : std::uint8_t { none, erasing, erasing_all, mapping, installing, spawning };
 
@@ -104,6 +114,26 @@ class server {
     instant terminate_all_at{instant_never};
   };
 
+  /// The checks of one process.
+  struct check_state {
+    instant due_at{};
+    std::set<std::uint64_t> tickets{};     ///< the calls of the check that is running
+    std::optional<std::string> failure{};  ///< of one of those
+    std::uint32_t failure_count{0};        ///< in a row
+    bool has_passed{false};
+  };
+
+  [[nodiscard]] bool adopt(const bytes& record);
+  [[nodiscard]] bytes describe_for_successor() const;
+  void judge_end(const process_ended& ended);
+  void record_failure(std::string cause, instant time);
+  void forgive_failures();
+  [[nodiscard]] instant forgiveness_time() const noexcept;
+  void configure_check();
+  [[nodiscard]] instant next_check_time() const noexcept;
+  void begin_check();
+  void finish_check(const call_done& done);
+
   void handle_deadlines();
   void handle_leftover_deadlines();
   void require_new_process();
@@ -135,12 +165,13 @@ class server {
   [[nodiscard]] result<void> set_adapter(const node_protocol::register_adapter& command);
   [[nodiscard]] const descriptor::adapter_plan* find_adapter(const std::string& id) const;
 
-  [[nodiscard]] bool is_enabled() const noexcept { return !is_disabled_ && !disabled_until_; }
+  [[nodiscard]] bool is_enabled() const noexcept { return !is_disabled_ && !disabled_until_ && !shared_.drained_at; }
   [[nodiscard]] bool has_mode(descriptor::activation_mode mode) const noexcept;
   [[nodiscard]] bool starts_on_demand() const noexcept;
   [[nodiscard]] bool wants_start() const noexcept;
   [[nodiscard]] bool must_stop() const noexcept {
-    return is_outdated_ || shared_.is_stopping || !stop_waiters_.empty();
+    return is_outdated_ || shared_.is_stopping || !stop_waiters_.empty() ||
+           shared_.now >= shared_.drained_at.value_or(instant_never);
   }
   [[nodiscard]] bool has_properties_to_deliver() const noexcept;
   /// Whether the process has registered all that an active server needs, if `incoming` (may be null) is counted too.
@@ -175,7 +206,7 @@ class server {
 
   // The process.
   state state_{state::inactive};  ///< never `destroying` or `destroyed`
-  shared_plan started_plan_;      ///< null if the process was started before the node restarted
+  shared_plan started_plan_;      ///< null for a process that the node has found and not adopted
   shared_plan running_plan_;      ///< `started_plan_`, or the plan whose properties were last sent to the process
   bool is_outdated_{false};       ///< the process must stop: the plan has changed, or its data is to be erased
   /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
@@ -206,6 +237,20 @@ class server {
 
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
+
+  // The adoption.
+  bytes adoption_record_;
+  std::uint64_t assigned_properties_{0};
+  bool may_lack_registration_{false};  ///< the process was adopted while it started
+
+  // The health.
+  node_protocol::server_condition condition_;  ///< keeps its `install_failure` during the next attempt
+  std::optional<instant> activation_time_;     ///< of the last process, if that has become active
+  std::uint32_t failure_count_{0};
+  duration probation_{};  ///< how long the next process must be active until the failures are forgiven
+  std::uint64_t output_ticket_{0};
+  std::optional<descriptor::health_check> check_;
+  check_state checking_;
 };
 
 }  // namespace muster::grid_node

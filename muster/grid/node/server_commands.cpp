@@ -48,6 +48,7 @@ result<void> server::may_start() const {
   if (!desired_plan_) {
     return fail(errc::not_found, "the server was removed from node '{}'", shared_.settings.facts.name);
   }
+  if (shared_.drained_at) return fail(errc::unavailable, "node '{}' is drained", shared_.settings.facts.name);
   if (is_disabled_) return fail(errc::unavailable, "the server is disabled");
   if (disabled_until_ == instant_never) {
     return fail(errc::unavailable, "the server is disabled after a failure, until an administrator enables it");
@@ -99,6 +100,7 @@ void server::set_enabled(bool is_enabled) {
   disabled_until_.reset();
   restart_at_.reset();
   restart_backoff_.reset();
+  forgive_failures();
   log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
 }
 

@@ -81,6 +81,7 @@ void server::handle(const process_ended& ended) {
   // exited successfully without being asked to: it may have told a service manager to start the real server.
   late_registrations_until_ = shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
   if (ended.has_failed) disable_after_failure();
+  if (running_plan_) judge_end(ended);
   if (ending_->time - start_time_ >= (ended.has_exited_with_0 ? successful_uptime : stable_uptime)) {
     restart_backoff_.reset();
   }
@@ -113,7 +114,7 @@ void server::become_inactive() {
     shared_.answer(held->requester, fail(errc::not_found, "the process of server '{}' has ended", id_));
   }
   started_plan_ = running_plan_ = nullptr;
-  is_outdated_ = is_stopping_itself_ = is_identified_ = repeats_delivery_ = false;
+  is_outdated_ = is_stopping_itself_ = is_identified_ = repeats_delivery_ = may_lack_registration_ = false;
   pid_ = 0;
   ending_.reset();
   process_ = {};
@@ -122,6 +123,8 @@ void server::become_inactive() {
   undelivered_.clear();
   delivery_failure_.clear();
   shutdown_ticket_ = 0;
+  checking_ = {};
+  condition_.check_failure.clear();
   rival_exit_deadline_ = {};
   deadline_ = ask_to_end_at_ = instant_never;
   set_state(state::inactive);

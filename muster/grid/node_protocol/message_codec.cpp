@@ -56,6 +56,13 @@ class message_writer {
     out_.u8(static_cast<std::uint8_t>(choice.index()));
     std::visit([this](const auto& alternative) { this->put(alternative); }, choice);
   }
+  void put(const server_condition& /*sent at the end of its report*/) {}
+  void put(const report& message) {
+    put(message.servers);
+    if (!message.node) return;
+    put(*message.node);
+    for (const auto& server : message.servers) put<server_condition>(server.condition);
+  }
   template <record Record>
   void put(const Record& value) {
     boost::pfr::for_each_field(value, [this](const auto& member) { this->put(member); });
@@ -82,6 +89,7 @@ class message_reader {
   void get(errc& code) { code = get_enum(in_, errc::unsupported); }
   void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
   void get(descriptor::activation_mode& mode) { mode = get_enum(in_, descriptor::activation_mode::session); }
+  void get(server_fault& fault) { fault = get_enum(in_, server_fault::keeps_crashing); }
   void get(call_mode& mode) { mode = get_enum(in_, call_mode::idempotent); }
   void get(file_kind& kind) { kind = get_enum(in_, file_kind::log); }
   void get(duration& value) {
@@ -123,6 +131,13 @@ class message_reader {
     require(
         get_alternative(in_, in_.u8(), choice, [this](byte_reader&, auto& alternative) { this->get(alternative); }));
   }
+  void get(server_condition& /*sent at the end of its report*/) {}
+  void get(report& message) {
+    get(message.servers);
+    if (in_.at_end()) return;
+    get(message.node.emplace());
+    for (auto& server : message.servers) get<server_condition>(server.condition);
+  }
   template <record Record>
   void get(Record& value) {
     boost::pfr::for_each_field(value, [this](auto& member) { this->get(member); });
@@ -162,5 +177,15 @@ result<to_node> decode_to_node(byte_view input) { return read_message<to_node>(i
 
 bytes encode_inspection(const inspection& message) { return write_message(message); }
 result<inspection> decode_inspection(byte_view input) { return read_message<inspection>(input); }
+
+bytes encode_running_server(const running_server& server) { return write_message(server); }
+
+result<running_server> decode_running_server(byte_view input) {
+  auto server = read_message<running_server>(input);
+  if (server && server->format != running_server{}.format) {
+    return fail(errc::incompatible, "the record has a later format");
+  }
+  return server;
+}
 
 }  // namespace muster::node_protocol

@@ -3,6 +3,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node_protocol/running_server.hpp"
 
 namespace muster::node_protocol {
 
@@ -18,5 +19,8 @@ namespace muster::node_protocol {
 /// these two functions. An inspection for a node is wrapped in a `to_node` message instead.
 [[nodiscard]] bytes encode_inspection(const inspection& message);
 [[nodiscard]] result<inspection> decode_inspection(byte_view input);
+
+[[nodiscard]] bytes encode_running_server(const running_server& server);
+[[nodiscard]] result<running_server> decode_running_server(byte_view input);
 
 }  // namespace muster::node_protocol

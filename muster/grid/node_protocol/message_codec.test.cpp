@@ -99,6 +99,25 @@ TEST(wire, version_3_adds_the_update_notice) {
   expect_golden_bytes<to_node>("nodes-3", {{"update_notice", update_notice{{"s"}, {"t"}}}}, decode_to_node);
 }
 
+TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
+  expect_golden_bytes<to_node>("nodes-4", {{"drain_node", request{1, drain_node{true, 2ns}}}}, decode_to_node);
+  expect_golden_bytes<to_replica>("nodes-4", {{"reload_notice", reload_notice{}}}, decode_to_replica);
+  const server_condition condition{1, 2, server_fault::keeps_crashing, {3, "c", "o"}, "i", "k"};
+  const report sent{{{.id = "s", .condition = condition}}, node_condition{{"v", "d", "c"}, /*is_drained=*/true}};
+  EXPECT_EQ(encode(sent), tests::golden("nodes-4")["report"]);
+  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
+  EXPECT_EQ(received.servers, sent.servers);
+  EXPECT_EQ(received.node, sent.node);
+}
+
+TEST(a_running_server, is_stored_in_format_1) {
+  const running_server server{1, {.id = "s"}, {.id = "t"}, {{"f", {{"P", "v"}}}}, 2, {}, {{"a", {}}}, 3, 4, "c", true};
+  const auto stored = tests::golden("nodes-4")["running_server"];
+  EXPECT_EQ(encode_running_server(server), stored);
+  EXPECT_EQ(encode_running_server(decode_running_server(stored).value()), stored);
+  EXPECT_FALSE(decode_running_server(encode_running_server({.format = 2})));
+}
+
 TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {
   EXPECT_FALSE(decode_to_replica(encode(pong{{std::numeric_limits<float>::quiet_NaN(), 0, 0}})));
   EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = -1s})));

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <variant>
 #include <vector>
 
@@ -14,6 +15,7 @@
 #include "muster/base/uuid.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/node_protocol/condition.hpp"
 #include "muster/grid/node_protocol/inspection.hpp"
 
 /// The messages between a node and a replica; see docs/internals/protocols/nodes.md. The order of the struct members
@@ -21,10 +23,12 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 3;
+inline constexpr std::uint32_t version_newest = 4;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
+/// From this version on, reports carry conditions, and a node can be drained and reloaded.
+inline constexpr std::uint32_t version_with_conditions = 4;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -58,6 +62,12 @@ enum class server_state : std::uint8_t {
   destroyed,
 };
 
+inline constexpr auto server_state_names = std::to_array<std::string_view>(
+    {"inactive", "activating", "activation-timed-out", "active", "deactivating", "destroying", "destroyed"});
+[[nodiscard]] constexpr std::string_view to_string(server_state state) {
+  return server_state_names.at(static_cast<std::size_t>(state));
+}
+
 struct active_adapter {
   std::string id{};
   catalog::encoded_proxy proxy{};
@@ -74,6 +84,7 @@ struct server_status {
   duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
   duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
   std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
+  server_condition condition{};            ///< see `report::node`
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -96,6 +107,8 @@ struct hello {
 /// replica treats the node as active.
 struct report {
   std::vector<server_status> servers{};
+  /// Only with `version_with_conditions`. If it is set, the message ends with it and each server's `condition`.
+  std::optional<node_condition> node{};
 };
 
 /// The answer to `ping`.
@@ -127,7 +140,11 @@ struct reply {
   return outcome ? reply{request_id, std::nullopt, *outcome} : reply{request_id, outcome.error()};
 }
 
-using to_replica = std::variant<hello, report, pong, subscription, applied, reply>;
+/// The node's process is being replaced, and its servers keep running. The replica closes the link, and holds requests
+/// for the node until it is back. Needs `version_with_conditions`.
+struct reload_notice {};
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice>;
 
 // --- From a replica to a node ---
 
@@ -252,8 +269,15 @@ struct inspect {
   inspection content{};
 };
 
+/// A *drained* node reports all its servers as disabled, and stops them `delay` later. Answered when the node has
+/// stored the setting. Needs `version_with_conditions`.
+struct drain_node {
+  bool is_drained{true};
+  duration delay{};
+};
+
 using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
-                             register_adapter, register_process, ping_node, shut_down_node, inspect>;
+                             register_adapter, register_process, ping_node, shut_down_node, inspect, drain_node>;
 
 /// The node answers each request with one `reply`.
 struct request {

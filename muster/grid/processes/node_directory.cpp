@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <cerrno>
 
+#include "muster/base/codec.hpp"
 #include "muster/grid/processes/process_list.hpp"
 
 namespace muster::os {
@@ -61,7 +62,7 @@ result<void> check_no_icegridnode(const directory& servers) {
 result<node_directory> node_directory::open(const std::filesystem::path& location) {
   const auto top = directory::open_or_make(location);
   if (!top) return fail(top.error());
-  const auto state_dir = directory::open_or_make(top->path_of("muster"), directory::private_mode);
+  auto state_dir = directory::open_or_make(top->path_of("muster"), directory::private_mode);
   if (!state_dir) return fail(state_dir.error());
   auto lock_file = lock_for_node(*state_dir);
   if (!lock_file) return fail(lock_file.error());
@@ -72,7 +73,8 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
   auto disabled_dir = state_dir->open_or_make_child("disabled", /*owner=*/std::nullopt);
   auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
   auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
-  for (const auto* opened : {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir}) {
+  auto adoption_dir = state_dir->open_or_make_child("adoption", /*owner=*/std::nullopt);
+  for (const auto* opened : {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &adoption_dir}) {
     if (!*opened) return fail(opened->error());
   }
   if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
@@ -81,16 +83,46 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
                         *std::move(servers_dir),
                         *std::move(disabled_dir),
                         *std::move(processes_dir),
-                        *std::move(trash_dir)};
+                        *std::move(trash_dir),
+                        *std::move(adoption_dir),
+                        *std::move(state_dir)};
 }
 
 result<void> node_directory::store_enabled(const std::string& server, bool is_enabled) const {
-  if (is_enabled) {
-    if (::unlinkat(disabled.fd(), server.c_str(), 0) == 0) return sync_directory(disabled.path());
-    return errno == ENOENT ? result<void>{} : disabled.failure("delete", server);
+  return store_marker(disabled, server, !is_enabled);
+}
+
+result<void> node_directory::store_drained(bool is_drained) const { return store_marker(state, "drained", is_drained); }
+
+bool node_directory::is_drained() const { return ::faccessat(state.fd(), "drained", F_OK, 0) == 0; }
+
+void node_directory::store_adoption(const std::string& server, const bytes& content) const {
+  // The content follows its size, so one write replaces it, and a kill never leaves the file empty.
+  byte_writer out;
+  out.blob(content);
+  const auto record = std::move(out).take();
+  const auto file = content.empty() ? file_descriptor{} : adoption.open_file(server, O_WRONLY | O_CREAT);
+  if (!file || ::write(file.get(), record.data(), record.size()) != std::ssize(record)) {
+    ::unlinkat(adoption.fd(), server.c_str(), 0);
   }
-  const file_descriptor marker = disabled.open_file(server, O_WRONLY | O_CREAT);
-  if (!marker || ::fsync(marker.get()) != 0) return disabled.failure("write", server);
+}
+
+bytes node_directory::read_adoption(const std::string& server) const {
+  std::error_code missing;
+  const auto size = std::filesystem::file_size(adoption.path_of(server), missing);
+  const auto text = adoption.read(server, missing ? 0 : size);
+  const bytes record(text.begin(), text.end());
+  const auto content = byte_reader{record}.blob();
+  return {content.begin(), content.end()};
+}
+
+result<void> node_directory::store_marker(const directory& parent, const std::string& name, bool is_wanted) const {
+  if (!is_wanted) {
+    if (::unlinkat(parent.fd(), name.c_str(), 0) == 0) return sync_directory(parent.path());
+    return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
+  }
+  const file_descriptor marker = parent.open_file(name, O_WRONLY | O_CREAT);
+  if (!marker || ::fsync(marker.get()) != 0) return parent.failure("write", name);
   // The directories above the file may be new, so sync them too.
   for (const char* ancestor : {"muster/disabled", "muster", "."}) {
     if (auto synced = sync_directory(path / ancestor); !synced) return synced;

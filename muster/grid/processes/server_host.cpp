@@ -28,6 +28,7 @@ std::string lane_of(const grid_node::install_server& action) { return "install a
 std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
 std::string lane_of(const grid_node::erase_data&) { return "erase"; }
 std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
+std::string lane_of(const grid_node::store_drained&) { return "sync"; }
 std::string lane_of(const grid_node::signal_process&) { return process_lane; }
 std::string lane_of(const grid_node::note_registration&) { return process_lane; }
 
@@ -53,6 +54,7 @@ class server_host::parts {
   const std::filesystem::path& data_directory() const { return node_.path; }
   const std::filesystem::path& output_directory() const { return output_dir_; }
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
+  [[nodiscard]] bool is_drained() const { return node_.is_drained(); }
 
   result<void> start() {
     if (auto started = jobs_.start(); !started) return started;
@@ -76,6 +78,17 @@ class server_host::parts {
     jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
   }
 
+  void store(grid_node::adoption_record record) {
+    const std::string server = record.server;
+    if (!check_file_name(server)) return;
+    jobs_.post(server, /*lane=*/"records",
+               [this, queued = std::move(record)] { node_.store_adoption(queued.server, queued.content); });
+  }
+
+  void after_queued(const std::string& server, std::function<void()> work) {
+    jobs_.post(server, process_lane, std::move(work));
+  }
+
  private:
   result<void> find_servers() {
     const auto installed = node_.servers.names();
@@ -96,6 +109,12 @@ class server_host::parts {
     for (const std::string& id : ids) {
       auto family = find_survivors(id, running);
       if (!family && family.error().code != errc::not_found) return fail(family.error());
+      // If the recorded process has ended, the family has only its leftovers.
+      if (const auto record = records_.read(id); family && record && record->process.pid == family->watched().pid()) {
+        by_id[id].adoption = node_.read_adoption(id);
+      } else {
+        node_.store_adoption(id, /*content=*/{});
+      }
       if (!family) {
         records_.remove(id);
         continue;
@@ -127,7 +146,8 @@ class server_host::parts {
   }
 
   grid_node::action_done execute(const grid_node::host_action& action) {
-    auto outcome = check_file_name(action.server);
+    const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content);
+    auto outcome = has_server ? check_file_name(action.server) : result<void>{};
     if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
     if (!outcome) {
@@ -155,6 +175,10 @@ class server_host::parts {
 
   result<void> run(const std::string& server, const grid_node::store_enabled& action) const {
     return node_.store_enabled(server, action.is_enabled);
+  }
+
+  result<void> run(const std::string& /*server*/, const grid_node::store_drained& action) const {
+    return node_.store_drained(action.is_drained);
   }
 
   result<void> run(const std::string& server, const grid_node::signal_process& action) {
@@ -273,6 +297,14 @@ server_host::~server_host() = default;
 const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }
 const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
 const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
+bool server_host::is_drained() const { return parts_->is_drained(); }
+
+void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }
+
+void server_host::after_queued(const std::string& server, std::function<void()> work) {
+  parts_->after_queued(server, std::move(work));
+}
+
 void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
 void server_host::stop() { parts_->stop(); }
 

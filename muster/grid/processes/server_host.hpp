@@ -47,9 +47,14 @@ class server_host {
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
+  [[nodiscard]] bool is_drained() const;
 
   /// Queues the action and returns immediately.
   void perform(grid_node::host_action action);
+  /// Likewise; it has no answer.
+  void store(grid_node::adoption_record record);
+  /// Calls `work` when all that is queued for the server is done. It must not block.
+  void after_queued(const std::string& server, std::function<void()> work);
 
   /// Finishes the queued actions and ignores later ones. No callback runs after it returns. Running servers keep
   /// running, and the next `open` finds them. The destructor calls `stop`, too. Never call `stop` from a callback.

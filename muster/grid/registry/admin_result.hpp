@@ -53,6 +53,13 @@ using admin_answer = std::function<void(const admin_result<T>&)>;
   return tl::unexpected<admin_error>{{std::move(cause), failure, std::move(name)}};
 }
 
+/// For starting or stopping a server: it is no failure if the server is in the wanted state already.
+[[nodiscard]] inline admin_answer<void> accepting_conflict(admin_answer<void> answer) {
+  return [answer = std::move(answer)](const admin_result<void>& outcome) {
+    outcome || outcome.error().cause.code == errc::conflict ? answer({}) : answer(outcome);
+  };
+}
+
 /// Joins the first 100 items and appends, for example, "and 7 more". This keeps an error about very many servers small
 /// enough for a reply.
 [[nodiscard]] std::string join_truncated(std::span<const std::string> items, std::string_view separator);

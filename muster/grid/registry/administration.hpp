@@ -121,6 +121,8 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Answers when the process has ended.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
+  /// Stops the server if it runs, and starts it. Leaves a disabled server as it is.
+  void restart_server(const requester& caller, const std::string& id, done answer) const;
   /// `signal` is a name or a number.
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
@@ -136,6 +138,13 @@ class administration : public std::enable_shared_from_this<administration> {
   void query_node_load(const std::string& name, admin_answer<node_description> answer) const;
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
+  /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, it refuses to take the
+  /// last member that can serve from a replica group.
+  void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
+                  done answer) const;
+
+  /// See `service::retire_replica`.
+  void forget_replica(const requester& caller, const std::string& name, done answer) const;
 
   // --- Facets and files. On a slave, these work for all servers and nodes, but not for other replicas. ---
 

@@ -48,6 +48,20 @@ admin_result<node_description> describe_active(const published_state& state, con
                 name);
 }
 
+/// The groups in which only members on this node can serve.
+std::vector<std::string> groups_that_need(const published_state& state, const std::string& node) {
+  std::vector<std::string> ids;
+  for (const auto& group : state.view.state.replica_groups()) {
+    std::set<std::string_view> nodes;
+    for (const auto& member : group.deployed_members) {
+      if (state.nodes.servers.find(member.entry.server) == nullptr) continue;  // its node may never report it
+      if (problems::obstacle_of(member.entry, state.view.state, state.nodes).empty()) nodes.insert(member.entry.node);
+    }
+    if (nodes.size() == 1 && nodes.contains(node)) ids.push_back(group.name);
+  }
+  return ids;
+}
+
 }  // namespace
 
 admin_result<std::string> administration::host_of(const process_name& process) const {
@@ -109,6 +123,18 @@ void administration::start_server(const requester& caller, const std::string& id
 void administration::stop_server(const requester& caller, const std::string& id, done answer) const {
   command_server(id, node_protocol::stop_server{id}, admin_failure::server_not_stopped,
                  with_audit({caller, "stop_server", id}, std::move(answer)));
+}
+
+void administration::restart_server(const requester& caller, const std::string& id, done answer) const {
+  const auto state = ports_.service.current();
+  if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
+    return answer(refuse({errc::unavailable, "the server is disabled, so it could not start again"}));
+  }
+  // A client may start the server between the two steps.
+  auto start = [self = shared_from_this(), caller, id, answer = std::move(answer)](const admin_result<void>& stopped) {
+    stopped ? self->start_server(caller, id, accepting_conflict(answer)) : answer(stopped);
+  };
+  stop_server(caller, id, accepting_conflict(std::move(start)));
 }
 
 void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,
@@ -174,6 +200,25 @@ void administration::ping_node(const std::string& name, done answer) const {
 
 void administration::shut_down_node(const requester& caller, const std::string& name, done answer) const {
   command_node(name, node_protocol::shut_down_node{}, with_audit({caller, "shut_down_node", name}, std::move(answer)));
+}
+
+void administration::drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command,
+                                bool is_forced, done answer) const {
+  const auto state = ports_.service.current();
+  const auto description =
+      host_of({process_kind::node, name}).and_then([&](const auto&) { return describe_active(*state, name); });
+  if (!description) return answer(tl::unexpected{description.error()});
+  if (!state->nodes.nodes.find(name)->condition) {
+    return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
+  }
+  if (const auto groups = groups_that_need(*state, name); command.is_drained && !is_forced && !groups.empty()) {
+    return answer(
+        refuse({errc::conflict, fmt::format("without node '{}', no member could serve in: {}; force the drain "
+                                            "to accept that",
+                                            name, join_truncated(groups, ", "))}));
+  }
+  command_node(name, command,
+               with_audit({caller, command.is_drained ? "drain_node" : "resume_node", name}, std::move(answer)));
 }
 
 void administration::command_node(const std::string& name, node_protocol::command command, done answer) const {

@@ -7,6 +7,7 @@
 
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
+#include "muster/grid/problems/problem.hpp"
 #include "muster/grid/registry/replica_endpoints.hpp"
 #include "muster/grid/replication/messages.hpp"
 
@@ -48,6 +49,7 @@ struct published_state {
   replication::serial serial;
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
+  problems::problem_map problems;
 };
 
 }  // namespace muster::registry

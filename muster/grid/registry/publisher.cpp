@@ -53,6 +53,8 @@ void publisher::republish() {
   state->term = replica.history().terms.current();
   state->serial = replica.history().last;
   state->trouble = trouble_ = replica.trouble();
+  state->problems = tracker_.current();
+  is_examined_ = false;
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
   current_.store(std::move(state), std::memory_order_release);
@@ -60,6 +62,39 @@ void publisher::republish() {
 
 void publisher::republish_if_trouble_changed() {
   if (driver_.replica().trouble() != trouble_) republish();
+}
+
+void publisher::update_problems(std::int64_t wall_clock_ms) {
+  if (is_examined_) return;
+  const auto state = current();
+  // Nodes connect only to a replica that serves, so until then it cannot judge its applications.
+  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_, replica_views()};
+  for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms)) log_.write(entry);
+  if (!state->problems.is_same_as(tracker_.current())) republish();
+  is_examined_ = true;
+}
+
+std::vector<problems::replica_view> publisher::replica_views() const {
+  using enum problems::replica_presence;
+  const auto state = current();
+  std::vector<problems::replica_view> views{
+      {.name = name_,
+       .presence = state->phase == replication::phase::catching_up ? behind : active,
+       .condition = own_endpoints_.condition,
+       .lacks_master = state->master_name.empty(),
+       .trouble = trouble_}};
+  for (const auto& replica : replicas_->replicas) {
+    if (replica.published.name != name_) views.push_back({replica.published.name, active, replica.condition});
+  }
+  if (!state->accepts_changes) return views;
+  for (const auto& known : driver_.replica().known_replicas()) {
+    if (known.name == name_ || replicas_->find(known.name) != nullptr) continue;
+    const bool is_connected =
+        std::ranges::count(driver_.replica().status().slaves, known.name, &replication::slave_status::name) != 0;
+    const auto endpoints = decode_replica_endpoints(known.endpoints).value_or(replica_endpoints{});
+    views.push_back({known.name, is_connected ? behind : missing, {.version = endpoints.condition.version}});
+  }
+  return views;
 }
 
 void publisher::set_endpoints(replica_endpoints endpoints) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/problems/problem_tracker.hpp"
 #include "muster/grid/registry/application_problems.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
@@ -40,6 +41,12 @@ class publisher {
   void set_endpoints(replica_endpoints endpoints);
   /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::grid_state& nodes);
+  /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
+  void update_problems(std::int64_t wall_clock_ms);
+
+  [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
+  /// The active replicas and this one. A master adds the other slaves that it remembers.
+  [[nodiscard]] std::vector<problems::replica_view> replica_views() const;
 
  private:
   /// Returns nothing if this replica has never met a master.
@@ -58,6 +65,8 @@ class publisher {
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
   application_problems problems_;
+  problems::problem_tracker tracker_;
+  bool is_examined_{false};       ///< `tracker_` has seen the current state
   std::string trouble_;           ///< `published_state::trouble`
   std::string last_master_name_;  ///< `published_state::last_master_name`
   std::atomic<std::shared_ptr<const published_state>> current_;

@@ -22,6 +22,11 @@ bytes encode(const replica_endpoints& endpoints) {
     out.blob(proxy->content());
   }
   out.u8(endpoints.published.has_user_account_mapper ? 1 : 0);
+  if (const auto& condition = endpoints.condition; !condition.version.empty()) {
+    for (const auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) {
+      out.string(*text);
+    }
+  }
   return std::move(out).take();
 }
 
@@ -42,6 +47,8 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   }
   endpoints.published.has_user_account_mapper = in.u8() != 0;
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
+  auto& condition = endpoints.condition;  // a text that is not there reads as empty
+  for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
   return endpoints;
 }
 

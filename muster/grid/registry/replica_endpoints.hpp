@@ -5,6 +5,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/locator/well_known.hpp"
+#include "muster/grid/node_protocol/condition.hpp"
 
 namespace muster::registry {
 
@@ -14,7 +15,8 @@ struct replica_endpoints {
   /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
   /// sets it from the list of serving replicas (`replication::replica_set`).
   locator::active_replica published;
-  std::string host;  ///< the machine's name, for `IceGrid::RegistryInfo`
+  std::string host;                             ///< the machine's name, for `IceGrid::RegistryInfo`
+  node_protocol::daemon_condition condition{};  ///< release 0.1.0 sends none
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

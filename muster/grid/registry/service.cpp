@@ -32,6 +32,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       strand_{dependencies.strand},
       peers_{dependencies.peers},
       listener_{dependencies.listener},
+      wall_clock_ms_{dependencies.wall_clock_ms},
       audit_{dependencies.strand, dependencies.audit},
       observers_{options.observer_queue_max,
                  {dependencies.strand, dependencies.log, dependencies.metrics,
@@ -112,6 +113,7 @@ void service::turn() {
   // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
+  publisher_.update_problems(wall_clock_ms_());
   if (starts_serving) {
     has_started_serving_ = true;
     listener_.on_serving();
@@ -180,9 +182,41 @@ void service::describe(std::function<void(replication::status)> done) {
 }
 
 void service::set_endpoints(replica_endpoints endpoints) {
-  strand_.post([this, endpoints = std::move(endpoints)] {
-    publisher_.set_endpoints(endpoints);
-    driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
+  strand_.post([this, endpoints = std::move(endpoints)]() mutable {
+    endpoints.condition = publisher_.own_endpoints().condition;
+    announce(endpoints);
+  });
+}
+
+void service::set_condition(node_protocol::daemon_condition condition) {
+  strand_.post([this, condition = std::move(condition)] {
+    auto endpoints = publisher_.own_endpoints();
+    if (std::exchange(endpoints.condition, condition) != condition) announce(endpoints);
+  });
+}
+
+void service::announce(const replica_endpoints& endpoints) {
+  publisher_.set_endpoints(endpoints);
+  driver_.replica().handle_endpoints(encode(endpoints), strand_.now());
+}
+
+void service::list_replicas(
+    std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done) {
+  strand_.post([this, done = std::move(done)] { done(publisher_.replica_views(), driver_.replica().status()); });
+}
+
+void service::retire_replica(const std::string& name, std::function<void(const result<void>&)> done) {
+  strand_.post([this, name, done = std::move(done)] {
+    const auto views = publisher_.replica_views();
+    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
+    if (found == views.end()) return done(fail(errc::not_found, "no replica is named '{}'", name));
+    if (found->presence != problems::replica_presence::missing) {
+      return done(fail(errc::conflict, "replica '{}' is running; stop it first", name));
+    }
+    const auto known = *std::ranges::find(driver_.replica().known_replicas(), name, &replication::replica_info::name);
+    driver_.replica().forget_replica(known, strand_.now());
+    publisher_.republish();
+    strand_.post([done] { done({}); });  // the end of this turn stores the change
   });
 }
 

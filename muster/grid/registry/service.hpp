@@ -65,7 +65,8 @@ class service {
     event_log& log;
     metrics::registry_metrics& metrics;
     registry::listener& listener;
-    audit_sink audit{};  ///< empty: no audit trail
+    audit_sink audit{};                                             ///< empty: no audit trail
+    std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};  ///< stamps the problems
   };
 
   using change_done = replication_driver::change_done;
@@ -113,6 +114,12 @@ class service {
   /// Replaces this replica's own endpoints and announces them to the other replicas. The process calls this, for
   /// example, after it has opened the client endpoints.
   void set_endpoints(replica_endpoints endpoints);
+  /// Likewise for this replica's condition, which `set_endpoints` leaves as it is.
+  void set_condition(node_protocol::daemon_condition condition);
+  /// Passes `publisher::replica_views` and the status of the same moment to `done`.
+  void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
+  /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
+  void retire_replica(const std::string& name, std::function<void(const result<void>&)> done);
 
   /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
   void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
@@ -139,12 +146,14 @@ class service {
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
   void publish_batch();
+  void announce(const replica_endpoints& endpoints);
   void handle_event(const replication::event& core_event);
 
   std::string name_;
   executor& strand_;
   transport& peers_;
   listener& listener_;
+  std::function<std::int64_t()> wall_clock_ms_;
 
   audit_trail audit_;
   observer_registry observers_;

@@ -86,21 +86,6 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
   parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }
 
-void add_connection_options(CLI::App& parser, app_command_line& line) {
-  const auto add_property_option = [&](const char* option, const char* type_name, const char* property,
-                                       const char* description) {
-    const auto set_property = [&line, property](const std::string& value) {
-      line.properties.emplace_back(property, value);
-    };
-    parser.add_option_function<std::string>(option, set_property, fmt::format("{} ({}).", description, property))
-        ->type_name(type_name);
-  };
-  add_property_option("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
-  add_property_option("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
-  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
-  add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
-}
-
 /// The parser puts all positional arguments into `line.files`. This function moves targets (`debug`) and variables
 /// (`port=9000`) from there to `line.targets_and_variables`. The first positional argument is always a file.
 result<void> separate_targets_and_variables(app_command_line& line) {
@@ -122,7 +107,7 @@ result<app_command_line> parse_app_verb(const app_verb_row& row, std::span<const
   CLI::App parser{std::string{row.summary}, line.program};
   parser.set_help_flag("-h,--help", "Show this text.");
   add_verb_options(parser, row, line);
-  add_connection_options(parser, line);
+  add_connection_options(parser, line.properties);
   if (std::ranges::any_of(arguments, asks_for_help)) {
     return app_command_line{.help = help_text(parser, line.program, /*column_width=*/30, app_verb_footer(row))};
   }

@@ -14,6 +14,7 @@ namespace {
 constexpr const char* events_footer = R"(EXAMPLES
   muster events /var/lib/muster/master/db --since 2h
   muster events --Ice.Config=/etc/muster/master.conf --follow --json
+  muster events --locator 'MusterGrid/Locator:tcp -h registry -p 4061' --replica Slave1
 
 EXIT STATUS
   0 success; 1 the log could not be read (standard error says why); 2 wrong usage.
@@ -54,8 +55,10 @@ result<events_command_line> parse_events_command_line(std::span<const std::strin
   const std::string program = "muster events";
   events_command_line line;
   std::string since;
-  CLI::App parser{"Shows the event log of one replica: who changed what, and when. The replica need not be running.",
-                  program};
+  CLI::App parser{
+      "Shows the event log of one replica: who changed what, and when.\n"
+      "It reads the replica's database directory, or without one asks the running replica.",
+      program};
   parser.set_help_flag("-h,--help", "Show this text.");
   parser
       .add_option("DATABASE", line.database,
@@ -65,12 +68,17 @@ result<events_command_line> parse_events_command_line(std::span<const std::strin
   parser.add_option("--since", since, "Show only events since WHEN: 2h, 7d, 2026-01-31 or 2026-01-31T14:30 (UTC).")
       ->type_name("WHEN");
   parser.add_flag("--json", line.writes_json, "Write one JSON object per line.");
+  add_connection_options(parser, line.properties);
   if (std::ranges::any_of(arguments, asks_for_help)) {
-    return events_command_line{.help = help_text(parser, program, /*column_width=*/20, events_footer)};
+    return events_command_line{.help = help_text(parser, program, /*column_width=*/24, events_footer)};
   }
   auto properties = parse_arguments(parser, program, arguments, "this verb takes one directory");
   if (!properties) return fail(properties.error());
-  line.properties = *std::move(properties);
+  line.is_remote = !line.properties.empty();
+  if (line.is_remote && !line.database.empty()) {
+    return fail(errc::invalid_argument, "give either a database directory or the options for logging in");
+  }
+  line.properties.insert(line.properties.begin(), properties->begin(), properties->end());
   if (parser.count("--since") == 0) return line;
   return read_since(since, line).map([&] { return line; });
 }

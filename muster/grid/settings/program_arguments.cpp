@@ -33,6 +33,21 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
   }
 }
 
+void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
+  const auto add_property_option = [&](const char* option, const char* type_name, const char* property,
+                                       const char* description) {
+    const auto set_property = [&properties, property](const std::string& value) {
+      properties.emplace_back(property, value);
+    };
+    parser.add_option_function<std::string>(option, set_property, fmt::format("{} ({}).", description, property))
+        ->type_name(type_name);
+  };
+  add_property_option("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
+  add_property_option("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
+  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
+  add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
+}
+
 std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width, std::string footer) {
   app.get_formatter()->column_width(column_width);
   constexpr std::string_view placeholder = "{program}";

@@ -24,6 +24,9 @@ namespace muster::config {
   return argument == "-h" || argument == "--help";
 }
 
+/// Adds the options that say where and as whom to log in. Each appends its property.
+void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
+
 /// The help text: a table of the options, followed by `footer`, in which `{program}` is replaced with the program's
 /// name.
 [[nodiscard]] std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width,

@@ -6,6 +6,8 @@
 #include <CLI/CLI.hpp>
 
 #include "muster/config/endpoint_text.hpp"
+#include "muster/grid/settings/completion_script.hpp"
+#include "muster/grid/settings/operate_command_line.hpp"
 #include "muster/grid/settings/program_arguments.hpp"
 #include "muster/grid/settings/property_argument.hpp"
 #include "muster/grid/settings/registry_command_line.hpp"
@@ -18,6 +20,10 @@ Usage: muster VERB [ARGUMENTS]
 
   registry        run one replica of the registry, as master or as slave
   node            run one node, which starts and watches the servers of applications
+  status          show the grid's problems, replicas, nodes and servers
+  servers         list, start, stop and restart servers; read their logs
+  nodes           list, drain and resume nodes
+  replicas        list replicas; forget one that is retired
   app             check, deploy, compare and show applications
   events          show who changed what, and when
   receptionist    run a cluster node that registers and finds actors, controlled from standard input
@@ -29,6 +35,7 @@ Usage: muster VERB [ARGUMENTS]
   db check        read a whole database and report whether it is intact
   db diverged     show or reapply the changes that a failed master did not replicate
   ping            ask whether a replica answers
+  completion      print the script that completes these commands in bash or zsh
 
   -h, --help      show this text; muster VERB --help explains a verb, with examples
   -v, --version   show the version
@@ -366,11 +373,15 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "app") return command{run_app{{rest.begin(), rest.end()}}};
   if (verb_name == "events") return command{run_events{{rest.begin(), rest.end()}}};
   if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
+  if (is_operate_command(verb_name)) return command{run_operate{{arguments.begin(), arguments.end()}}};
+  if (verb_name == "completion") {
+    return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
+  }
   if (verb_name == "db") return parse_db(rest);
   if (verb_name == "ping") return parse_ping(rest);
   return fail(errc::invalid_argument,
-              "muster {}: no such verb; the verbs are registry, node, app, events, receptionist, db and ping; see "
-              "muster --help",
+              "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, app, events, "
+              "receptionist, db, ping and completion; see muster --help",
               verb_name);
 }
 

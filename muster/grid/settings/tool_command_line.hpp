@@ -35,6 +35,10 @@ struct run_app {
 struct run_events {
   std::vector<std::string> arguments;
 };
+/// `muster status …`, `servers`, `nodes` and `replicas`; all words are for parse_operate_command_line.
+struct run_operate {
+  std::vector<std::string> arguments;
+};
 /// `muster receptionist …`; the arguments are for parse_receptionist_command_line.
 struct run_receptionist {
   std::vector<std::string> arguments;
@@ -82,7 +86,7 @@ struct ping_replica {
 /// The parsed command line of `muster`.
 using command = std::variant<show_text, show_version, run_registry, run_node, run_app, run_events, run_receptionist,
                              backup_database, restore_database, export_database, import_database, show_database,
-                             check_database, show_diverged_tail, ping_replica>;
+                             check_database, show_diverged_tail, ping_replica, run_operate>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
 /// `show_text`. The `run_*` commands have their own parsers, so they get their arguments unchanged, even --help.

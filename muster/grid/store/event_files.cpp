@@ -116,14 +116,30 @@ result<std::optional<std::string>> event_file_reader::next_line() {
       return storage_failure(errno_value, fmt::format("cannot open '{}'", path.string()));
     }
     if (file_number_ != 0) missed_files_ += *next - file_number_ - (next_file ? 1U : 0U);
-    file_number_ = *next;
-    file_ = std::move(next_file);
-    struct stat status {};
-    inode_at_open_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
-    std::error_code ignored;
-    write_time_at_open_ = std::filesystem::last_write_time(path, ignored);
-    partial_line_.clear();
+    use_file(*next, std::move(next_file));
   }
+}
+
+std::pair<std::uint64_t, std::uint64_t> event_file_reader::position() {
+  file_.clear();
+  return {file_number_, file_.is_open() ? static_cast<std::uint64_t>(file_.tellg()) - partial_line_.size() : 0};
+}
+
+void event_file_reader::seek(std::uint64_t file_number, std::uint64_t offset) {
+  use_file(file_number, std::ifstream{directory_ / event_file_name(file_number)});
+  if (file_number != 0 && !file_.is_open()) ++missed_files_;
+  file_.seekg(static_cast<std::streamoff>(offset));
+}
+
+void event_file_reader::use_file(std::uint64_t number, std::ifstream file) {
+  const auto path = directory_ / event_file_name(number);
+  file_number_ = number;
+  file_ = std::move(file);
+  struct stat status {};
+  inode_at_open_ = ::stat(path.c_str(), &status) == 0 ? status.st_ino : 0;
+  std::error_code ignored;
+  write_time_at_open_ = std::filesystem::last_write_time(path, ignored);
+  partial_line_.clear();
 }
 
 bool event_file_reader::has_log_restarted_in(std::uint64_t number) {

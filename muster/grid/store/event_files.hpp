@@ -52,10 +52,15 @@ class event_file_reader {
   /// Returns the next complete line, or nothing at the current end of the log. A later call returns the lines that
   /// were added since. If an operator has emptied the file or the directory, the reader starts over with the new lines.
   [[nodiscard]] result<std::optional<std::string>> next_line();
+  /// Where the next line begins, as a file's number and an offset.
+  [[nodiscard]] std::pair<std::uint64_t, std::uint64_t> position();
+  /// Makes a new reader continue at another one's `position`.
+  void seek(std::uint64_t file_number, std::uint64_t offset);
   /// How many files this reader has missed since the last call, because they were deleted before it reached them.
   [[nodiscard]] std::uint64_t take_missed_files() noexcept { return std::exchange(missed_files_, 0); }
 
  private:
+  void use_file(std::uint64_t number, std::ifstream file);
   [[nodiscard]] std::optional<std::string> read_line();
   /// Whether the reader must start over at the beginning of `events-<number>.log`. That is necessary after an operator
   /// has truncated the open file, or has deleted all files and restarted the replica, which then numbers from 1 again.

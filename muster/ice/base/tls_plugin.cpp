@@ -48,6 +48,14 @@ own_certificate::own_certificate(const config::property_map& properties)
   }
 }
 
+std::string own_certificate::early_warning(std::int64_t wall_clock_ms) const {
+  if (auto lapsed = warning(); lapsed || !certificate_) return lapsed.value_or("");
+  const auto end = certificate_->getNotAfter();
+  if (end.time_since_epoch() - std::chrono::milliseconds{wall_clock_ms} > std::chrono::days{14}) return {};
+  return fmt::format("the certificate '{}' expires at {:%Y-%m-%d %H:%M} UTC; install a new one and restart", file_,
+                     fmt::gmtime(std::chrono::system_clock::to_time_t(end)));
+}
+
 std::optional<std::string> own_certificate::warning() const {
   if (!certificate_ || certificate_->checkValidity()) return std::nullopt;
   const auto format_date = [](const auto& time_point) {

@@ -30,6 +30,8 @@ class own_certificate {
   /// A warning if the certificate has expired or is not valid yet. Peers refuse such a certificate without telling its
   /// owner why. Returns nothing if the certificate is valid, or if this class cannot read the file (such as PKCS12).
   [[nodiscard]] std::optional<std::string> warning() const;
+  /// Like `warning`, and also in the last 14 days before the certificate expires. Otherwise empty.
+  [[nodiscard]] std::string early_warning(std::int64_t wall_clock_ms) const;
 
  private:
   std::string file_;

@@ -7,6 +7,7 @@
 #include <Ice/Ice.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
 #include "muster/ice/base/exceptions.hpp"
 
@@ -200,6 +201,20 @@ result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor
     if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor, context);
     admin.syncApplication(descriptor, context);
   });
+}
+
+result<api::response> admin_client::call(const api::request& asked) const {
+  const int timeout_ms = asked.method == "GET" ? login_timeout_ms : deployment_timeout_ms;
+  const auto door = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
+  try {
+    api::response answer;
+    answer.status = static_cast<unsigned>(door->call(asked.method, asked.target, answer.body));
+    return answer;
+  } catch (const Ice::FacetNotExistException&) {
+    return fail(errc::incompatible, "this command needs a registry that runs Muster 0.2 or later");
+  } catch (const Ice::Exception&) {
+    return fail(errc::outcome_unknown, "the registry has not answered: {}", to_text(std::current_exception()));
+  }
 }
 
 result<void> admin_client::remove(const std::string& name) const {

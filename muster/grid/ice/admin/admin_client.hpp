@@ -8,6 +8,7 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/api/routes.hpp"
 
 namespace muster::ice {
 
@@ -58,6 +59,9 @@ class admin_client {
   /// Replaces the deployed application that has the same name as `descriptor`.
   [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
+
+  /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  [[nodiscard]] result<api::response> call(const api::request& asked) const;
 
  private:
   explicit admin_client(std::shared_ptr<IceGrid::AdminSessionPrx> session) : session_{std::move(session)} {}

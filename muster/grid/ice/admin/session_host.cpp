@@ -54,7 +54,7 @@ struct session_host::session_objects {
  private:
   void remove(const Ice::Identity& object) const {
     try {
-      adapter->remove(object);
+      adapter->removeAllFacets(object);
     } catch (const Ice::LocalException&) {
       // The adapter has been destroyed, which has already removed the object.
     }
@@ -202,6 +202,11 @@ std::shared_ptr<Ice::ObjectPrx> session_host::add_objects(const registry::reques
   objects.admin = new_identity(settings_.instance_name);
   objects.access = std::make_shared<admin_access>(self, session, request, objects.session.name, on_request);
   const auto admin = add(std::make_shared<admin_servant>(self, session, objects.access), *objects.admin);
+  if (api_) {
+    const auto servant = std::make_shared<api_servant>(api_, session);
+    request.adapter->addFacet(std::make_shared<owned_object>(request.owner, servant, on_request), *objects.admin,
+                              api_facet);
+  }
   return add(std::make_shared<admin_session_servant>(self, session, admin, objects.access), objects.session);
 }
 

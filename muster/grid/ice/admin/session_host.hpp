@@ -10,6 +10,7 @@
 
 #include <Ice/Ice.h>
 
+#include "muster/grid/ice/admin/api_servant.hpp"
 #include "muster/grid/ice/admin/connection_watch.hpp"
 #include "muster/grid/ice/admin/owned_object.hpp"
 #include "muster/grid/ice/admin/routed_session.hpp"
@@ -62,6 +63,8 @@ class session_host : public std::enable_shared_from_this<session_host> {
   [[nodiscard]] event_log& log() const noexcept { return log_; }
   /// `settings().sessions.session_timeout`, or zero if there is none.
   [[nodiscard]] duration session_timeout() const;
+  /// Gives administrative sessions the `api_facet`. Call it before the object adapters take requests.
+  void offer_api(api_door door) { api_ = std::move(door); }
 
  private:
   struct session_objects;
@@ -83,6 +86,7 @@ class session_host : public std::enable_shared_from_this<session_host> {
   const std::shared_ptr<Ice::LocatorPrx> locator_;
   event_log& log_;
   const std::shared_ptr<connection_watch> watch_;
+  api_door api_;
 };
 
 }  // namespace muster::ice

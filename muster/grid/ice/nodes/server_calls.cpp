@@ -6,7 +6,7 @@
 
 #include <IceGrid/UserAccountMapper.h>
 
-#include "muster/ice/base/exceptions.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {
@@ -23,20 +23,26 @@ std::shared_ptr<Proxy> with_timeout(duration timeout, const std::shared_ptr<Ice:
 
 }  // namespace
 
-server_calls::server_calls(Ice::CommunicatorPtr communicator, accounts users,
-                           std::function<void(grid_node::call_done)> done)
-    : communicator_{std::move(communicator)}, accounts_{std::move(users)}, done_{std::move(done)} {}
+server_calls::server_calls(Ice::CommunicatorPtr communicator, accounts users)
+    : communicator_{std::move(communicator)}, accounts_{std::move(users)} {}
 
-void server_calls::perform(const grid_node::remote_call& call) {
-  const answer_callback finish = [this, server = call.server,
-                                  ticket = call.ticket](const result<std::string>& outcome) {
-    done_({server, ticket, outcome ? std::nullopt : std::optional{outcome.error()}, outcome.value_or("")});
+void server_calls::start(const grid_node::ping_adapter& call, const answer_callback& finish) {
+  const auto adapter = to_proxy(communicator_, call.proxy.content());
+  if (!adapter) return finish(fail(adapter.error()));
+  const auto on_failure = [finish, timeout = call.timeout](const std::exception_ptr& failure) {
+    try {
+      std::rethrow_exception(failure);
+    } catch (const Ice::TimeoutException&) {
+      finish(fail(errc::timed_out, "no answer to a ping within {}", to_duration_text(timeout)));
+    } catch (const Ice::ConnectFailedException&) {
+      finish(fail(to_error(failure)));
+    } catch (...) {
+      // The server has answered, if only that it lacks the object or distrusts this node. Or the node lacks the
+      // adapter's transport, which says nothing about the server.
+      finish({});
+    }
   };
-  try {
-    std::visit([&](const auto& content) { start(content, finish); }, call.content);
-  } catch (const Ice::LocalException&) {
-    finish(fail(to_error(std::current_exception())));
-  }
+  with_timeout<Ice::ObjectPrx>(call.timeout, *adapter)->ice_pingAsync([finish] { finish({}); }, on_failure);
 }
 
 void server_calls::start(const grid_node::shut_down_process& call, const answer_callback& finish) {

@@ -8,11 +8,12 @@
 #include <Ice/Ice.h>
 
 #include "muster/grid/node/ready.hpp"
+#include "muster/ice/base/exceptions.hpp"
 
 namespace muster::ice {
 
-/// Makes a grid node's remote calls: shuts a server down, sets its properties, or maps its user to an operating system
-/// account. No function waits for an answer. This object must outlive the communicator.
+/// Makes a grid node's remote calls: pings a server, shuts it down, sets its properties, or maps its user to an
+/// operating system account. No function waits for an answer. This object must outlive the communicator.
 class server_calls {
  public:
   struct accounts {
@@ -22,22 +23,28 @@ class server_calls {
     std::string default_user{};
   };
 
-  /// `done` is called once for each call of `perform`, on any thread.
-  server_calls(Ice::CommunicatorPtr communicator, accounts users, std::function<void(grid_node::call_done)> done);
-
-  void perform(const grid_node::remote_call& call);
-
- private:
-  /// On success, the string is the account that `map_user` has found. It is empty for the other calls.
+  /// Called once, on any thread. The string is the account that `map_user` has found, and empty for the other calls.
   using answer_callback = std::function<void(const result<std::string>&)>;
 
+  server_calls(Ice::CommunicatorPtr communicator, accounts users);
+
+  template <typename Call>
+  void perform(const Call& call, const answer_callback& finish) {
+    try {
+      start(call, finish);
+    } catch (const Ice::LocalException&) {
+      finish(fail(to_error(std::current_exception())));
+    }
+  }
+
+ private:
   void start(const grid_node::shut_down_process& call, const answer_callback& finish);
   void start(const grid_node::set_properties& call, const answer_callback& finish);
+  void start(const grid_node::ping_adapter& call, const answer_callback& finish);
   void start(const grid_node::map_user& call, const answer_callback& finish);
 
   const Ice::CommunicatorPtr communicator_;
   const accounts accounts_;
-  const std::function<void(grid_node::call_done)> done_;
 };
 
 }  // namespace muster::ice

@@ -1,0 +1,18 @@
+#pragma once
+
+#include "apps/operate/api_client.hpp"
+
+/// The commands for operators. Each returns its exit status, or the error to print.
+namespace muster::apps::operate {
+
+using command_line = config::operate_command_line;
+
+[[nodiscard]] result<int> show_status(const command_line& line);
+[[nodiscard]] result<int> list_items(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> command_node(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> forget_replica(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);
+/// Defined in logs.cpp.
+[[nodiscard]] result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers);
+
+}  // namespace muster::apps::operate

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+
+/// Output for people. Text from the grid goes through `printable`, so that it cannot steer the terminal.
+namespace muster::apps::operate {
+
+enum class colour : std::uint8_t { plain = 0, bold = 1, red = 31, green = 32, yellow = 33 };
+
+struct table_cell {
+  std::string text;
+  operate::colour colour{colour::plain};
+};
+using table = std::vector<std::vector<table_cell>>;
+
+[[nodiscard]] bool is_terminal();
+/// Escapes control characters other than the tab.
+[[nodiscard]] std::string printable(std::string_view text);
+/// Has colour only on a terminal, and without NO_COLOR.
+[[nodiscard]] std::string painted(std::string_view text, colour wanted);
+/// Aligns the columns. An empty cell shows a dash.
+[[nodiscard]] std::string aligned(const table& rows);
+/// Such as `45s`, `12m` or `3d`.
+[[nodiscard]] std::string age_text(std::int64_t seconds);
+
+/// Replaces the line of progress on standard error, if that is a terminal. An empty text removes it.
+void show_progress(std::string_view text);
+/// Flushes standard output and waits. Returns false once nothing reads that output.
+[[nodiscard]] bool pause_while_read(std::chrono::milliseconds time);
+
+}  // namespace muster::apps::operate

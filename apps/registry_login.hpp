@@ -1,0 +1,31 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "muster/grid/ice/admin/admin_client.hpp"
+
+namespace muster::apps {
+
+/// A tool's session with the registry that its command line leads to.
+class registry_login {
+ public:
+  registry_login(std::vector<std::pair<std::string, std::string>> properties,
+                 ice::admin_client::purpose session_purpose)
+      : properties_{std::move(properties)}, purpose_{session_purpose} {}
+
+  /// Logs in at the first call. If that fails, later calls return the same error.
+  [[nodiscard]] const result<ice::admin_client>& client();
+
+ private:
+  [[nodiscard]] result<ice::admin_client> log_in();
+
+  std::vector<std::pair<std::string, std::string>> properties_;
+  ice::admin_client::purpose purpose_;
+  Ice::CommunicatorHolder communicator_;
+  std::optional<result<ice::admin_client>> client_;
+};
+
+}  // namespace muster::apps

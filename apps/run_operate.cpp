@@ -1,0 +1,33 @@
+#include "apps/operate/commands.hpp"
+#include "apps/operate/terminal.hpp"
+#include "apps/subcommands.hpp"
+
+namespace muster::apps {
+namespace {
+
+result<int> run_operate_verb(const operate::command_line& line) {
+  if (line.noun == "status") return operate::show_status(line);
+  const operate::api_client registry{line.properties};
+  if (line.verb == "list") return operate::list_items(line, registry);
+  if (line.noun == "servers") return operate::command_servers(line, registry);
+  return line.noun == "nodes" ? operate::command_node(line, registry) : operate::forget_replica(line, registry);
+}
+
+}  // namespace
+
+int run(const config::run_operate& command) {
+  const auto line = config::parse_operate_command_line(command.arguments);
+  if (!line) {
+    print_error("muster " + command.arguments.front(), line.error().message);
+    return 2;
+  }
+  if (!line->help.empty()) {
+    fmt::print("{}", line->help);
+    return 0;
+  }
+  const auto status = run_operate_verb(*line);
+  if (!status) print_error(line->program, operate::printable(status.error().message));
+  return status.value_or(1);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,1 @@
+muster_folder(api TOGETHER DEPENDS grid/registry LIBRARIES Boost::json)

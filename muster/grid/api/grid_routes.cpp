@@ -1,0 +1,111 @@
+// The routes about the grid as a whole, its replicas and its events.
+
+#include <algorithm>
+
+#include <boost/json/parse.hpp>
+
+#include "muster/grid/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+json::object describe_replica(const call& asked, const problems::replica_view& view,
+                              const replication::status& status) {
+  constexpr std::array<std::string_view, 3> presence_names{"active", "behind", "missing"};
+  const bool is_self = view.name == asked.replica.settings.replica_name;
+  const bool is_master = is_self ? status.role == replication::role::master : view.name == status.master_name;
+  const bool shares_term =
+      is_self || (view.presence == problems::replica_presence::active && !status.master_name.empty());
+  const auto* endpoints = asked.state->replicas->find(view.name);
+  json::object out{{"name", text(view.name)},
+                   {"role", is_master ? "master" : "slave"},
+                   {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
+                   {"term", nullptr},
+                   {"lag", nullptr},
+                   {"version", text_or_null(view.condition.version)},
+                   {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")}};
+  if (shares_term) out["term"] = status.history.terms.current().number;
+  if (is_master) out["lag"] = 0;
+  if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);
+      slave != status.slaves.end()) {
+    out["lag"] = status.history.last.value() - std::min(status.history.last, slave->matched).value();
+  }
+  return out;
+}
+
+/// Calls `use` on the replica's strand.
+void with_replicas(const call& asked, std::function<void(json::array)> use) {
+  asked.replica.service.list_replicas([asked, use = std::move(use)](auto views, const replication::status& status) {
+    std::ranges::sort(views, {}, [&](const auto& view) {
+      return std::pair{view.name != status.master_name, view.name};
+    });
+    json::array replicas;
+    for (const auto& view : views) replicas.emplace_back(describe_replica(asked, view, status));
+    use(std::move(replicas));
+  });
+}
+
+}  // namespace
+
+json::array problems_of(const call& asked, std::string_view subject_type) {
+  std::map<std::string_view, const problems::problem*> sorted;
+  for (const auto& problem : asked.state->problems) {
+    if (subject_type.empty() || (problem.subject_type == subject_type && problem.subject == asked.name)) {
+      sorted.emplace(problem.key, &problem);
+    }
+  }
+  const auto now_ms = asked.replica.wall_clock_ms();
+  json::array out;
+  for (const auto& [key, problem] : sorted) {
+    out.emplace_back(json::object{{"kind", to_string(problem->kind)},
+                                  {"subject", text(problem->subject)},
+                                  {"subject_type", problem->subject_type},
+                                  {"since", to_time_text(problem->since_ms)},
+                                  {"age_s", std::max<std::int64_t>(now_ms - problem->since_ms, 0) / 1000},
+                                  {"message", text(problem->message)}});
+  }
+  return out;
+}
+
+void get_status(const call& asked) {
+  json::object servers;
+  for (const auto& [state, count] : count_servers(*asked.state)) servers[state] = count;
+  json::object status{{"instance", text(asked.replica.settings.instance_name)},
+                      {"replica", text(asked.replica.settings.replica_name)},
+                      {"problems", problems_of(asked)},
+                      {"replicas", nullptr},
+                      {"nodes", nodes_of(asked)},
+                      {"servers", std::move(servers)}};
+  with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
+    status["replicas"] = std::move(replicas);
+    asked.answer(std::move(status));
+  });
+}
+
+void list_problems(const call& asked) { asked.answer(problems_of(asked)); }
+
+void list_replicas(const call& asked) {
+  with_replicas(asked, [asked](json::array replicas) { asked.answer(std::move(replicas)); });
+}
+
+void forget_replica(const call& asked) {
+  asked.replica.administration->forget_replica(asked.caller, asked.name, asked.then(list_replicas));
+}
+
+void list_events(const call& asked) {
+  const auto page = asked.replica.read_events(asked.parameter("cursor"));
+  if (!page) return asked.refuse(page.error());
+  json::array events;
+  for (const auto& line : page->lines) {
+    json::error_code damage;  // a crash or a full disk can leave half a line
+    auto record = json::parse(line, damage);
+    const auto* time = record.find_pointer("/time", damage);
+    if (time != nullptr && time->is_string() && std::string_view{time->get_string()} >= asked.parameter("since")) {
+      events.push_back(std::move(record));
+    }
+  }
+  asked.answer(json::object{
+      {"events", std::move(events)}, {"cursor", page->cursor}, {"at_end", page->is_at_end}, {"gap", page->has_gap}});
+}
+
+}  // namespace muster::api

@@ -1,0 +1,31 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+
+/// The forms in which requests and answers write names and times.
+namespace muster::api {
+
+inline constexpr std::size_t target_bytes_max = 65'536;
+
+struct parsed_target {
+  std::vector<std::string> segments;
+  std::multimap<std::string, std::string, std::less<>> parameters;
+};
+
+/// Splits `/a/b?c=d&e=f`, and undoes the escapes. Fails with `invalid_argument`.
+[[nodiscard]] result<parsed_target> parse_target(std::string_view target);
+/// Escapes any bytes for a segment or a parameter.
+[[nodiscard]] std::string percent_encode(std::string_view text);
+[[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
+
+/// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
+[[nodiscard]] std::string to_time_text(std::int64_t time_ms);
+
+}  // namespace muster::api

@@ -1,0 +1,80 @@
+#include "muster/grid/descriptor/health_check.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+
+namespace muster::descriptor {
+namespace {
+
+template <typename Number>
+bool read_positive(std::string_view text, Number& number) {
+  const auto [end, failure] = std::from_chars(text.data(), text.data() + text.size(), number);
+  return failure == std::errc{} && end == text.data() + text.size() && number > 0;
+}
+
+/// Reads `HOST` or `HOST:PORT`. An IPv6 address stands in brackets.
+bool read_authority(std::string_view text, health_check& check) {
+  if (const auto colon = text.rfind(':'); colon != std::string_view::npos && !text.ends_with(']')) {
+    if (!read_positive(text.substr(colon + 1), check.port)) return false;
+    text = text.substr(0, colon);
+  }
+  const bool has_brackets = text.starts_with('[') && text.ends_with(']');
+  check.host = has_brackets ? text.substr(1, text.size() - 2) : text;
+  return check.port != 0 && !check.host.empty() &&
+         check.host.find_first_of(has_brackets ? "[]@/" : "[]@/:") == std::string::npos;
+}
+
+bool read_target(std::string_view text, health_check& check) {
+  constexpr std::size_t bytes_max = 2048;
+  if (text.size() > bytes_max || !std::ranges::all_of(text, [](char c) { return c > ' ' && c <= '~'; })) return false;
+  if (text.starts_with("tcp:")) {
+    text.remove_prefix(4);
+    check.protocol = check_protocol::tcp;
+    check.host = "localhost";
+    return text.find(':') == std::string_view::npos ? read_positive(text, check.port) : read_authority(text, check);
+  }
+  const bool has_tls = text.starts_with("https://");
+  if (!has_tls && !text.starts_with("http://")) return text == "ice";
+  text.remove_prefix(text.find("//") + 2);
+  text = text.substr(0, text.find('#'));
+  const auto authority = text.substr(0, text.find_first_of("/?"));
+  check.protocol = has_tls ? check_protocol::https : check_protocol::http;
+  check.port = has_tls ? 443 : 80;
+  check.path = text.substr(authority.size());
+  if (!check.path.starts_with('/')) check.path.insert(0, 1, '/');
+  return read_authority(authority, check);
+}
+
+}  // namespace
+
+result<std::optional<health_check>> read_health_check(
+    const std::function<std::string_view(const std::string& name)>& value_of) {
+  if (value_of("Muster.Check").empty()) return std::nullopt;
+  const auto refuse = [&](const std::string& name, std::string_view allowed) {
+    return fail(errc::invalid_argument, "{}={}: expected {}", name, value_of(name).substr(0, 100), allowed);
+  };
+  health_check check;
+  if (!read_target(value_of("Muster.Check"), check)) {
+    return refuse("Muster.Check", "ice, tcp:PORT, tcp:HOST:PORT or a URL such as http://localhost:8080/health");
+  }
+  for (const auto& [name, time] :
+       {std::pair{"Muster.Check.Interval", &check.interval}, std::pair{"Muster.Check.Timeout", &check.timeout},
+        std::pair{"Muster.Check.Grace", &check.grace}}) {
+    if (!value_of(name).empty()) *time = parse_duration(value_of(name)).value_or(duration{});
+    if (*time < std::chrono::milliseconds{100} || *time > std::chrono::hours{1}) {
+      return refuse(name, "a time from 100ms to 1h, such as 5s");
+    }
+  }
+  if (const auto text = value_of("Muster.Check.Failures"); !text.empty() && !read_positive(text, check.failures)) {
+    return refuse("Muster.Check.Failures", "a number from 1 on");
+  }
+  const auto restart = value_of("Muster.Check.Restart");
+  check.restarts = restart == "1";
+  if (!check.restarts && !restart.empty() && restart != "0") return refuse("Muster.Check.Restart", "0 or 1");
+  return check;
+}
+
+}  // namespace muster::descriptor

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::descriptor {
+
+enum class check_protocol : std::uint8_t { ice, tcp, http, https };
+
+/// How a node finds out that a server hangs: the server's properties `Muster.Check*` (docs/grid/guide-checks.md).
+struct health_check {
+  check_protocol protocol{check_protocol::ice};
+  std::string host{};
+  std::uint16_t port{0};
+  std::string path{};
+  duration interval{std::chrono::seconds{5}};
+  duration timeout{std::chrono::seconds{2}};
+  duration grace{std::chrono::seconds{30}};  ///< for so long after its activation, a server that has never passed stays
+  std::uint32_t failures{3};
+  bool restarts{false};
+
+  friend bool operator==(const health_check&, const health_check&) = default;
+};
+
+/// Returns nothing if the server has no check. `value_of` returns an empty text for a property that is not set. An
+/// error names the property and what is allowed.
+[[nodiscard]] result<std::optional<health_check>> read_health_check(
+    const std::function<std::string_view(const std::string& name)>& value_of);
+
+}  // namespace muster::descriptor

@@ -1,0 +1,118 @@
+// The failures of a server, and the checks that find out whether it hangs.
+
+#include <algorithm>
+
+#include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/server.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+using node_protocol::server_fault;
+
+constexpr std::uint32_t crashes_in_a_row = 3;
+/// Failures are forgiven when a process has been active twice as long as the last one ran, within these bounds.
+constexpr duration probation_min = std::chrono::seconds{10};
+constexpr duration probation_max = std::chrono::minutes{10};
+
+std::string_view server_property(const descriptor::server_plan& plan, std::string_view name) {
+  return plan.communicators.empty() ? std::string_view{} : property_value(plan.communicators.front(), name);
+}
+
+}  // namespace
+
+// --- Failures ---
+
+void server::judge_end(const process_ended& ended) {
+  if (must_stop()) {
+    if (activation_time_ && ended.has_exited_with_0 && condition_.check_failure.empty()) forgive_failures();
+    return;
+  }
+  const bool is_early = !activation_time_ ||
+                        (has_mode(descriptor::activation_mode::always) && ending_->time - start_time_ < start_period);
+  if (ended.has_failed || (!ending_->was_expected && (is_early || !ended.has_exited_with_0))) {
+    record_failure("it ended with " + ended.cause, ending_->time);
+  } else {
+    forgive_failures();
+  }
+}
+
+void server::record_failure(std::string cause, instant time) {
+  const duration uptime = time - start_time_;
+  probation_ = activation_time_ ? std::clamp(2 * uptime, probation_min, probation_max) : duration{};
+  ++failure_count_;
+  if (!activation_time_ || uptime < start_period) {
+    condition_.fault = server_fault::fails_to_start;
+  } else if (failure_count_ >= crashes_in_a_row || disabled_until_) {
+    condition_.fault = server_fault::keeps_crashing;
+  }
+  // The output of the same failure stays until the new one is read, so that the problem's message does not flicker.
+  auto& last = condition_.last_failure;
+  if (last.cause != cause) last.output.clear();
+  last.cause = std::move(cause);
+  last.time_ms = shared_.wall_clock_ms();
+  const bool has_account = step_ != step::mapping && install_failure_.empty();
+  const bool has_output = pid_ != 0 && mapped_plan_ && !server_property(*mapped_plan_, "Ice.StdErr").empty();
+  output_ticket_ = has_account && has_output ? call_remote(read_error_output{mapped_plan_}) : 0;
+}
+
+void server::forgive_failures() {
+  failure_count_ = 0;
+  condition_.fault = server_fault::none;
+}
+
+instant server::forgiveness_time() const noexcept {
+  return state_ == state::active && failure_count_ != 0 ? *activation_time_ + probation_ : instant_never;
+}
+
+// --- Checks ---
+
+void server::configure_check() {
+  // The master has validated the properties. An older master has not, and then the server has no check.
+  auto check = descriptor::read_health_check([&](const std::string& name) {
+                 return desired_plan_ ? server_property(*desired_plan_, name) : std::string_view{};
+               }).value_or(std::nullopt);
+  if (check == check_) return;
+  check_ = std::move(check);
+  checking_ = {};
+  condition_.check_failure.clear();
+}
+
+instant server::next_check_time() const noexcept {
+  return check_ && state_ == state::active && checking_.tickets.empty() ? checking_.due_at : instant_never;
+}
+
+void server::begin_check() {
+  checking_.due_at = shared_.now + check_->interval;
+  if (check_->protocol != descriptor::check_protocol::ice) {
+    checking_.tickets.insert(call_remote(check_port{*check_}));
+    return;
+  }
+  // Each adapter may have its own thread pool.
+  for (const auto& [id, proxy] : adapters_) checking_.tickets.insert(call_remote(ping_adapter{proxy, check_->timeout}));
+  if (!process_.is_null()) checking_.tickets.insert(call_remote(ping_adapter{process_, check_->timeout}));
+}
+
+void server::finish_check(const call_done& done) {
+  if (done.failure) checking_.failure = done.failure->message;
+  if (!checking_.tickets.empty() || state_ != state::active) return;
+  const auto failure = std::exchange(checking_.failure, std::nullopt);
+  if (!failure) {
+    checking_.failure_count = 0;
+    checking_.has_passed = true;
+    if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
+    return;
+  }
+  if (++checking_.failure_count < check_->failures) return;
+  if (std::exchange(condition_.check_failure, *failure).empty()) {
+    log(severity::warning, "server_check_failed").with("message", *failure);
+  }
+  // A disabled server could not start again.
+  const bool is_warming_up = !checking_.has_passed && shared_.now < *activation_time_ + check_->grace;
+  if (!check_->restarts || is_warming_up || !is_enabled()) return;
+  record_failure("it failed its check: " + *failure, shared_.now);
+  deactivation_timeout_ = std::min(deactivation_timeout_, check_->timeout);  // a process that hangs cannot shut down
+  is_outdated_ = is_start_requested_ = true;
+}
+
+}  // namespace muster::grid_node

@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+/// What operators need to know about a node and its servers, beyond their state. The order of the members defines the
+/// wire format. Times are those of the node's wall clock, and only shown to people.
+namespace muster::node_protocol {
+
+enum class server_fault : std::uint8_t { none, fails_to_start, keeps_crashing };
+
+/// A process has ended unasked, or could not start.
+struct server_failure {
+  std::int64_t time_ms{0};  ///< 0: there has been none
+  std::string cause{};
+  std::string output{};  ///< the last lines of the server's error output, if that is a file
+
+  friend bool operator==(const server_failure&, const server_failure&) = default;
+};
+
+struct server_condition {
+  std::int64_t started_at_ms{0};  ///< of the last process
+  std::uint32_t starts{0};        ///< as far as this process of the node knows
+  server_fault fault{server_fault::none};
+  server_failure last_failure{};
+  std::string install_failure{};
+  std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
+
+  friend bool operator==(const server_condition&, const server_condition&) = default;
+};
+
+/// Describes a node or a replica. A warning is one sentence, or empty.
+struct daemon_condition {
+  std::string version{};
+  std::string disk_warning{};
+  std::string certificate_warning{};
+
+  friend bool operator==(const daemon_condition&, const daemon_condition&) = default;
+};
+
+struct node_condition {
+  daemon_condition daemon{};
+  bool is_drained{false};
+
+  friend bool operator==(const node_condition&, const node_condition&) = default;
+};
+
+}  // namespace muster::node_protocol

@@ -1,0 +1,1 @@
+muster_folder(problems TOGETHER DEPENDS grid/observation)

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/grid/catalog/state.hpp"
+
+namespace muster::problems {
+
+/// Causes come before their consequences. docs/grid/problems.md explains each kind.
+enum class kind : std::uint8_t {
+  no_master,
+  replica_in_trouble,
+  slave_missing,
+  slave_behind,
+  application_invalid,
+  node_down,
+  node_never_connected,
+  disk_filling,
+  certificate_expiring,
+  installation_failed,
+  server_start_failed,
+  server_crashing,
+  server_check_failed,
+  group_unavailable,
+};
+
+inline constexpr auto kind_names = std::to_array<std::string_view>(
+    {"no_master", "replica_in_trouble", "slave_missing", "slave_behind", "application_invalid", "node_down",
+     "node_never_connected", "disk_filling", "certificate_expiring", "installation_failed", "server_start_failed",
+     "server_crashing", "server_check_failed", "group_unavailable"});
+static_assert(kind_names.size() == static_cast<std::size_t>(kind::group_unavailable) + 1);
+
+[[nodiscard]] constexpr std::string_view to_string(kind value) {
+  return kind_names.at(static_cast<std::size_t>(value));
+}
+
+struct finding {
+  problems::kind kind{};
+  std::string message;  ///< one sentence with the cause
+};
+
+/// Something that needs an operator. A subject has at most one problem of each kind.
+struct problem final : catalog::counted<problem> {
+  problem(std::string in_key, finding found, std::string_view in_subject_type, std::string_view in_subject,
+          std::int64_t in_since_ms)
+      : key{std::move(in_key)},
+        kind{found.kind},
+        subject_type{in_subject_type},
+        subject{in_subject},
+        message{std::move(found.message)},
+        since_ms{in_since_ms} {}
+  [[nodiscard]] std::string_view id() const noexcept { return key; }
+
+  std::string key;  ///< sorts by kind, then by subject
+  problems::kind kind;
+  std::string_view subject_type;  ///< a literal: replica, application, node, server or group
+  std::string subject;
+  std::string message;
+  std::int64_t since_ms;  ///< when this replica has first seen it, by the wall clock
+};
+
+using problem_map = catalog::persistent_map<catalog::by_id<problem>>;
+
+}  // namespace muster::problems

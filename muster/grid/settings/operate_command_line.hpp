@@ -1,0 +1,35 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+/// The parsed command line of `muster status`, `servers`, `nodes` or `replicas`.
+struct operate_command_line {
+  using pairs = std::vector<std::pair<std::string, std::string>>;
+
+  std::string help{};  ///< if not empty, only this text is printed
+  std::string noun{};
+  std::string verb{};     ///< empty for `status`
+  std::string program{};  ///< for messages
+  std::string name{};     ///< of a node or a replica
+  pairs selection{};      ///< the parameters of the route that lists servers
+  pairs parameters{};     ///< those of the verb's route
+  pairs properties{};
+  bool writes_json{};
+  bool writes_names{};  ///< --quiet
+  bool follows{};       ///< --follow, --watch
+};
+
+[[nodiscard]] bool is_operate_command(std::string_view noun);
+
+/// `arguments` begin with such a noun. Fails with `invalid_argument` and one sentence.
+[[nodiscard]] result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments);
+
+}  // namespace muster::config

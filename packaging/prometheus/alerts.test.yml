@@ -1,0 +1,33 @@
+# For promtool; ./dev check runs it. The grid is healthy for ten minutes, and then has every fault.
+rule_files: [alerts.yml]
+tests:
+  - interval: 1m
+    input_series:
+      - {series: 'muster_problems{job="g",instance="a",kind="no_master"}', values: 0x9 1x10}
+      - {series: 'muster_problems{job="g",instance="a",kind="node_down"}', values: 0x8 1 1x10}
+      - {series: 'muster_problems{job="g",instance="b",kind="node_down"}', values: 0x9 2x10}
+      - {series: 'muster_serving{job="g",instance="b"}', values: 1x9 0x10}
+      - {series: 'muster_serving{job="g",instance="c"}', values: 1x9 stale}
+      - {series: 'up{job="g",instance="c"}', values: 1x9 0x10}
+      - {series: 'up{job="other",instance="d"}', values: 0x20}
+      - {series: 'muster_replica_role{job="g",instance="a",role="master"}', values: 1x20}
+      - {series: 'muster_replica_role{job="g",instance="b",role="master"}', values: 0x9 1x10}
+      - {series: 'muster_slaves_dropped_total{job="g",instance="a"}', values: 0 1x8 1+1x10}
+      - {series: 'muster_changes_refused_total{job="g",instance="a",reason="storage_full"}', values: 0x9 1+1x10}
+    promql_expr_test:
+      - {eval_time: 9m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
+      - eval_time: 19m
+        expr: count by (alertname) (ALERTS{alertstate="firing"})
+        exp_samples:
+          - {labels: '{alertname="MusterCannotServe"}', value: 1}
+          - {labels: '{alertname="MusterProblem"}', value: 1}
+          - {labels: '{alertname="MusterReplicaDown"}', value: 2}
+          - {labels: '{alertname="MusterTwoMasters"}', value: 1}
+          - {labels: '{alertname="MusterSlavesDropOut"}', value: 1}
+          - {labels: '{alertname="MusterStorageFull"}', value: 1}
+    alert_rule_test:
+      - eval_time: 19m
+        alertname: MusterProblem
+        exp_alerts:
+          - exp_labels: {job: g, kind: node_down, severity: warning}
+            exp_annotations: {summary: 2 × node_down; run muster status}
