@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include <Ice/Ice.h>
+
 #include "muster/grid/ice/admin/admin_client.hpp"
 
 namespace muster::apps {

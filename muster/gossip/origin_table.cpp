@@ -232,7 +232,8 @@ std::optional<origin_table::outcome> origin_table::continue_install(origin_recor
     const registration current = std::move(state.content[state.next++]);
     const std::uint64_t hash = hash_of(current.key.view(), current.entry);
     const auto index = registrations_.find(origin.number, current.key.view(), current.entry, hash);
-    if (index != registration_table::none) {
+    // New registrations may have taken the room of one that was stored before. `try_add` then leaves it out.
+    if (index != registration_table::none && rejection_reason(origin, current.key.view(), current.entry).empty()) {
       registrations_.move_to_end(index, origin.stored);
       state.stale_count -= std::min(state.stale_count, 1U);
     } else if (!try_add(origin, current, hash)) {
