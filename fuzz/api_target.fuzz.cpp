@@ -3,6 +3,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/api/texts.hpp"
 
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   using namespace muster::api;
   const std::string text{data, data + size};
