@@ -22,8 +22,10 @@ bool registration_table::slot_equal::operator()(const probe& left, slot_number r
 
 registration_table::slot_number registration_table::find(owner owner_number, std::string_view key, const entry& entry,
                                                          std::uint64_t hash) const {
-  const auto found = index_.find(probe{owner_number, key, entry, index_hash(hash, owner_number)});
-  return found == index_.end() ? none : *found;
+  const probe wanted{owner_number, key, entry, index_hash(hash, owner_number)};
+  const auto& shard = index_.of(wanted.hash);
+  const auto found = shard.find(wanted);
+  return found == shard.end() ? none : *found;
 }
 
 registration_table::slot_number registration_table::allocate_slot() {
@@ -49,7 +51,7 @@ const shared_text& registration_table::intern(const shared_text& text) {
 registration_table::slot_number registration_table::add(owner owner_number, chain& owner_chain,
                                                         const registration& registration, std::uint64_t hash) {
   const slot_number out = allocate_slot();
-  const auto list = keys_.try_emplace(registration.key).first;
+  const auto list = keys_.of(hash_text(registration.key.view())).try_emplace(registration.key).first;
   slot& slot = slot_at(out);
   slot.key = list->first;
   slot.entry = {intern(registration.entry.path), registration.entry.incarnation, intern(registration.entry.type)};
@@ -60,24 +62,30 @@ registration_table::slot_number registration_table::add(owner owner_number, chai
   slot.next_of_key = list->second.first;
   if (slot.next_of_key != none) slot_at(slot.next_of_key).previous_of_key = out;
   list->second.first = out;
-  ++list->second.count;
+  if (++list->second.count == 1) ++key_count_;
+  ++size_;
 
   append(out, owner_chain);
-  const bool is_new = index_.insert(out).second;
+  const bool is_new = index_.of(slot.hash).insert(out).second;
   MUSTER_INVARIANT(is_new, "a slot that is in use is not handed out again");
   return out;
 }
 
 void registration_table::remove(slot_number index, chain& owner_chain) {
   slot& removed = slot_at(index);
-  index_.erase(index);
+  index_.of(removed.hash).erase(index);
+  --size_;
 
   if (removed.next_of_key != none) slot_at(removed.next_of_key).previous_of_key = removed.previous_of_key;
-  const auto list = keys_.find(removed.key);
-  MUSTER_INVARIANT(list != keys_.end(), "each registration is in the list of its key");
+  auto& keys = keys_.of(hash_text(removed.key.view()));
+  const auto list = keys.find(removed.key);
+  MUSTER_INVARIANT(list != keys.end(), "each registration is in the list of its key");
   (removed.previous_of_key == none ? list->second.first : slot_at(removed.previous_of_key).next_of_key) =
       removed.next_of_key;
-  if (--list->second.count == 0) keys_.erase(list);
+  if (--list->second.count == 0) {
+    keys.erase(list);
+    --key_count_;
+  }
 
   unlink(index, owner_chain);
   removed = slot{};
@@ -107,19 +115,19 @@ void registration_table::move_to_end(slot_number index, chain& owner_chain) {
 }
 
 void registration_table::shrink() {
-  constexpr std::size_t small_bucket_count = 1024;
-  if (index_.bucket_count() > small_bucket_count && index_.size() < index_.bucket_count() / 8) index_.rehash(0);
-  if (keys_.bucket_count() > small_bucket_count && keys_.size() < keys_.bucket_count() / 8) keys_.rehash(0);
-  if (index_.empty()) {
+  index_.shrink();
+  keys_.shrink();
+  if (size_ == 0) {
     pages_.clear();
     pages_.shrink_to_fit();
     free_ = none;
   }
 }
 
-std::size_t registration_table::count_of(std::string_view key) const {
-  const auto found = keys_.find(key);
-  return found == keys_.end() ? 0 : found->second.count;
+registration_table::key_list registration_table::list_of(std::string_view key) const {
+  const auto& shard = keys_.of(hash_text(key));
+  const auto found = shard.find(key);
+  return found == shard.end() ? key_list{} : found->second;
 }
 
 }  // namespace muster::gossip

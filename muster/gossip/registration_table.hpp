@@ -11,6 +11,7 @@
 #include <boost/unordered/unordered_flat_set.hpp>
 
 #include "muster/gossip/identity.hpp"
+#include "muster/gossip/sharded.hpp"
 #include "muster/gossip/stable_hash.hpp"
 
 namespace muster::gossip {
@@ -60,15 +61,14 @@ class registration_table {
   [[nodiscard]] const slot& at(slot_number index) const noexcept {
     return (*pages_[index / page_slots])[index % page_slots];
   }
-  [[nodiscard]] bool contains_key(std::string_view key) const { return keys_.contains(key); }
-  [[nodiscard]] std::size_t count_of(std::string_view key) const;
-  [[nodiscard]] std::size_t key_count() const noexcept { return keys_.size(); }
-  [[nodiscard]] std::size_t size() const noexcept { return index_.size(); }
+  [[nodiscard]] bool contains_key(std::string_view key) const { return count_of(key) != 0; }
+  [[nodiscard]] std::size_t count_of(std::string_view key) const { return list_of(key).count; }
+  [[nodiscard]] std::size_t key_count() const noexcept { return key_count_; }
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
 
   template <typename Visit>
   void for_each_of_key(std::string_view key, Visit&& visit) const {
-    const auto found = keys_.find(key);
-    for (slot_number i = found == keys_.end() ? none : found->second.first; i != none; i = at(i).next_of_key) {
+    for (slot_number i = list_of(key).first; i != none; i = at(i).next_of_key) {
       visit(at(i));
     }
   }
@@ -80,8 +80,8 @@ class registration_table {
   }
   template <typename Visit>
   void for_each_key(Visit&& visit) const {
-    for (const auto& [key, list] : keys_) {
-      visit(key, static_cast<std::size_t>(list.count));
+    for (const auto& shard : keys_.shards()) {
+      for (const auto& [key, list] : shard) visit(key, static_cast<std::size_t>(list.count));
     }
   }
 
@@ -114,7 +114,9 @@ class registration_table {
     bool operator()(const probe& left, slot_number right) const noexcept;
     bool operator()(slot_number left, const probe& right) const noexcept { return (*this)(right, left); }
   };
+  using slot_set = boost::unordered_flat_set<slot_number, slot_hash, slot_equal>;
 
+  [[nodiscard]] key_list list_of(std::string_view key) const;
   [[nodiscard]] slot& slot_at(slot_number index) noexcept { return (*pages_[index / page_slots])[index % page_slots]; }
   [[nodiscard]] slot_number allocate_slot();
   void append(slot_number index, chain& owner_chain);
@@ -124,8 +126,10 @@ class registration_table {
 
   std::vector<std::unique_ptr<page>> pages_;
   slot_number free_{none};  ///< the free list, linked by `next_of_key`
-  boost::unordered_flat_map<shared_text, key_list, text_hash, text_equal> keys_;
-  boost::unordered_flat_set<slot_number, slot_hash, slot_equal> index_{0, slot_hash{this}, slot_equal{this}};
+  sharded<boost::unordered_flat_map<shared_text, key_list, text_hash, text_equal>> keys_;
+  sharded<slot_set> index_{slot_set{0, slot_hash{this}, slot_equal{this}}};
+  std::size_t key_count_{0};
+  std::size_t size_{0};
   std::array<shared_text, 64> text_cache_;
 };
 

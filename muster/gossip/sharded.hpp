@@ -1,0 +1,40 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+namespace muster::gossip {
+
+/// One hash table in many parts. A table that grows moves all its elements at once, which would keep the failure
+/// detector waiting if it held a million.
+template <typename Table>
+class sharded {
+ public:
+  explicit sharded(const Table& empty = {}) : shards_(shard_count, empty) {}
+
+  [[nodiscard]] Table& of(std::uint64_t hash) noexcept { return shards_[index_of(hash)]; }
+  [[nodiscard]] const Table& of(std::uint64_t hash) const noexcept { return shards_[index_of(hash)]; }
+  [[nodiscard]] const std::vector<Table>& shards() const noexcept { return shards_; }
+
+  /// Frees the memory of shards that are nearly empty.
+  void shrink() {
+    for (Table& shard : shards_) {
+      if (shard.size() < shard.bucket_count() / 8) shard.rehash(0);
+    }
+  }
+
+ private:
+  static constexpr std::size_t shard_count = 64;
+
+  /// The first shard gets twice as many elements as the last. Equal shards would all grow at the same moment.
+  [[nodiscard]] static std::size_t index_of(std::uint64_t hash) noexcept {
+    constexpr std::uint64_t range = 1U << 16U;
+    const std::uint64_t position = (hash >> 8U) % range;  // Boost's tables use the lowest byte and the highest bits
+    return position * (position + 2 * range) * shard_count / (3 * range * range);
+  }
+
+  std::vector<Table> shards_;
+};
+
+}  // namespace muster::gossip
