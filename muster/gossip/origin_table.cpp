@@ -213,8 +213,7 @@ origin_table::outcome origin_table::apply(origin_record& origin, std::span<const
   return out;
 }
 
-void origin_table::begin_install(origin_record& origin, std::vector<registration> content,
-                                 const summary& snapshot_summary) {
+void origin_table::begin_install(origin_record& origin, snapshot_content content, const summary& snapshot_summary) {
   origin.installing =
       std::make_unique<origin_record::installation>(origin_record::installation{.content = std::move(content),
                                                                                 .summary = snapshot_summary,
@@ -228,8 +227,8 @@ void origin_table::begin_install(origin_record& origin, std::vector<registration
 std::optional<origin_table::outcome> origin_table::continue_install(origin_record& origin, std::size_t count_max) {
   // A registration that stays is never reported as removed. It moves to the end, so the stale ones remain at the front.
   auto& state = *origin.installing;
-  for (; count_max > 0 && state.next < state.content.size(); --count_max) {
-    const registration current = std::move(state.content[state.next++]);
+  for (; count_max > 0 && state.content.size() != 0; --count_max) {
+    const registration current = state.content.take();
     const std::uint64_t hash = hash_of(current.key.view(), current.entry);
     const auto index = registrations_.find(origin.number, current.key.view(), current.entry, hash);
     // New registrations may have taken the room of one that was stored before. `try_add` then leaves it out.
@@ -241,7 +240,7 @@ std::optional<origin_table::outcome> origin_table::continue_install(origin_recor
     }
   }
   for (; count_max > 0 && state.stale_count > 0; --count_max, --state.stale_count) remove_first(origin);
-  if (state.next < state.content.size() || state.stale_count > 0) return std::nullopt;
+  if (state.content.size() != 0 || state.stale_count > 0) return std::nullopt;
 
   const auto finished = std::move(origin.installing);
   set_current(origin, finished->summary);

@@ -16,6 +16,7 @@
 #include "muster/gossip/operation_log.hpp"
 #include "muster/gossip/options.hpp"
 #include "muster/gossip/registration_table.hpp"
+#include "muster/gossip/snapshot_content.hpp"
 
 namespace muster::gossip {
 
@@ -40,9 +41,8 @@ struct origin_record {
 
   /// A snapshot that is replacing the stored registrations. Meanwhile the copy is not `complete`.
   struct installation {
-    std::vector<registration> content;
+    snapshot_content content;
     gossip::summary summary;
-    std::size_t next{0};           ///< in `content`
     std::uint32_t stale_count{0};  ///< the first so many in `stored` have not occurred in the snapshot yet
     bool was_complete{false};
     bool has_left_out{false};
@@ -95,7 +95,7 @@ class origin_table {
   /// empty. Returns the updated `own.current`.
   const summary& apply_local(origin_record& own, operation operation);
   /// Begins to replace the origin's registrations with a snapshot. Nothing else may change them until it is done.
-  void begin_install(origin_record& origin, std::vector<registration> content, const summary& snapshot_summary);
+  void begin_install(origin_record& origin, snapshot_content content, const summary& snapshot_summary);
   /// Handles up to `count_max` registrations. Returns the outcome once the snapshot is installed.
   [[nodiscard]] std::optional<outcome> continue_install(origin_record& origin, std::size_t count_max);
 

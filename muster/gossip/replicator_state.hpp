@@ -68,7 +68,7 @@ class replicator::state {
   void handle(const origin_id& from, const want_chunks& message, instant now);
   void handle_part(const origin_id& from, const origin_update& part, std::uint8_t hops, instant now);
   void install_snapshot(const origin_id& from, const origin_id& origin, const summary& snapshot_summary,
-                        std::vector<registration> content, bool is_chunked, instant now);
+                        snapshot_content content, bool is_chunked, instant now);
   /// Call it after storing an update or a snapshot in `table_`. Reports any outcome but `done` as an event. Adds the
   /// origin to `to_refetch_` if its copy here is incomplete and can be repaired.
   void report_outcome(const origin_id& from, origin_record& origin, origin_table::outcome outcome, instant now);

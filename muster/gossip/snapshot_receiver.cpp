@@ -67,10 +67,7 @@ snapshot_receiver::completed_transfer snapshot_receiver::assemble(incoming_trans
       transfer.summary,
       {},
       transfer.received_count == transfer.summary.count && transfer.checksum == transfer.summary.checksum};
-  out.content.reserve(transfer.stored_count);
-  for (auto& [index, content] : transfer.chunks) {
-    std::ranges::move(content, std::back_inserter(out.content));
-  }
+  for (auto& [index, content] : transfer.chunks) out.content.append(std::move(content));
   return out;
 }
 

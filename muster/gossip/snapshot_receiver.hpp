@@ -10,6 +10,7 @@
 #include "muster/gossip/identity.hpp"
 #include "muster/gossip/messages.hpp"
 #include "muster/gossip/options.hpp"
+#include "muster/gossip/snapshot_content.hpp"
 
 namespace muster::gossip {
 
@@ -26,7 +27,7 @@ class snapshot_receiver {
     origin_id origin;
     gossip::summary summary;
     /// Cut off after `registrations_per_origin_max` + 1 elements. The extra one shows that the limit is exceeded.
-    std::vector<registration> content;
+    snapshot_content content;
     bool matches_summary{true};
   };
   /// Chunks to ask a member for.

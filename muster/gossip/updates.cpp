@@ -42,7 +42,7 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
     std::vector<registration> content;
     content.reserve(part.operations.size());
     std::ranges::transform(part.operations, std::back_inserter(content), &operation::registration);
-    install_snapshot(from, part.origin, part.after, std::move(content), /*is_chunked=*/false, now);
+    install_snapshot(from, part.origin, part.after, snapshot_content{std::move(content)}, /*is_chunked=*/false, now);
   } else {
     if (part.after.version <= local_version) return;
     if (part.base > local_version) {
@@ -64,8 +64,8 @@ void replicator::state::handle_part(const origin_id& from, const origin_update& 
 }
 
 void replicator::state::install_snapshot(const origin_id& from, const origin_id& origin,
-                                         const summary& snapshot_summary, std::vector<registration> content,
-                                         bool is_chunked, instant now) {
+                                         const summary& snapshot_summary, snapshot_content content, bool is_chunked,
+                                         instant now) {
   origin_record* record = table_.find(origin.node);
   const version local_version = record == nullptr ? version{0} : record->current.version;
   const bool replaces_incomplete_copy =

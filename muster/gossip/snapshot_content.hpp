@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <utility>
+#include <vector>
+
+#include "muster/gossip/identity.hpp"
+
+namespace muster::gossip {
+
+/// The registrations of a received snapshot. They stay in their chunks, because joining or freeing a million at once
+/// would keep the failure detector waiting.
+class snapshot_content {
+ public:
+  snapshot_content() = default;
+  explicit snapshot_content(std::vector<registration> whole) { append(std::move(whole)); }
+
+  void append(std::vector<registration> part) {
+    size_ += part.size();
+    if (!part.empty()) parts_.push_back(std::move(part));
+  }
+  [[nodiscard]] std::size_t size() const noexcept { return size_; }
+
+  /// Removes the first registration, which must exist.
+  [[nodiscard]] registration take() {
+    registration first = std::move(parts_.front()[next_++]);
+    --size_;
+    if (next_ == parts_.front().size()) {
+      parts_.pop_front();
+      next_ = 0;
+    }
+    return first;
+  }
+
+ private:
+  std::list<std::vector<registration>> parts_;
+  std::size_t next_{0};  ///< in the first part
+  std::size_t size_{0};
+};
+
+}  // namespace muster::gossip
