@@ -32,7 +32,10 @@ class StrangerTest(NodeTest):
 
     def replace_slave_by_stranger(self):
         former = self.grid.add("former", **self.own_locator).start()
-        self.node.wait_up(former)
+        # A running node learns a slave's locator only with its next search. A starting node searches first.
+        self.node.kill()
+        self.node.wait_down(self.master, former)
+        self.node.start().wait_up(self.master, former)
         former.stop()
         return self.start_stranger_at(former)
 
