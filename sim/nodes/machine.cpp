@@ -71,6 +71,7 @@ std::vector<grid_node::found_server> machine::scan() const {
     std::int32_t pid = processes_.contains(server) ? processes_.at(server).pid : 0;
     if (leftovers_.contains(server)) pid = leftovers_.at(server).pid;
     found.push_back({server, files.is_enabled, run_.defect == sabotage::overlooks_leftovers ? 0 : pid});
+    if (run_.defect == sabotage::loses_records) continue;
     if (processes_.contains(server)) found.back().adoption = records_.at(server);
   }
   return found;

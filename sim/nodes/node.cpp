@@ -26,7 +26,7 @@ void node::start() {
                               .traces_replicas = true};
   core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
   turn();
-  check_adoption();
+  if (run_.defect != sabotage::overlooks_leftovers) check_adoption();  // that one tests another check
 }
 
 void node::check_adoption() {

@@ -27,7 +27,8 @@ TEST(simulated_nodes, report_the_expected_violation_for_each_sabotage) {
   EXPECT_TRUE(is_detected(sabotage::loses_plans, "outdated"));
   // With `removes_dropped`, a replica tells a node to delete the data of a server that was only moved to another node.
   EXPECT_TRUE(is_detected(sabotage::removes_dropped, "no administrator has removed"));
-  EXPECT_TRUE(is_detected(sabotage::overlooks_leftovers, "has not adopted"));
+  EXPECT_TRUE(is_detected(sabotage::overlooks_leftovers, "second process"));
+  EXPECT_TRUE(is_detected(sabotage::loses_records, "has not adopted"));
   EXPECT_TRUE(is_detected(sabotage::loses_notifications, "observer has missed"));
   EXPECT_TRUE(is_detected(sabotage::loses_answers, "without an answer"));
 }

@@ -15,6 +15,7 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::loses_plans: return "loses_plans";
     case sabotage::removes_dropped: return "removes_dropped";
     case sabotage::overlooks_leftovers: return "overlooks_leftovers";
+    case sabotage::loses_records: return "loses_records";
     case sabotage::loses_notifications: return "loses_notifications";
     case sabotage::loses_answers: return "loses_answers";
   }

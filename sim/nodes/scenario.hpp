@@ -18,6 +18,7 @@ enum class sabotage : std::uint8_t {
   loses_plans,          ///< a node misses the updates that add or change its servers
   removes_dropped,      ///< a replica tells a node to delete the data of a server that was only moved (`dropped`)
   overlooks_leftovers,  ///< a restarted node does not find the server processes that are still running
+  loses_records,        ///< a restarted node finds those processes, but not what it needs to adopt them
   loses_notifications,  ///< an observer misses some notifications
   loses_answers,        ///< a replica leaves some callers without an answer
 };
