@@ -5,8 +5,8 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "apps/json_text.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/grid/api/json_text.hpp"
 #include "muster/grid/api/texts.hpp"
 #include "muster/os/clock.hpp"
 
@@ -26,7 +26,7 @@ void append_member(std::string& line, std::string_view name, std::string_view te
   if (std::ranges::all_of(text, [](char c) { return c >= ' ' && c <= '~' && c != '"' && c != '\\'; })) {
     line.append("\"").append(text).append("\"");
   } else {
-    line += boost::json::serialize(to_json_text(text));
+    line += boost::json::serialize(api::to_json_text(text));
   }
 }
 

@@ -144,6 +144,10 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
   options.host_name = host_name();
   options.seed = os::entropy_seed();
   if (auto opened = open_passwords(passwords); !opened) return opened;
+  if (!settings_.access.token_file.empty()) {
+    const auto tokens = read_tokens(settings_.access.token_file);
+    if (!tokens) return fail(tokens.error().code, "Muster.Registry.Http.Tokens: {}", tokens.error().message);
+  }
   if (!settings_.user_accounts.empty()) {
     auto accounts = os::load_user_accounts(settings_.user_accounts);
     if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
@@ -190,14 +194,13 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .requires_certificate_name = settings_.require_replica_certificate_name},
                                         log_);
 
-  auto host = ice::registry_host::make(
-      communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
-      {.add_servants = {[this, passwords](const ice::servant_context& adapters) {
-         return ice::add_administration(adapters, passwords, read_default_templates,
-                                        [this](const auto& sessions) { attach_to_sessions(sessions); });
-       }},
-       .on_ready = std::move(on_ready),
-       .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
+  auto host =
+      ice::registry_host::make(communicator_, options, {.background = *background_, .log = log_, .metrics = metrics_},
+                               {.add_servants = {[this, passwords](const ice::servant_context& adapters) {
+                                  return add_servants(adapters, passwords);
+                                }},
+                                .on_ready = std::move(on_ready),
+                                .on_end = [this](std::string reason) { lifetime_.end(std::move(reason)); }});
   if (!host) return fail(std::move(host).error());
   host_ = std::move(*host);
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
@@ -230,6 +233,7 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   host_->attach(*service_);
   service_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &inspector_));
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
+  open_administration();
   if (auto opened = start_http(); !opened) return opened;
   return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
 }
@@ -248,15 +252,38 @@ void registry_process::start() {
                      std::bind_front(&registry::service::set_condition, service_.get()));
 }
 
-void registry_process::attach_to_sessions(const std::shared_ptr<ice::session_host>& sessions) {
+void registry_process::open_administration() {
+  administration_ = std::make_shared<registry::administration>(
+      settings_, registry::administration::ports{.service = *service_,
+                                                 .log = log_,
+                                                 .wall_clock_ms = os::wall_clock_ms,
+                                                 .make_uuid = [] { return Ice::generateUUID(); },
+                                                 .read_templates = read_default_templates});
+  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), host_name(),
+                     std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
+  peers_->offer_routes(std::bind_front(&http_door::take_forwarded, &*http_door_));
+}
+
+api::backend registry_process::backend_on(executor& door) const {
+  return {settings_,       *service_,         door,
+          administration_, os::wall_clock_ms, std::bind_front(read_event_page, directory_->path())};
+}
+
+result<void> registry_process::add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords) {
+  passwords.locator = adapters.locator;
+  const auto verifiers = ice::make_verifiers(communicator_, settings_, passwords);
+  if (!verifiers) return fail(verifiers.error());
+  http_door_->set_verifier(verifiers->admin);
+  const auto sessions = ice::add_administration(adapters, administration_, *verifiers);
   facade_->attach(sessions);
-  const api::backend replica{settings_, *service_, sessions->administration().shared_from_this(), os::wall_clock_ms,
-                             std::bind_front(read_event_page, directory_->path())};
-  sessions->offer_api([this, replica](const registry::requester& caller, api::request asked,
-                                      const api::responder& done) {
-    const auto posted = routes_->try_post([=, asked = std::move(asked)] { api::handle(replica, caller, asked, done); });
-    if (!posted) done(api::to_response(posted.error()));
-  });
+  const auto replica = backend_on(*routes_);
+  sessions->offer_api(
+      [this, replica](const registry::requester& caller, api::request asked, const api::responder& done) {
+        const auto posted = routes_->try_post(
+            [=, asked = std::move(asked)] { api::handle(replica, caller, api::right::admin, asked, done); });
+        if (!posted) done(api::to_response(posted.error()));
+      });
+  return {};
 }
 
 std::string registry_process::map_warning() const {
@@ -270,13 +297,18 @@ std::string registry_process::map_warning() const {
 
 result<void> registry_process::start_http() {
   if (!settings_.http) return {};
+  auto* certificate = settings_.http->uses_tls ? ice::tls_context_of(communicator_) : nullptr;
+  if (settings_.http->uses_tls && certificate == nullptr) {
+    return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
+  }
   auto server = os::http_server::start(
-      {.host = settings_.http->host, .port = settings_.http->port},
+      {.host = settings_.http->host, .port = settings_.http->port, .certificate = certificate},
       {{"/metrics",
         [this] {
           return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
         }},
-       {"/health", [this] { return os::to_http(health()); }}});
+       {"/health", [this] { return os::to_http(health()); }}},
+      std::bind_front(&http_door::take, &*http_door_));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   return {};
@@ -309,6 +341,7 @@ std::string registry_process::locator() const {
 }
 
 registry_process::~registry_process() {
+  if (http_door_) http_door_->stop();
   http_.reset();
   condition_.reset();
   if (routes_) routes_->stop();

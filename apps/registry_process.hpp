@@ -9,6 +9,7 @@
 
 #include "apps/condition_watch.hpp"
 #include "apps/daemon.hpp"
+#include "apps/http_door.hpp"
 #include "apps/inspector.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
@@ -54,7 +55,9 @@ class registry_process final : public daemon_process {
   [[nodiscard]] result<void> open_database();
   [[nodiscard]] registry::audit_sink make_audit_sink();
   [[nodiscard]] result<void> open_passwords(ice::verifier_sources& passwords);
-  void attach_to_sessions(const std::shared_ptr<ice::session_host>& sessions);
+  void open_administration();
+  [[nodiscard]] api::backend backend_on(executor& door) const;
+  [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords);
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] result<void> start_http();
   [[nodiscard]] std::string metrics_text();
@@ -77,13 +80,15 @@ class registry_process final : public daemon_process {
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;
   std::unique_ptr<os::strand> background_;      ///< for slow work, such as opening endpoints and calling observers
-  std::unique_ptr<os::strand> routes_;          ///< for `api::handle`
+  std::unique_ptr<os::strand> routes_;          ///< for the routes that sessions call
   std::shared_ptr<ice::plugin_facade> facade_;  ///< plug-ins keep it until the process ends
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<ice::registry_host> host_;
   std::unique_ptr<registry::service> service_;
   std::optional<ice::node_listener> nodes_;
+  std::shared_ptr<registry::administration> administration_;
+  std::optional<http_door> http_door_;
   std::unique_ptr<os::http_server> http_;
   std::optional<condition_watch> condition_;
   bool has_started_{false};

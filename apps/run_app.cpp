@@ -16,6 +16,8 @@ int run(const config::run_app& command) {
     case config::app_verb::show: app::show_files(*line, out); break;
     case config::app_verb::list: app::list_applications(*line, out); break;
     case config::app_verb::describe: app::describe_applications(*line, out); break;
+    case config::app_verb::resume:
+    case config::app_verb::undo: app::continue_rollouts(*line, out); break;
     case config::app_verb::diff:
     case config::app_verb::add:
     case config::app_verb::sync:

@@ -53,6 +53,12 @@ result<void> export_data(const config::export_database& command) {
   if (!state) return fail(state.error());
   const auto holder = communicator_for_proxies();
   if (!holder) return fail(holder.error());
+  for (const auto& application : state->applications()) {
+    if (!application.rollout) continue;
+    print_warning(
+        "muster db export",
+        fmt::format("application '{}' is exported as it was before its unfinished rollout", application.id()));
+  }
   const bytes content =
       (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);
   if (command.file == "-") {

@@ -1,3 +1,5 @@
+#include <sys/resource.h>
+
 #include <fmt/format.h>
 
 #include "apps/registry_process.hpp"
@@ -22,6 +24,11 @@ int run_registry(std::string_view program, const std::vector<std::string>& argum
   if (!loaded) return fail_start(program, loaded.error());
   const auto parsed = config::read_registry_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  // Each connection is an open file, and a shell's soft limit is often 1,024.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
   const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
     return std::make_unique<registry_process>(parsed->settings, loaded->properties, log, process_lifetime);
   };

@@ -18,7 +18,7 @@ configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright
         DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/libmuster-dev COMPONENT dev)
-install(FILES packaging/icegridregistry.md packaging/icegridnode.md
+install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/grid/openapi.yaml
         DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(FILES packaging/muster-registry@.service packaging/muster-node@.service
         DESTINATION lib/systemd/system COMPONENT runtime)

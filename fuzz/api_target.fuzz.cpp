@@ -1,6 +1,8 @@
-// The path and query of a request to /api/v1/.
+// The target, the headers and the body of a request to /api/v1/, and a file of tokens.
 
 #include "muster/base/invariant.hpp"
+#include "muster/grid/api/access.hpp"
+#include "muster/grid/api/application_body.hpp"
 #include "muster/grid/api/texts.hpp"
 
 // NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
@@ -8,6 +10,10 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using namespace muster::api;
   const std::string text{data, data + size};
   (void)parse_target(text);
+  (void)parse_authorization(text);
+  (void)parse_tokens(text);
+  (void)check_origin({text, text}, {}, /*uses_tls=*/false);
+  (void)read_application_body(text);
   MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
   return 0;
 }

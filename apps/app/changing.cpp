@@ -8,12 +8,15 @@
 
 #include <fmt/ranges.h>
 
-#include "apps/app/application_json.hpp"
 #include "apps/app/commands.hpp"
 #include "apps/app/outline.hpp"
 #include "apps/app/registry_access.hpp"
 #include "apps/app/valid_files.hpp"
-#include "apps/json_text.hpp"
+#include "apps/operate/api_client.hpp"
+#include "muster/grid/api/application_change.hpp"
+#include "muster/grid/api/application_json.hpp"
+#include "muster/grid/api/json_text.hpp"
+#include "muster/grid/api/texts.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/descriptor/difference.hpp"
 #include "muster/grid/descriptor/marshal.hpp"
@@ -30,35 +33,6 @@ struct planned_change {
   const catalog::application* before{};  ///< null if the registry does not have the application
   descriptor::difference servers{};
 };
-
-/// Calls `visit` for each server that the application defines, in a template or directly.
-template <typename Visit>
-void for_each_server_descriptor(const IceGrid::ApplicationDescriptor& application, const Visit& visit) {
-  for (const auto& [id, definition] : application.serverTemplates) {
-    if (auto* server = dynamic_cast<IceGrid::ServerDescriptor*>(definition.descriptor.get())) visit(*server);
-  }
-  for (const auto& [name, node] : application.nodes) {
-    for (const auto& server : node.servers) {
-      if (server) visit(*server);
-    }
-  }
-}
-
-/// The tools of Ice 3.8 store `application-distrib="false"` for every server, where the file's default is true. Without
-/// a distribution the attribute has no effect, so the file takes the stored value.
-void adopt_defaults_of_ice_38(valid_file& file, const catalog::state& stored) {
-  const auto* before = stored.find_application(file.application->name);
-  if (before == nullptr || !file.application->distrib.icepatch.empty()) return;
-  bool has_flag = false;
-  bool has_server = false;
-  for_each_server_descriptor(before->info->descriptor, [&](const auto& server) {
-    has_server = true;
-    has_flag |= server.applicationDistrib;
-  });
-  if (has_flag || !has_server) return;
-  for_each_server_descriptor(*file.application, [](auto& server) { server.applicationDistrib = false; });
-  file.expanded = descriptor::expand_application(*file.application);
-}
 
 result<std::vector<planned_change>> plan_changes(const config::app_command_line& line,
                                                  const std::vector<valid_file>& files, const catalog::state& stored) {
@@ -126,6 +100,9 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
     std::vector<catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
     if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, client);
+    if (accepted && line.rolls && change.before) {
+      accepted = catalog::check_can_roll(*change.before->owned, change.after->expanded);
+    }
     if (accepted) accepted = catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
     if (!accepted) report_refusal(change, accepted.error(), out);
   }
@@ -135,9 +112,15 @@ result<void> send_change(const config::app_command_line& line, const planned_cha
                          const ice::admin_client& client) {
   using restarts = ice::admin_client::restarts;
   if (!change.after) return client.remove(change.name);
-  if (!change.before) return client.add(*change.after->application);
-  if (line.refuses_restarts) return client.sync(*change.after->application, restarts::refused);
-  return client.sync(*change.after->application, line.restarts ? restarts::allowed : restarts::avoided);
+  ice::admin_client::waiting wait;
+  if (line.waits) wait.emplace();
+  if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
+  const auto send = [&] {
+    if (!change.before) return client.add(*change.after->application, wait);
+    if (line.refuses_restarts) return client.sync(*change.after->application, restarts::refused, wait);
+    return client.sync(*change.after->application, line.restarts ? restarts::allowed : restarts::avoided, wait);
+  };
+  return wait ? with_progress(client, change.name, send) : send();
 }
 
 /// The process ids of the running servers that the change does not restart by itself.
@@ -154,7 +137,7 @@ std::map<std::string, int> remaining_pids(const descriptor::difference& servers,
 /// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
 result<void> carry_out(const config::app_command_line& line, planned_change& change, const ice::admin_client& client) {
   auto& servers = change.servers;
-  const auto pids = line.restarts ? remaining_pids(servers, client) : std::map<std::string, int>{};
+  const auto pids = line.restarts || line.rolls ? remaining_pids(servers, client) : std::map<std::string, int>{};
   if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, client); !sent) return sent;
   for (const auto& [id, pid] : pids) {
     const bool is_restarted =
@@ -181,29 +164,28 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin
   }
 }
 
-json::array changed_values(const planned_change& change) {
-  const json::object empty = application_json({}, {});
-  return changes_between(
-      change.before ? application_json(change.before->info->descriptor, *change.before->owned) : empty,
-      change.after ? application_json(*change.after->application, change.after->expanded) : empty);
-}
-
-const char* outcome_of(const planned_change& change) {
-  if (!change.after) return "removed";
-  if (!change.before) return "added";
-  const bool is_same =
-      descriptor::encode(change.before->info->descriptor) == descriptor::encode(*change.after->application);
-  return is_same ? "unchanged" : "updated";
+/// The differences are those to the stored descriptor, which some servers do not run during a rollout.
+void warn_of_rollouts(const std::vector<planned_change>& changes, const ice::admin_client& client, report& out) {
+  const auto listed = operate::call_route(client, "GET", {"applications"});
+  if (!listed) return;  // an older registry has no rollouts
+  for (const auto& application : listed->as_array()) {
+    const auto name = operate::field(application, "name");
+    if (application.at("rollout").is_null() || std::ranges::count(changes, name, &planned_change::name) == 0) continue;
+    out.warn(fmt::format(
+        "application '{}' has an unfinished rollout; this change ends it, and may restart more servers than it lists",
+        name));
+  }
 }
 
 void report_change(const config::app_command_line& line, const planned_change& change, report& out) {
-  const char* outcome = outcome_of(change);
-  json::object summary{{"name", to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
-  if (change.after) summary["file"] = to_json_text(change.after->path);
+  const auto* after = change.after ? change.after->application.get() : nullptr;
+  const char* outcome = api::outcome_of(change.before, after);
+  json::object summary{{"name", api::to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
+  if (change.after) summary["file"] = api::to_json_text(change.after->path);
   std::string text = fmt::format("application '{}' {}{}\n", change.name, line.is_dry_run ? "would be " : "", outcome);
   json::object servers;
   const auto add_servers = [&](const char* key, const char* label, const std::vector<std::string>& ids) {
-    servers[key] = texts_json(ids);
+    servers[key] = api::texts_json(ids);
     if (!ids.empty()) text += fmt::format("  servers {}: {}\n", label, fmt::join(ids, ", "));
   };
   add_servers("added", "added", change.servers.added);
@@ -214,7 +196,7 @@ void report_change(const config::app_command_line& line, const planned_change& c
   summary["servers"] = std::move(servers);
   // Print the changed values only in a dry run. They may be secrets, which should stay out of deployment logs.
   if (line.is_dry_run) {
-    summary["changes"] = changed_values(change);
+    summary["changes"] = api::changed_values(change.before, after);
     text += changes_text(summary["changes"].as_array());
   }
   out.add(std::move(summary), text);
@@ -229,12 +211,13 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (out.has_errors()) return;
   const auto stored = access.copy_applications();
   if (!stored) return out.add_error(stored.error());
-  for (valid_file& file : files) adopt_defaults_of_ice_38(file, *stored);
+  for (valid_file& file : files) api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
   check_on_copy(line, *changes, *stored, *access.client(), out);
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, *access.client(), out);
+  if (!line.rolls) warn_of_rollouts(*changes, *access.client(), out);
   for (planned_change& change : *changes) {
     if (const auto done = carry_out(line, change, *access.client()); !done) {
       return report_refusal(change, done.error(), out);

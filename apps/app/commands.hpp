@@ -1,6 +1,7 @@
 #pragma once
 
 #include "apps/app/report.hpp"
+#include "apps/registry_login.hpp"
 #include "muster/grid/settings/app_command_line.hpp"
 
 /// The subcommands of `muster app` (docs/grid/guide-app-command.md).
@@ -15,5 +16,12 @@ void describe_applications(const config::app_command_line& line, report& out);
 /// applications. If all succeed, it sends them to the registry in order, and stops at the first one that is refused.
 /// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
+
+/// Runs `resume` or `undo`.
+void continue_rollouts(const config::app_command_line& line, report& out);
+
+/// Makes a change that has no timeout. Meanwhile it shows the progress, and notices if the master stops answering.
+[[nodiscard]] result<void> with_progress(const ice::admin_client& client, const std::string& name,
+                                         const std::function<result<void>()>& change);
 
 }  // namespace muster::apps::app

@@ -6,12 +6,12 @@
 
 #include <fmt/chrono.h>
 
-#include "apps/app/application_json.hpp"
 #include "apps/app/commands.hpp"
 #include "apps/app/outline.hpp"
 #include "apps/app/registry_access.hpp"
 #include "apps/app/valid_files.hpp"
-#include "apps/json_text.hpp"
+#include "muster/grid/api/application_json.hpp"
+#include "muster/grid/api/json_text.hpp"
 #include "muster/grid/catalog/conflicts.hpp"
 
 namespace muster::apps::app {
@@ -41,21 +41,21 @@ std::string utc_text(std::int64_t time_ms) {
 }
 
 json::object file_json(const valid_file& file) {
-  return {{"name", to_json_text(file.application->name)}, {"file", to_json_text(file.path)}};
+  return {{"name", api::to_json_text(file.application->name)}, {"file", api::to_json_text(file.path)}};
 }
 
 // `stored.owned` holds the expanded entries that are in effect. It omits an entry whose name is taken, for example by
 // another application, and reports that in `problems`.
 json::object stored_json(const catalog::application& stored) {
   const IceGrid::ApplicationInfo& info = *stored.info;
-  return {{"name", to_json_text(stored.id())},
-          {"uuid", to_json_text(info.uuid)},
+  return {{"name", api::to_json_text(stored.id())},
+          {"uuid", api::to_json_text(info.uuid)},
           {"revision", info.revision},
           {"created", utc_text(info.createTime)},
-          {"created_by", to_json_text(info.createUser)},
+          {"created_by", api::to_json_text(info.createUser)},
           {"updated", utc_text(info.updateTime)},
-          {"updated_by", to_json_text(info.updateUser)},
-          {"problems", texts_json(stored.owned->problems)}};
+          {"updated_by", api::to_json_text(info.updateUser)},
+          {"problems", api::texts_json(stored.owned->problems)}};
 }
 
 std::string problems_text(const descriptor::contents& expanded) {
@@ -66,7 +66,7 @@ std::string problems_text(const descriptor::contents& expanded) {
 
 void report_application(json::object tree, const IceGrid::ApplicationDescriptor& application,
                         const descriptor::contents& expanded, report& out) {
-  for (auto& member : application_json(application, expanded)) tree[member.key()] = std::move(member.value());
+  for (auto& member : api::application_json(application, expanded)) tree[member.key()] = std::move(member.value());
   // The text output lists only the names of the templates, because the expanded servers already show their content.
   json::object tree_for_text;
   for (const auto& member : tree) {

@@ -43,25 +43,6 @@ void append_outline(std::string& out, const json::object& tree, std::size_t dept
   }
 }
 
-void append_changes(json::array& out, json::array& path, const json::object& before, const json::object& after) {
-  const auto compare = [&](json::string_view name, const json::value& old_value, const json::value& new_value) {
-    path.emplace_back(name);
-    if (old_value.is_object() && new_value.is_object()) {
-      append_changes(out, path, old_value.get_object(), new_value.get_object());
-    } else if (old_value != new_value) {
-      out.emplace_back(json::object{{"path", path}, {"before", old_value}, {"after", new_value}});
-    }
-    path.pop_back();
-  };
-  const json::value missing;
-  for (const auto& member : before) {
-    compare(member.key(), member.value(), after.contains(member.key()) ? after.at(member.key()) : missing);
-  }
-  for (const auto& member : after) {
-    if (!before.contains(member.key())) compare(member.key(), missing, member.value());
-  }
-}
-
 std::string change_line(const json::value& change) {
   std::string path;
   for (const auto& name : change.at("path").as_array()) path += (path.empty() ? "" : " / ") + value_text(name);
@@ -81,13 +62,6 @@ std::string outline(const json::object& tree) {
   std::string out;
   append_outline(out, tree, /*depth=*/1);
   return out;
-}
-
-json::array changes_between(const json::object& before, const json::object& after) {
-  json::array changes;
-  json::array path;
-  append_changes(changes, path, before, after);
-  return changes;
 }
 
 std::string changes_text(const json::array& changes) {

@@ -5,14 +5,11 @@
 #include <boost/json/array.hpp>
 #include <boost/json/object.hpp>
 
-/// Formats and compares the JSON trees that `application_json` returns.
+/// Formats the JSON trees that `application_json` returns.
 namespace muster::apps::app {
 
 /// Formats the tree as indented `key: value` lines. Omits empty attributes, such as a server's empty `description`.
 [[nodiscard]] std::string outline(const boost::json::object& tree);
-
-/// Returns an object `{path, before, after}` for each value that differs. Null stands for a missing value.
-[[nodiscard]] boost::json::array changes_between(const boost::json::object& before, const boost::json::object& after);
 
 /// Formats the result of `changes_between`, with one line for each change.
 [[nodiscard]] std::string changes_text(const boost::json::array& changes);

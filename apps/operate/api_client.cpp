@@ -10,13 +10,18 @@ namespace muster::apps::operate {
 result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
                                      const pairs& parameters) const {
   if (!client_) return fail(client_.error());
+  return call_route(*client_, method, path, parameters);
+}
+
+result<json::value> call_route(const ice::admin_client& client, const std::string& method,
+                               std::initializer_list<std::string_view> path, const pairs& parameters) {
   std::string target = "/api/v1";
   for (const auto segment : path) target.append("/").append(api::percent_encode(segment));
   char separator = '?';
   for (const auto& [key, value] : parameters) {
     target += fmt::format("{}{}={}", std::exchange(separator, '&'), key, api::percent_encode(value));
   }
-  const auto answer = client_->call({method, target});
+  const auto answer = client.call({method, target});
   if (!answer) return fail(answer.error());
   json::error_code damage;
   auto body = json::parse(answer->body, damage);

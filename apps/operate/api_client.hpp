@@ -29,6 +29,11 @@ class api_client {
   const result<ice::admin_client>& client_{login_.client()};
 };
 
+/// Like `api_client::call`, on any session.
+[[nodiscard]] result<json::value> call_route(const ice::admin_client& client, const std::string& method,
+                                             std::initializer_list<std::string_view> path,
+                                             const pairs& parameters = {});
+
 /// An object's member as text. Empty if it is null or missing.
 [[nodiscard]] std::string field(const json::value& object, std::string_view name);
 

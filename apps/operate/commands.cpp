@@ -1,5 +1,6 @@
 #include "apps/operate/commands.hpp"
 
+#include <algorithm>
 #include <deque>
 #include <future>
 
@@ -36,6 +37,23 @@ void watch_status(const command_line& line, std::optional<api_client>& registry)
     }
     if (!status) registry.emplace(line.properties);
   } while (pause_while_read(std::chrono::seconds{1}));
+}
+
+/// Servers that serve come last, so that their groups get help first. A group's disabled members are left out.
+json::array in_restart_order(const command_line& line, const json::array& servers) {
+  const bool is_group = std::ranges::count(line.selection, "group", &pairs::value_type::first) != 0;
+  json::array out;
+  for (const auto& server : servers) {
+    if (is_group && field(server, "enabled") == "false") {
+      print_warning(line.program, printable(field(server, "id")) + " is disabled, and is not restarted");
+    } else {
+      out.push_back(server);
+    }
+  }
+  std::stable_partition(out.begin(), out.end(), [](const json::value& server) {
+    return field(server, "state") != "active" || !field(server, "check_failure").empty();
+  });
+  return out;
 }
 
 /// Returns the answers of the servers for which the verb has succeeded.
@@ -127,7 +145,7 @@ result<int> forget_replica(const command_line& line, const api_client& registry)
 result<int> command_servers(const command_line& line, const api_client& registry) {
   const auto selected = registry.call("GET", {"servers"}, line.selection);
   if (!selected) return fail(selected.error());
-  const auto& servers = selected->as_array();
+  const auto servers = line.verb == "restart" ? in_restart_order(line, selected->as_array()) : selected->as_array();
   if (servers.empty()) return fail(errc::not_found, "no server matches");
   if (line.verb == "logs") return show_logs(line, registry, servers);
   const auto answers = apply_to_servers(line, registry, servers);

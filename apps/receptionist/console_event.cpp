@@ -81,16 +81,16 @@ json::string to_json_digits(std::uint64_t number) { return json::string(fmt::for
 
 json::object to_json(const actor_address& address) {
   json::object out;
-  out["node"] = to_json_text(address.node.name);
+  out["node"] = api::to_json_text(address.node.name);
   out["node_incarnation"] = to_json_digits(address.node.incarnation.value());
-  out["path"] = to_json_text(address.path);
+  out["path"] = api::to_json_text(address.path);
   out["incarnation"] = to_json_digits(address.incarnation.value());
   return out;
 }
 
 json::object to_json(const actor_node& node) {
   json::object out;
-  out["node"] = to_json_text(node.name);
+  out["node"] = api::to_json_text(node.name);
   out["incarnation"] = to_json_digits(node.incarnation.value());
   return out;
 }

@@ -7,9 +7,9 @@
 
 #include <boost/json/object.hpp>
 
-#include "apps/json_text.hpp"
 #include "muster/actor/actor_ref.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/grid/api/json_text.hpp"
 
 namespace muster::apps {
 

@@ -71,6 +71,8 @@ void model::apply(const catalog::change& change) {
           },
           [&](const catalog::update_application&) {},  // The workload never updates an application.
           [&](const catalog::remove_application& step) { applications_.erase(step.name); },
+          [](const catalog::set_rollout&) {},  // The workload has no rollouts.
+          [](const catalog::remove_rollout&) {},
       },
       change);
 }

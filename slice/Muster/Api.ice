@@ -8,6 +8,6 @@ module Muster
     interface Api
     {
         /// Returns the status, as in HTTP. muster/grid/api/routes.cpp lists the methods and targets.
-        int call(string method, string target, out string body);
+        int call(string method, string target, string body, out string answer);
     }
 }

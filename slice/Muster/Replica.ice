@@ -59,5 +59,10 @@ module Muster
         /// is an `inspection` and the result a `reply`, in version 1 of docs/internals/protocols/nodes.md. Other callers are
         /// refused.
         ["cpp:array"] Message inspect(["cpp:array"] Message request);
+
+        /// A slave passes a request of /api/v1/ on to its master, with what the request says about its sender. The
+        /// master checks that itself. Returns the status, as in HTTP. Refused unless the caller is an active slave.
+        int callRoute(string authorization, string address, bool isLocal, string method, string target, string body,
+                      out string answer);
     }
 }

@@ -3,8 +3,8 @@
 import signal
 import unittest
 
-from support.descriptors import application, server
-from support.grid import MUSTER
+from support.descriptors import XML, application, server
+from support.grid import MUSTER, wait_until
 from support.node_test import State
 from support.operator_test import OperatorTest
 from test_upgrade import RELEASED
@@ -40,6 +40,34 @@ class MixedGridTest(OperatorTest):
         self.start_mixed(MUSTER, RELEASED)
         self.check_life_of_a_server()
         self.assertIn("upgrade it", self.muster("nodes", "drain", "node1", status=1))
+
+    def roll(self, *targets, status=0):
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML.replace("on-demand", "always"))
+        return self.muster("app", "sync", file, *targets, "--rolling", status=status)
+
+    def test_a_rollout_is_not_written_until_a_released_slave_is_upgraded_or_forgotten(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.roll()
+        slaves = [self.grid.add(name) for name in ("kept", "retired")]
+        for slave in slaves:
+            slave.program = RELEASED
+            slave.start()
+        slaves[1].stop()
+        self.wait_problems("slave_missing retired")
+        self.assertIn("upgrade replica 'kept'", self.roll("loud", status=1))
+        slaves[0].stop()
+        slaves[0].program = MUSTER
+        slaves[0].start()
+        wait_until(lambda: "upgrade replica 'retired'" in self.roll("loud", status=1), "the upgrade is known")
+        self.muster("replicas", "forget", "retired")
+        self.roll("loud")
+        self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
+
+    def test_a_released_master_gets_no_update_that_should_roll(self):
+        self.start_mixed(RELEASED, MUSTER)
+        self.assertIn("0.2 or later", self.roll(status=1))
+        self.assertEqual(self.admin.getAllApplicationNames(), [])
 
     def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
         self.start_mixed(MUSTER, RELEASED)

@@ -12,6 +12,7 @@ unsigned status_of(errc code) {
     case errc::invalid_argument: return 400;
     case errc::permission_denied: return 403;
     case errc::not_found: return 404;
+    case errc::unsupported: return 405;
     case errc::already_exists:
     case errc::conflict:
     case errc::incompatible:
@@ -29,10 +30,16 @@ std::string_view call::parameter(std::string_view key, std::string_view otherwis
   return found != target.parameters.end() ? found->second : otherwise;
 }
 
-void call::answer(const json::value& body) const { done({.body = json::serialize(body)}); }
+result<bool> call::flag(std::string_view key) const {
+  const auto value = parameter(key, "false");
+  if (value == "true" || value == "false") return value == "true";
+  return fail(errc::invalid_argument, "the parameter '{}' must be true or false", key);
+}
 
-response to_response(const error& cause) {
-  return {status_of(cause.code),
+void call::answer(const json::value& content) const { done({.body = json::serialize(content)}); }
+
+response to_response(const error& cause, unsigned status) {
+  return {status != 0 ? status : status_of(cause.code),
           json::serialize(json::object{{"error", text(cause.message)}, {"code", to_string(cause.code)}})};
 }
 

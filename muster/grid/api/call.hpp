@@ -17,14 +17,18 @@ namespace json = boost::json;
 /// One request. A handler answers it once, and copies it if that happens later.
 struct call {
   backend replica;
-  registry::requester caller;
   std::shared_ptr<const registry::published_state> state;  ///< at the request's arrival
-  std::string name;                                        ///< the segment at the route's `*`
-  parsed_target target;
-  responder done;
+  registry::requester caller{};
+  bool sees_secrets{false};  ///< properties, options, environments and logs
+  std::string name{};        ///< the segment at the route's `*`
+  parsed_target target{};
+  std::string_view body{};  ///< valid until the handler returns
+  responder done{};
 
   [[nodiscard]] std::string_view parameter(std::string_view key, std::string_view otherwise = {}) const;
-  void answer(const json::value& body) const;
+  /// A missing parameter is false.
+  [[nodiscard]] result<bool> flag(std::string_view key) const;
+  void answer(const json::value& content) const;
   void refuse(const error& cause) const;
   /// After an action: answers as `describe` does for the new state, unless the action has failed.
   [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
@@ -36,6 +40,12 @@ struct call {
 /// All problems, or those of one subject.
 [[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
 [[nodiscard]] json::array nodes_of(const call& asked);
+[[nodiscard]] json::array applications_of(const call& asked);
+[[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
+[[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
+[[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
+/// Calls `use` on the replica's strand.
+void with_replicas(const call& asked, std::function<void(json::array)> use);
 
 // grid_routes.cpp
 void get_status(const call& asked);
@@ -43,6 +53,21 @@ void list_problems(const call& asked);
 void list_replicas(const call& asked);
 void forget_replica(const call& asked);
 void list_events(const call& asked);
+void list_sessions(const call& asked);
+// application_routes.cpp
+void list_applications(const call& asked);
+void describe_application(const call& asked);
+void validate_application(const call& asked);
+void diff_application(const call& asked);
+void sync_application(const call& asked);
+void remove_application(const call& asked);
+void resume_rollout(const call& asked);
+void undo_rollout(const call& asked);
+// catalog_routes.cpp
+void list_groups(const call& asked);
+void describe_group(const call& asked);
+void list_adapters(const call& asked);
+void list_objects(const call& asked);
 // node_routes.cpp
 void list_nodes(const call& asked);
 void describe_node(const call& asked);

@@ -33,7 +33,14 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
   return out;
 }
 
-/// Calls `use` on the replica's strand.
+/// Leaves the replica's strand, which must not wait while a long answer is written.
+void answer_at_door(const call& asked, std::function<json::value()> make) {
+  if (asked.replica.strand.post([asked, make = std::move(make)] { asked.answer(make()); })) return;
+  asked.refuse({errc::unavailable, "the replica is shutting down"});
+}
+
+}  // namespace
+
 void with_replicas(const call& asked, std::function<void(json::array)> use) {
   asked.replica.service.list_replicas([asked, use = std::move(use)](auto views, const replication::status& status) {
     std::ranges::sort(views, {}, [&](const auto& view) {
@@ -45,8 +52,6 @@ void with_replicas(const call& asked, std::function<void(json::array)> use) {
   });
 }
 
-}  // namespace
-
 json::array problems_of(const call& asked, std::string_view subject_type) {
   std::map<std::string_view, const problems::problem*> sorted;
   for (const auto& problem : asked.state->problems) {
@@ -57,12 +62,13 @@ json::array problems_of(const call& asked, std::string_view subject_type) {
   const auto now_ms = asked.replica.wall_clock_ms();
   json::array out;
   for (const auto& [key, problem] : sorted) {
-    out.emplace_back(json::object{{"kind", to_string(problem->kind)},
-                                  {"subject", text(problem->subject)},
-                                  {"subject_type", problem->subject_type},
-                                  {"since", to_time_text(problem->since_ms)},
-                                  {"age_s", std::max<std::int64_t>(now_ms - problem->since_ms, 0) / 1000},
-                                  {"message", text(problem->message)}});
+    out.emplace_back(json::object{
+        {"kind", to_string(problem->kind)},
+        {"subject", text(problem->subject)},
+        {"subject_type", problem->subject_type},
+        {"since", to_time_text(problem->since_ms)},
+        {"age_s", std::max<std::int64_t>(now_ms - problem->since_ms, 0) / 1000},
+        {"message", text(asked.sees_secrets ? problem->message : problems::without_secrets(problem->message))}});
   }
   return out;
 }
@@ -78,7 +84,7 @@ void get_status(const call& asked) {
                       {"servers", std::move(servers)}};
   with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
     status["replicas"] = std::move(replicas);
-    asked.answer(std::move(status));
+    answer_at_door(asked, [status = std::move(status)] { return status; });
   });
 }
 
@@ -106,6 +112,27 @@ void list_events(const call& asked) {
   }
   asked.answer(json::object{
       {"events", std::move(events)}, {"cursor", page->cursor}, {"at_end", page->is_at_end}, {"gap", page->has_gap}});
+}
+
+void list_sessions(const call& asked) {
+  auto& sessions = asked.replica.service.sessions();
+  sessions.list([asked, &sessions](const std::vector<session::session_info>& all) {
+    std::optional<session::session_id> holder;
+    if (!sessions.check_lock(session::session_id{})) {
+      for (const auto& info : all) holder = sessions.check_lock(info.id) ? info.id : holder;
+    }
+    answer_at_door(asked, [all, holder, now = sessions.strand().now()] {
+      json::array out;
+      for (const auto& info : all) {
+        out.emplace_back(json::object{{"id", info.id.value()},
+                                      {"kind", to_string(info.kind)},
+                                      {"user", text(info.user)},
+                                      {"age_s", (now - info.created_at) / std::chrono::seconds{1}},
+                                      {"holds_lock", holder == info.id}});
+      }
+      return out;
+    });
+  });
 }
 
 }  // namespace muster::api

@@ -1,6 +1,5 @@
 #include <cmath>
 
-#include "muster/base/duration_text.hpp"
 #include "muster/grid/api/call.hpp"
 
 namespace muster::api {
@@ -70,12 +69,12 @@ void describe_node(const call& asked) {
 }
 
 void drain_node(const call& asked) {
-  const auto delay = parse_duration(asked.parameter("delay", "5s"));
-  if (!delay || *delay > std::chrono::hours{24}) {
-    return asked.refuse({errc::invalid_argument, "the delay must be a time of up to 24h, such as 30s"});
-  }
-  asked.replica.administration->drain_node(asked.caller, asked.name, {.is_drained = true, .delay = *delay},
-                                           /*is_forced=*/asked.parameter("force") == "true", asked.then(describe_node));
+  const auto delay = parse_delay(asked.parameter("delay", "5s"));
+  if (!delay) return asked.refuse(delay.error());
+  const auto is_forced = asked.flag("force");
+  if (!is_forced) return asked.refuse(is_forced.error());
+  asked.replica.administration->drain_node(asked.caller, asked.name, {.is_drained = true, .delay = *delay}, *is_forced,
+                                           asked.then(describe_node));
 }
 
 void resume_node(const call& asked) {

@@ -7,26 +7,11 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/grid/api/access.hpp"
+#include "muster/grid/api/messages.hpp"
 #include "muster/grid/registry/administration.hpp"
 
-/// The requests of operators, as paths below `/api/v1/` with answers in JSON. A *door* carries them to a replica, and
-/// knows who the caller is.
 namespace muster::api {
-
-struct request {
-  std::string method;
-  std::string target;  ///< path and query, with percent escapes
-};
-
-struct response {
-  unsigned status{200};  ///< as in HTTP
-  std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
-};
-
-[[nodiscard]] response to_response(const error& cause);
-
-/// Called once, on any thread.
-using responder = std::function<void(response)>;
 
 /// Some lines of the event log.
 struct event_page {
@@ -40,14 +25,31 @@ struct event_page {
 struct backend {
   const config::registry_settings& settings;
   registry::service& service;
+  executor& strand;  ///< the door's, on which the routes run
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
   /// An empty cursor means the oldest event.
   std::function<result<event_page>(std::string_view cursor)> read_events;
 };
 
+enum class route_kind : std::uint8_t {
+  local,   ///< any replica answers
+  change,  ///< only the master does
+  stream,  ///< the door subscribes to a `live_feed`
+};
+
+/// What a door must know of a request before it reads the body.
+struct route_needs {
+  api::right right{right::read};
+  route_kind kind{route_kind::local};
+};
+
+/// A request without a route needs the defaults, and `handle` then says what is wrong with it.
+[[nodiscard]] route_needs needs_of(const request& asked);
+
 /// Lists can be long, and events are read from files, so do not call it on a dispatch thread or the replica's strand.
-void handle(const backend& replica, const registry::requester& caller, const request& asked, responder done);
+void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
+            responder done);
 
 /// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
 [[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);

@@ -12,30 +12,6 @@ namespace {
 
 using server_selection = std::map<std::string_view, const descriptor::server_entry*>;
 
-json::object summarise_server(const call& asked, const descriptor::server_entry& server) {
-  json::object out{{"id", text(server.id)},   {"node", text(server.node)}, {"application", text(server.application)},
-                   {"state", "unknown"},      {"enabled", nullptr},        {"pid", nullptr},
-                   {"uptime_s", nullptr},     {"restarts", nullptr},       {"last_failure", nullptr},
-                   {"check_failure", nullptr}};
-  const auto* reported = asked.state->nodes.servers.find(server.id);
-  if (reported == nullptr) return out;
-  const auto& status = reported->status;
-  const auto& condition = status.condition;
-  out["state"] = to_string(status.state);
-  out["enabled"] = status.is_enabled;
-  if (status.pid != 0) out["pid"] = status.pid;
-  if (status.pid != 0 && condition.started_at_ms > 0) {
-    out["uptime_s"] = std::max<std::int64_t>(asked.replica.wall_clock_ms() - condition.started_at_ms, 0) / 1000;
-  }
-  out["restarts"] = std::max(condition.starts, 1U) - 1;
-  if (const auto& failure = condition.last_failure; !failure.cause.empty()) {
-    out["last_failure"] = {
-        {"time", to_time_text(failure.time_ms)}, {"cause", text(failure.cause)}, {"output", text(failure.output)}};
-  }
-  out["check_failure"] = text_or_null(condition.check_failure);
-  return out;
-}
-
 void answer_summary(const call& asked) {
   const auto* server = asked.state->view.state.find_server(asked.name);
   if (server == nullptr) return asked.refuse({errc::not_found, "the server has been removed"});
@@ -61,7 +37,11 @@ result<server_selection> select_by_id(const call& asked) {
   };
   auto [next, end] = asked.target.parameters.equal_range("id");
   if (next == end) add_matches("*");
-  for (; next != end; ++next) {
+  constexpr int patterns_max = 32;  // each is tried on all servers
+  for (int patterns = 0; next != end; ++next) {
+    if (stored.find_server(next->second) == nullptr && ++patterns > patterns_max) {
+      return fail(errc::invalid_argument, "at most {} patterns are allowed", patterns_max);
+    }
     if (!add_matches(next->second)) return fail(errc::not_found, "no server matches '{}'", next->second);
   }
   return selected;
@@ -89,12 +69,7 @@ result<void> narrow(const call& asked, server_selection& servers, std::string_vi
 json::array adapters_of(const call& asked) {
   json::array out;
   for (const auto& adapter : asked.state->view.state.deployed_adapters()) {
-    if (adapter.entry.server != asked.name) continue;
-    const auto* active = asked.state->nodes.activity.adapters.find(adapter.id());
-    const auto endpoints = active != nullptr ? catalog::endpoints_text(catalog::trusted_view(active->proxy())) : "";
-    out.emplace_back(json::object{{"id", text(adapter.id())},
-                                  {"group", text_or_null(adapter.entry.replica_group)},
-                                  {"endpoints", text_or_null(endpoints)}});
+    if (adapter.entry.server == asked.name) out.emplace_back(summarise_adapter(asked, adapter.entry));
   }
   return out;
 }
@@ -133,6 +108,33 @@ void read_log(const call& asked, const node_protocol::file_read& read) {
 
 }  // namespace
 
+json::object summarise_server(const call& asked, const descriptor::server_entry& server) {
+  json::object out{{"id", text(server.id)},    {"node", text(server.node)}, {"application", text(server.application)},
+                   {"state", "unknown"},       {"enabled", nullptr},        {"pid", nullptr},
+                   {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
+                   {"check_failure", nullptr}, {"started_at", nullptr},     {"withdrawn", false}};
+  const auto* reported = asked.state->nodes.servers.find(server.id);
+  if (reported == nullptr) return out;
+  const auto& status = reported->status;
+  const auto& condition = status.condition;
+  out["state"] = to_string(status.state);
+  out["enabled"] = status.is_enabled;
+  if (status.pid != 0) out["pid"] = status.pid;
+  if (status.pid != 0 && condition.started_at_ms > 0) {
+    out["started_at"] = to_time_text(condition.started_at_ms);
+    out["uptime_s"] = std::max<std::int64_t>(asked.replica.wall_clock_ms() - condition.started_at_ms, 0) / 1000;
+  }
+  out["restarts"] = std::max(condition.starts, 1U) - 1;
+  if (const auto& failure = condition.last_failure; !failure.cause.empty()) {
+    out["last_failure"] = {{"time", to_time_text(failure.time_ms)},
+                           {"cause", text(failure.cause)},
+                           {"output", text(asked.sees_secrets ? failure.output : "")}};
+  }
+  out["withdrawn"] = condition.is_withdrawn;
+  out["check_failure"] = text_or_null(condition.check_failure);
+  return out;
+}
+
 std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state) {
   std::map<std::string_view, std::uint64_t> counts{{"unknown", 0}};
   for (const auto name : node_protocol::server_state_names) counts[name] = 0;
@@ -165,12 +167,16 @@ void describe_server(const call& asked) {
   auto out = summarise_server(asked, deployed->entry);
   out["activation"] = text(described.activation.empty() ? "manual" : described.activation);
   out["exe"] = text(described.exe);
-  out["options"] = texts_of(described.options);
-  out["environment"] = texts_of(described.envs);
   out["logs"] = texts_of(described.logs);
   out["adapters"] = adapters_of(asked);
-  auto& properties = out["properties"].emplace_object();
-  for (const auto& property : described.propertySet.properties) properties[text(property.name)] = text(property.value);
+  if (asked.sees_secrets) {
+    out["options"] = texts_of(described.options);
+    out["environment"] = texts_of(described.envs);
+    auto& properties = out["properties"].emplace_object();
+    for (const auto& property : described.propertySet.properties) {
+      properties[text(property.name)] = text(property.value);
+    }
+  }
   out["problems"] = problems_of(asked, "server");
   asked.answer(std::move(out));
 }
@@ -186,7 +192,9 @@ void stop_server(const call& asked) {
 }
 
 void restart_server(const call& asked) {
-  asked.replica.administration->restart_server(asked.caller, asked.name, asked.then(answer_summary));
+  const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
+  if (!delay) return asked.refuse(delay.error());
+  asked.replica.administration->restart_server(asked.caller, asked.name, *delay, asked.then(answer_summary));
 }
 
 void enable_server(const call& asked) {

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/base/duration_text.hpp"
+
 namespace muster::api {
 namespace {
 
@@ -29,7 +31,9 @@ result<parsed_target> parse_target(std::string_view target) {
   for (auto path = take_until(target, '?').substr(1); !path.empty();) {
     parsed.segments.push_back(percent_decode(take_until(path, '/')).value());
   }
-  while (!target.empty()) {
+  std::string query{target};
+  std::ranges::replace(query, '+', ' ');
+  for (target = query; !target.empty();) {
     auto value = take_until(target, '&');
     const auto name = take_until(value, '=');
     parsed.parameters.emplace(percent_decode(name).value(), percent_decode(value).value());
@@ -58,6 +62,13 @@ std::optional<std::string> percent_decode(std::string_view text) {
     text.remove_prefix(2);
   }
   return out.append(text);
+}
+
+result<duration> parse_delay(std::string_view text) {
+  const auto delay = parse_duration(text);
+  const bool has_unit = text.find_first_not_of("0123456789. ") != std::string_view::npos;
+  if (delay && *delay <= std::chrono::hours{24} && (has_unit || *delay == duration{})) return *delay;
+  return fail(errc::invalid_argument, "the delay must be a time of up to 24h, such as 30s");
 }
 
 std::string to_time_text(std::int64_t time_ms) {

@@ -7,6 +7,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
 /// The forms in which requests and answers write names and times.
@@ -24,6 +25,11 @@ struct parsed_target {
 /// Escapes any bytes for a segment or a parameter.
 [[nodiscard]] std::string percent_encode(std::string_view text);
 [[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
+
+/// How long a withdrawn member of a group keeps running before its restart, unless the caller says otherwise.
+inline constexpr std::string_view restart_delay_default = "1s";
+/// Fails with `invalid_argument` unless the text is a time of up to a day, with a unit.
+[[nodiscard]] result<duration> parse_delay(std::string_view text);
 
 /// Formats milliseconds since 1970 as `2026-01-31T14:30:00.000Z`.
 [[nodiscard]] std::string to_time_text(std::int64_t time_ms);

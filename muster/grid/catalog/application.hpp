@@ -6,6 +6,7 @@
 
 #include "muster/grid/catalog/counted.hpp"
 #include "muster/grid/catalog/interned.hpp"
+#include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/descriptor/contents.hpp"
 #include "muster/grid/descriptor/slice_types.hpp"
 
@@ -14,18 +15,21 @@ namespace muster::catalog {
 /// A stored application. Its *entries* are the servers, adapters, replica groups and objects that it defines.
 struct application final : counted<application> {
   application(ref<interned> in_name, std::shared_ptr<const IceGrid::ApplicationInfo> in_info,
-              std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key)
+              std::shared_ptr<const descriptor::contents> in_expanded, std::uint64_t in_row_key,
+              std::shared_ptr<const catalog::rollout> in_rollout = nullptr)
       : name{std::move(in_name)},
         info{std::move(in_info)},
         expanded{std::move(in_expanded)},
         owned{expanded},
-        row_key{in_row_key} {}
+        row_key{in_row_key},
+        rollout{std::move(in_rollout)} {}
   application(const application& other, std::shared_ptr<const descriptor::contents> owned_contents)
       : name{other.name},
         info{other.info},
         expanded{other.expanded},
         owned{std::move(owned_contents)},
-        row_key{other.row_key} {}
+        row_key{other.row_key},
+        rollout{other.rollout} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return name->text(); }
 
@@ -36,6 +40,7 @@ struct application final : counted<application> {
   /// application (ownership.hpp). `owned->problems` reports the entries left out.
   std::shared_ptr<const descriptor::contents> owned;
   std::uint64_t row_key;
+  std::shared_ptr<const catalog::rollout> rollout;  ///< usually null; `expanded` includes what it has switched
 };
 
 }  // namespace muster::catalog

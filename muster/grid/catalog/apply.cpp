@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include <IceGrid/Descriptor.h>
+
 #include "muster/grid/catalog/apply_application.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
@@ -110,13 +112,27 @@ class applier {
   }
 
   [[nodiscard]] result<void> operator()(const remove_application& proposed) {
+    const bool had_rollout = has_rollout(proposed.name);
     const auto row_key = drop_application(current_, proposed.name, origin_);
     if (!row_key) return fail(row_key.error());
     rows_.push_back(erasure_row(table::applications, *row_key));
+    if (had_rollout) rows_.push_back(erasure_row(table::rollouts, *row_key));
     return {};
   }
 
+  [[nodiscard]] result<void> operator()(const set_rollout& proposed) {
+    return store(build_rolled_application(current_, proposed.rollout->target->name, proposed.rollout));
+  }
+  [[nodiscard]] result<void> operator()(const remove_rollout& proposed) {
+    return store(build_rolled_application(current_, proposed.application, /*rolling=*/nullptr));
+  }
+
  private:
+  [[nodiscard]] bool has_rollout(std::string_view name) const noexcept {
+    const auto* found = current_.find_application(name);
+    return found != nullptr && found->rollout;
+  }
+
   /// The application that deploys an adapter or a group with this id; empty if none does.
   [[nodiscard]] std::string_view deploying_application(std::string_view id) const noexcept {
     if (const auto* adapter = current_.find_deployed_adapter(id)) return adapter->application->text();
@@ -147,8 +163,11 @@ class applier {
   }
   [[nodiscard]] result<void> store(const result<ref<application>>& application) {
     if (!application) return fail(application.error());
+    const auto& record = **application;
+    const bool ends_rollout = !record.rollout && has_rollout(record.id());
     if (auto stored = store_application(current_, *application, origin_); !stored) return stored;
-    rows_.push_back(row_of(**application));
+    rows_.push_back(record.rollout ? rollout_row_of(record) : row_of(record));
+    if (ends_rollout) rows_.push_back(erasure_row(table::rollouts, record.row_key));
     return {};
   }
 

@@ -21,9 +21,11 @@ namespace {
 
 [[nodiscard]] ref<application> make_application(ref<interned> name,
                                                 std::shared_ptr<const IceGrid::ApplicationInfo> info,
-                                                std::uint64_t row_key) {
-  auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
-  return ref<application>{new application{std::move(name), std::move(info), std::move(contents), row_key}};
+                                                std::uint64_t row_key,
+                                                std::shared_ptr<const rollout> rolling = nullptr) {
+  auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
+  return ref<application>{
+      new application{std::move(name), std::move(info), std::move(contents), row_key, std::move(rolling)}};
 }
 
 /// Validates an application, and checks that it does not conflict with the state. If the state has an earlier version
@@ -74,10 +76,21 @@ result<ref<application>> build_synced_application(const state& current, const sy
   return make_application(before->name, std::move(info), before->row_key);
 }
 
+result<ref<application>> build_rolled_application(const state& current, std::string_view name,
+                                                  std::shared_ptr<const rollout> rolling) {
+  const auto* before = current.find_application(name);
+  if (before == nullptr) return unknown_application(name);
+  return make_application(before->name, before->info, before->row_key, std::move(rolling));
+}
+
 result<sync_application> as_sync_application(const state& current, const update_application& proposed,
                                              change_origin origin) {
   const auto* before = current.find_application(proposed.update->name);
   if (before == nullptr) return unknown_application(proposed.update->name);
+  if (before->rollout) {
+    return fail(errc::conflict, "application `{}' has an unfinished rollout; use `muster app resume` or `undo`",
+                before->id());
+  }
   const auto merge = origin == change_origin::proposal ? descriptor::apply_update : descriptor::replay_update;
   auto after = merge(before->info->descriptor, *proposed.update);
   if (!after) return fail(after.error());

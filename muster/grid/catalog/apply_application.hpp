@@ -15,11 +15,13 @@ enum class change_origin {
   log,       ///< a change that a master has already accepted, perhaps by the rules of an earlier version of Muster
 };
 
-/// These two functions return the application that results from a change, with its templates and variables expanded.
+/// These functions return the application that results from a change, with its templates and variables expanded.
 /// An invalid descriptor does not make them fail; its errors are listed in the result's `expanded->problems`.
 [[nodiscard]] result<ref<application>> build_added_application(const state& current, const add_application& proposed,
                                                                std::uint64_t serial);
 [[nodiscard]] result<ref<application>> build_synced_application(const state& current, const sync_application& proposed);
+[[nodiscard]] result<ref<application>> build_rolled_application(const state& current, std::string_view name,
+                                                                std::shared_ptr<const rollout> rolling);
 
 /// Merges an update into the stored descriptor, and returns a `sync_application` that carries the result.
 [[nodiscard]] result<sync_application> as_sync_application(const state& current, const update_application& proposed,

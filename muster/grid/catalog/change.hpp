@@ -10,6 +10,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/descriptor/slice_types.hpp"
 
 namespace muster::catalog {
@@ -81,9 +82,23 @@ struct remove_application {
   std::string name;
 };
 
+/// Begins or advances an application's rollout. A sync or a removal of the application ends it.
+struct set_rollout {
+  std::shared_ptr<const catalog::rollout> rollout;
+};
+
+/// Ends a rollout, and leaves the application as it was before.
+struct remove_rollout {
+  std::string application;
+};
+
 /// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
-using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
-                            add_application, sync_application, update_application, remove_application>;
+using change =
+    std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter, add_application,
+                 sync_application, update_application, remove_application, set_rollout, remove_rollout>;
+
+/// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do.
+[[nodiscard]] std::string_view version_needed_for(const change& change);
 
 /// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second
 /// is the kind of change.

@@ -25,6 +25,8 @@ enum class kind : std::uint8_t {
   sync_application = 8,
   update_application = 9,
   remove_application = 10,
+  set_rollout = 11,
+  remove_rollout = 12,
 };
 
 class change_writer {
@@ -79,6 +81,14 @@ class change_writer {
     begin(kind::remove_application);
     out_.string(proposed.name);
   }
+  void operator()(const set_rollout& proposed) {
+    begin(kind::set_rollout);
+    out_.blob(encode(*proposed.rollout));
+  }
+  void operator()(const remove_rollout& proposed) {
+    begin(kind::remove_rollout);
+    out_.string(proposed.application);
+  }
 
  private:
   void begin(kind number) { out_.u8(static_cast<std::uint8_t>(number)); }
@@ -102,6 +112,7 @@ class change_reader {
     return {time_ms, string()};
   }
   [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
+  [[nodiscard]] std::shared_ptr<const rollout> rolling() { return value_or_default(decode_rollout(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> application() {
     return std::make_shared<const IceGrid::ApplicationDescriptor>(
         value_or_default(descriptor::decode_application(in_.blob())));
@@ -143,6 +154,8 @@ class change_reader {
     case kind::sync_application: return sync_application{in.edit(), in.application()};
     case kind::update_application: return update_application{in.edit(), in.update()};
     case kind::remove_application: return remove_application{in.string()};
+    case kind::set_rollout: return set_rollout{in.rolling()};
+    case kind::remove_rollout: return remove_rollout{in.string()};
   }
   return std::nullopt;
 }
@@ -170,6 +183,10 @@ result<change> decode(byte_view input) {
   }
   if (auto finished = in.finish(); !finished) return fail(finished.error());
   return std::move(*decoded);
+}
+
+std::string_view version_needed_for(const change& proposed) {
+  return std::holds_alternative<set_rollout>(proposed) || std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";
 }
 
 }  // namespace muster::catalog

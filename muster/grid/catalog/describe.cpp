@@ -49,6 +49,12 @@ struct describer {
   std::string operator()(const remove_application& proposed) const {
     return fmt::format("remove application `{}'", proposed.name);
   }
+  std::string operator()(const set_rollout& proposed) const {
+    return fmt::format("roll application `{}': {}", proposed.rollout->target->name, progress_text(*proposed.rollout));
+  }
+  std::string operator()(const remove_rollout& proposed) const {
+    return fmt::format("undo the rollout of application `{}'", proposed.application);
+  }
 };
 
 }  // namespace

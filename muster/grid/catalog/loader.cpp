@@ -34,22 +34,19 @@ namespace {
 
 }  // namespace
 
-result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view value) {
-  result<void> added;
-  switch (static_cast<table>(table_number)) {
-    case table::objects: added = add_object_row(state_, key, value); break;
-    case table::adapters: added = add_adapter_row(state_, key, value); break;
-    case table::applications: {
-      auto info = read_application_row(value);
-      if (info) {
-        applications_.push_back({key, std::move(*info)});
-      } else {
-        added = fail(info.error());
-      }
-      break;
-    }
-    default: added = fail(errc::incompatible, "this program does not know the table");
+result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
+  switch (target) {
+    case table::objects: return add_object_row(state_, key, value);
+    case table::adapters: return add_adapter_row(state_, key, value);
+    case table::applications:
+      return read_application_row(value).map([&](const auto& info) { applications_.emplace_back(key, info); });
+    case table::rollouts: return decode_rollout(value).map([&](const auto& rolling) { rollouts_[key] = rolling; });
   }
+  return fail(errc::incompatible, "this program does not know the table");
+}
+
+result<void> loader::add(std::uint8_t table_number, std::uint64_t key, byte_view value) {
+  const auto added = add_to(static_cast<table>(table_number), key, value);
   if (!added) return fail(added.error().code, "table {}, key {}: {}", table_number, key, added.error().message);
   return {};
 }
@@ -65,11 +62,13 @@ result<state> loader::finish() {
       return fail(errc::corrupt, "table {}, key {}: application `{}' already exists",
                   static_cast<int>(table::applications), key, name);
     }
-    auto contents = std::make_shared<const descriptor::contents>(descriptor::expand_application(info->descriptor));
-    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key});
+    const auto& rolling = rollouts_[key];
+    auto contents = std::make_shared<const descriptor::contents>(expand_during(info->descriptor, rolling.get()));
+    expanded.emplace_back(new application{interned::make(name), info, std::move(contents), key, rolling});
   }
   state_editor{state_}.put_applications(std::move(expanded));
   applications_.clear();
+  rollouts_.clear();
   return std::exchange(state_, state{});
 }
 

@@ -1,12 +1,14 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
 namespace muster::catalog {
@@ -24,8 +26,11 @@ class loader {
   [[nodiscard]] result<state> finish();
 
  private:
+  [[nodiscard]] result<void> add_to(table target, std::uint64_t key, byte_view value);
+
   state state_;
   std::vector<std::pair<std::uint64_t, std::shared_ptr<const IceGrid::ApplicationInfo>>> applications_;
+  std::map<std::uint64_t, std::shared_ptr<const rollout>> rollouts_;
 };
 
 }  // namespace muster::catalog

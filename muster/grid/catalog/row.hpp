@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstdint>
 #include <optional>
 
@@ -8,13 +9,16 @@
 namespace muster::catalog {
 
 /// The tables of the database. The numbers are part of the format on disk and between replicas.
-enum class table : std::uint8_t { objects = 1, adapters = 2, applications = 3 };
+enum class table : std::uint8_t { objects = 1, adapters = 2, applications = 3, rollouts = 4 };
+/// Code that must cover all stored data loops over this list and switches without a default. So the compiler shows
+/// each place that a new table needs.
+inline constexpr std::array tables{table::objects, table::adapters, table::applications, table::rollouts};
 
 /// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///
 /// The key is the serial number of the change that created the record; each change creates at most one record. Later
 /// changes of the record keep the key. Unlike names, serial numbers are short and increasing, so new rows are always
-/// appended at the end of a table.
+/// appended at the end of a table. A rollout has the key of its application.
 struct row {
   std::uint8_t table{0};
   std::uint64_t key{0};

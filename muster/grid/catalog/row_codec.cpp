@@ -49,6 +49,10 @@ row row_of(const application& record) {
   return make_row(table::applications, record.row_key, std::move(value));
 }
 
+row rollout_row_of(const application& record) {
+  return {static_cast<std::uint8_t>(table::rollouts), record.row_key, encode(*record.rollout)};
+}
+
 row erasure_row(table target_table, std::uint64_t key) {
   return {static_cast<std::uint8_t>(target_table), key, std::nullopt};
 }

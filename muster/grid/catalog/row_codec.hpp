@@ -17,12 +17,15 @@ namespace muster::catalog {
 ///     object        1, type, proxy
 ///     adapter       1, id, replica group, proxy
 ///     application   1, IceGrid::ApplicationInfo
+///     rollout       1, target, delay, switched, failure, and the steps up to the end
 ///
 /// Strings and byte sequences are preceded by their length in LEB128. An object that an application's descriptor
 /// defines has no row of its own.
 [[nodiscard]] row row_of(const object& record);
 [[nodiscard]] row row_of(const adapter& record);
 [[nodiscard]] row row_of(const application& record);
+/// The application must have a rollout.
+[[nodiscard]] row rollout_row_of(const application& record);
 
 /// The row that erases a record.
 [[nodiscard]] row erasure_row(table target_table, std::uint64_t key);

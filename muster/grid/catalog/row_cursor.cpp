@@ -11,26 +11,38 @@ row_cursor::row_cursor(state snapshot)
     : state_{std::move(snapshot)},
       object_{state_.objects().begin()},
       adapter_{state_.adapters().begin()},
-      application_{state_.applications().begin()} {}
+      application_{state_.applications().begin()},
+      rollout_{state_.applications().begin()} {}
 
 std::optional<row> row_cursor::next() {
-  for (; object_ != std::default_sentinel; ++object_) {
-    if (object_->is_deployed()) continue;  // the object is stored in its application's row
-    auto next_row = row_of(*object_);
-    ++object_;
-    return next_row;
-  }
-  if (adapter_ != std::default_sentinel) {
-    auto next_row = row_of(*adapter_);
-    ++adapter_;
-    return next_row;
-  }
-  if (application_ != std::default_sentinel) {
-    auto next_row = row_of(*application_);
-    ++application_;
-    return next_row;
+  for (const table source : tables) {
+    if (auto found = next_in(source)) return found;
   }
   return std::nullopt;
+}
+
+std::optional<row> row_cursor::next_in(table source) {
+  std::optional<row> found;
+  const auto searches = [&](const auto& position) { return !found && position != std::default_sentinel; };
+  switch (source) {
+    case table::objects:
+      for (; searches(object_); ++object_) {
+        if (!object_->is_deployed()) found = row_of(*object_);  // otherwise it is stored in its application's row
+      }
+      break;
+    case table::adapters:
+      for (; searches(adapter_); ++adapter_) found = row_of(*adapter_);
+      break;
+    case table::applications:
+      for (; searches(application_); ++application_) found = row_of(*application_);
+      break;
+    case table::rollouts:
+      for (; searches(rollout_); ++rollout_) {
+        if (rollout_->rollout) found = rollout_row_of(*rollout_);
+      }
+      break;
+  }
+  return found;
 }
 
 }  // namespace muster::catalog

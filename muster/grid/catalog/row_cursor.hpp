@@ -8,7 +8,7 @@
 namespace muster::catalog {
 
 /// Returns the rows of a state one by one, for a snapshot or a backup. It holds its own copy of the state, so the
-/// catalog may change meanwhile. Objects come first, then adapters, then applications, each in hash order.
+/// catalog may change meanwhile. The rows come in the order of `tables`, and within a table in hash order.
 class row_cursor {
  public:
   explicit row_cursor(state snapshot);
@@ -23,10 +23,13 @@ class row_cursor {
   [[nodiscard]] std::optional<row> next();
 
  private:
+  [[nodiscard]] std::optional<row> next_in(table source);
+
   state state_;
   object_map::iterator object_;
   adapter_map::iterator adapter_;
   application_map::iterator application_;
+  application_map::iterator rollout_;
 };
 
 }  // namespace muster::catalog

@@ -21,7 +21,9 @@ namespace {
 }
 
 [[nodiscard]] bool same(const application& left, const application& right) {
-  return left.row_key == right.row_key && left.owned->problems == right.owned->problems &&
+  const auto rollout_of = [](const application& record) { return record.rollout ? encode(*record.rollout) : bytes{}; };
+  return left.row_key == right.row_key && rollout_of(left) == rollout_of(right) &&
+         left.owned->problems == right.owned->problems &&
          (left.info == right.info || descriptor::encode(*left.info) == descriptor::encode(*right.info));
 }
 

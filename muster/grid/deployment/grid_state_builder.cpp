@@ -182,7 +182,9 @@ void grid_state_builder::add_server(const connected_node& node, const reported_s
     const auto record =
         catalog::adapter::make(adapter.id, /*replica_group=*/"", adapter.proxy.content(), /*row_key=*/0);
     current_.activity.adapters.set(record);
-    if (!status.condition.check_failure.empty()) current_.activity.failing_adapters.set(record);
+    if (!status.condition.check_failure.empty() || status.condition.is_withdrawn) {
+      current_.activity.failing_adapters.set(record);
+    }
   }
 }
 
@@ -221,6 +223,7 @@ locator::startability grid_state_builder::startability_of(const node_protocol::s
   const bool can_start = status.state == server_state::inactive || status.state == server_state::deactivating;
   if (!is_starting && !can_start) return startability::none;
   if (avoided_.contains(status.id) || status.state == server_state::deactivating) return startability::last_resort;
+  if (status.condition.is_withdrawn) return startability::last_resort;
   return is_starting ? startability::starting : startability::startable;
 }
 

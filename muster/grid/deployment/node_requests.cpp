@@ -27,6 +27,12 @@ bool is_registration(const node_protocol::command& command) {
   return std::holds_alternative<node_protocol::register_process>(command);
 }
 
+// The node decides how long these take, and they are safe to repeat.
+bool is_step_of_update(const node_protocol::command& command) {
+  return std::holds_alternative<node_protocol::withdraw_server>(command) ||
+         std::holds_alternative<node_protocol::prove_server>(command);
+}
+
 error error_for_sent_request(const std::string& node, std::optional<node_presence> presence) {
   const char* reason = "lost its session before it answered";
   if (presence == node_presence::silent) reason = "does not answer";
@@ -96,7 +102,8 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   const bool is_responsive = presence == node_presence::responsive;
   // A node that is being reloaded forgets its requests. Those of clients and servers are safe to repeat.
   if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
-    entry.is_sent = !is_registration(command) && !std::holds_alternative<node_protocol::activate_adapter>(command);
+    entry.is_sent = !is_registration(command) && !is_step_of_update(command) &&
+                    !std::holds_alternative<node_protocol::activate_adapter>(command);
   }
   if (is_responsive && !entry.is_sent) {
     entry.is_sent = true;
@@ -115,6 +122,7 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
 // because a start may have to wait for a stop, and a stop for a start.
 duration node_requests::timeout_for(const node_protocol::command& command) const {
   const auto base_timeout = shared_.settings.request_timeout;
+  if (is_step_of_update(command)) return base_timeout + std::chrono::hours{24};
   if (const auto* inspect = std::get_if<node_protocol::inspect>(&command);
       inspect != nullptr && std::holds_alternative<node_protocol::facet_call>(inspect->content)) {
     return base_timeout + node_protocol::facet_call_timeout;

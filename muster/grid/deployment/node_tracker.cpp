@@ -69,7 +69,10 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
   const bool is_own_change = stays_master_in_term(previous, shared_.replica);
   const auto style = is_own_change ? next_style_ : update_style{};
   auto changes = changes_between(previous.catalog, shared_.replica.catalog);
-  if (is_own_change) assignments_.record_removals(changes);
+  if (is_own_change) {
+    const auto settled = without_ended_rollouts(previous.catalog, shared_.replica.catalog);
+    assignments_.record_removals(changes_between(settled, shared_.replica.catalog));
+  }
   if (style.is_reviewed) add_unchanged(changes, shared_.replica.catalog, style.application);
   name_set affected_nodes;
   for (const auto& [node, node_changes] : changes) {

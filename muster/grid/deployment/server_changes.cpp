@@ -2,6 +2,8 @@
 
 #include <IceGrid/Descriptor.h>
 
+#include "muster/grid/catalog/apply.hpp"
+
 namespace muster::deployment {
 namespace {
 
@@ -37,6 +39,17 @@ by_name<std::vector<server_change>> changes_between(const catalog::state& before
   return changes;
 }
 
+catalog::state without_ended_rollouts(const catalog::state& before, const catalog::state& after) {
+  auto out = before;
+  std::vector<catalog::row> rows;
+  for (const auto& application : before.applications()) {
+    const auto* later = application.rollout ? after.find_application(application.id()) : nullptr;
+    if (later == nullptr || later->rollout) continue;
+    (void)catalog::replay(out, catalog::remove_rollout{std::string{application.id()}}, /*serial=*/0, rows);
+  }
+  return out;
+}
+
 void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::state& state,
                    const std::string& application) {
   std::set<const descriptor::server_entry*> changed;
@@ -54,6 +67,7 @@ std::vector<node_protocol::removal> removals_of(const descriptor::server_entry& 
   const auto* application = state.find_application(old_entry.application);
   // `owned` is the part of the application that is in effect. Its `problems` report the entries that were left out.
   if (application != nullptr && !application->owned->problems.empty()) return {};
+  if (application != nullptr && application->rollout) return {};  // it may be undone
   const auto* current = state.find_server(old_entry.id);
   if (current == nullptr) return {{.server = old_entry.id}};
   if (current->entry.node != old_entry.node || !current->entry.problem.empty()) return {};

@@ -17,6 +17,9 @@ struct server_change {
 [[nodiscard]] by_name<std::vector<server_change>> changes_between(const catalog::state& before,
                                                                   const catalog::state& after);
 
+/// `before` as if the rollouts that `after` has ended had never begun. What an update removes is measured from there.
+[[nodiscard]] catalog::state without_ended_rollouts(const catalog::state& before, const catalog::state& after);
+
 /// Adds the servers of this application that `changes` lacks, each with `before` equal to `after`.
 void add_unchanged(by_name<std::vector<server_change>>& changes, const catalog::state& state,
                    const std::string& application);

@@ -1,2 +1,2 @@
-muster_folder(os_http THREADS TOGETHER ALONE http_server.cpp port_checker.cpp DEPENDS os
+muster_folder(os_http THREADS TOGETHER DEPENDS os
     LIBRARIES Boost::headers Boost::json OpenSSL::SSL)

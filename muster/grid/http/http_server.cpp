@@ -1,169 +1,104 @@
 #include "muster/grid/http/http_server.hpp"
 
-#include <array>
+#include <sys/resource.h>
+
+#include <atomic>
 #include <exception>
-#include <optional>
-#include <string_view>
+#include <mutex>
 #include <thread>
 #include <utility>
-#include <vector>
 
 #include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/post.hpp>
-#include <boost/asio/steady_timer.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/core/tcp_stream.hpp>
-#include <boost/beast/http/message.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/string_body.hpp>
-#include <boost/beast/http/write.hpp>
+
+#include "muster/grid/http/http_connection.hpp"
 
 namespace muster::os {
 namespace {
 
 namespace asio = boost::asio;
-namespace beast = boost::beast;
-namespace http = boost::beast::http;
 using asio::ip::tcp;
 using error_code = boost::system::error_code;
 
-constexpr std::string_view plain_text = "text/plain; charset=utf-8";
-
-http_response text_response(http::status status, std::string_view text) {
-  return {static_cast<unsigned>(status), std::string{plain_text}, std::string{text} + "\n"};
-}
-
-/// The path of a request target, without the query.
-std::string_view path_of(std::string_view target) { return target.substr(0, target.find('?')); }
-
-http_response call_handler(const http_handler& handler) {
-  try {
-    return handler();
-  } catch (const std::exception& exception) {
-    return text_response(http::status::internal_server_error, exception.what());
-  }
-}
-
-/// One connection. It reads a request, answers it, and repeats that for as long as both sides keep the connection open.
-/// Each pending operation holds a reference to this object, so the object lives until the last operation ends.
-class connection : public std::enable_shared_from_this<connection> {
+/// Takes work to the server's thread, for as long as there is one.
+class loop_inbox {
  public:
-  connection(tcp::socket socket, const http_options& options, const http_routes& routes, std::size_t& connection_count)
-      : stream_{std::move(socket)}, options_{options}, routes_{routes}, connection_count_{connection_count} {
-    ++connection_count_;
+  explicit loop_inbox(asio::io_context& context) : context_{&context} {}
+
+  void post(std::function<void()> work) {
+    const std::lock_guard lock{mutex_};
+    if (context_ != nullptr) asio::post(*context_, std::move(work));
   }
-  connection(const connection&) = delete;
-  connection& operator=(const connection&) = delete;
-  ~connection() { --connection_count_; }
-
-  void start() { read(options_.request_timeout); }
-
-  /// Cancels all pending operations.
   void close() {
-    error_code ignored;
-    stream_.socket().close(ignored);
+    const std::lock_guard lock{mutex_};
+    context_ = nullptr;
   }
 
  private:
-  void read(std::chrono::milliseconds timeout) {
-    is_head_ = false;
-    parser_.emplace();
-    parser_->header_limit(static_cast<std::uint32_t>(options_.header_bytes_max));
-    parser_->body_limit(boost::none);  // a body is never read
-    // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
-    stream_.expires_after(timeout);
-    http::async_read_header(stream_, buffer_, *parser_,
-                            [self = shared_from_this()](error_code ec, std::size_t) { self->on_read(ec); });
-  }
-
-  void on_read(error_code ec) {
-    if (ec == http::error::header_limit || ec == http::error::buffer_overflow) {
-      write(text_response(http::status::request_header_fields_too_large, "the request's header is too large"),
-            /*keeps_open=*/false);
-    } else if (ec && ec.category() == make_error_code(http::error::bad_method).category() &&
-               ec != http::error::end_of_stream && ec != http::error::partial_message) {
-      // Any other error of the HTTP parser; `bad_method` only supplies the category.
-      write(text_response(http::status::bad_request, "this is not an HTTP request"), /*keeps_open=*/false);
-    } else if (!ec) {
-      respond();
-    }
-    // Otherwise the client has closed the connection or was too slow, so there is no response.
-  }
-
-  void respond() {
-    const auto& request = parser_->get();
-    const std::string_view target{request.target().data(), request.target().size()};
-    const auto route = routes_.find(path_of(target));
-    // The server never reads a body, so it cannot find the request that follows one. If this request has a body, close
-    // the connection after the response.
-    const bool has_body = parser_->chunked() || parser_->content_length().value_or(0) > 0;
-    const bool keeps_open = request.keep_alive() && !has_body;
-    is_head_ = request.method() == http::verb::head;
-    if (route == routes_.end()) {
-      write(text_response(http::status::not_found, "not found"), keeps_open);
-    } else if (request.method() != http::verb::get && !is_head_) {
-      write(text_response(http::status::method_not_allowed, "only GET and HEAD are allowed"), keeps_open);
-    } else {
-      write(call_handler(route->second), keeps_open);
-    }
-  }
-
-  void write(http_response content, bool keeps_open) {
-    response_.emplace();
-    response_->version(parser_->is_header_done() && parser_->get().version() == 10 ? 10 : 11);
-    response_->result(content.status);
-    response_->set(http::field::server, "muster");
-    response_->set(http::field::content_type, content.content_type);
-    response_->set(http::field::cache_control, "no-store");
-    if (response_->result() == http::status::method_not_allowed) response_->set(http::field::allow, "GET, HEAD");
-    response_->keep_alive(keeps_open);
-    response_->content_length(content.body.size());
-    if (!is_head_) response_->body() = std::move(content.body);
-    stream_.expires_after(options_.request_timeout);
-    const auto done = [self = shared_from_this(), keeps_open](error_code ec, std::size_t) {
-      self->on_written(ec, keeps_open);
-    };
-    if (is_head_) {
-      serializer_.emplace(*response_);
-      http::async_write_header(stream_, *serializer_, done);
-    } else {
-      http::async_write(stream_, *response_, done);
-    }
-  }
-
-  void on_written(error_code ec, bool keeps_open) {
-    if (ec) return;
-    if (keeps_open) return read(options_.idle_timeout);
-    error_code ignored;
-    stream_.socket().shutdown(tcp::socket::shutdown_send, ignored);
-    stream_.expires_after(options_.request_timeout);
-    drain(drained_bytes_max);
-  }
-
-  /// Discards input until the client closes the connection or has sent `bytes_left` bytes. Closing a socket that has
-  /// unread bytes would cause a TCP reset, and the client might lose the response.
-  void drain(std::size_t bytes_left) {
-    stream_.async_read_some(asio::buffer(discarded_),
-                            [self = shared_from_this(), bytes_left](error_code ec, std::size_t bytes_read) {
-                              if (!ec && bytes_read < bytes_left) self->drain(bytes_left - bytes_read);
-                            });
-  }
-
-  static constexpr std::size_t drained_bytes_max = std::size_t{1} << 20U;
-
-  beast::tcp_stream stream_;
-  const http_options& options_;
-  const http_routes& routes_;
-  std::size_t& connection_count_;
-  beast::flat_buffer buffer_{std::size_t{64} * 1024};
-  std::optional<http::request_parser<http::string_body>> parser_;
-  std::optional<http::response<http::string_body>> response_;
-  std::optional<http::response_serializer<http::string_body>> serializer_;
-  bool is_head_{false};
-  std::array<char, 4096> discarded_{};
+  std::mutex mutex_;
+  asio::io_context* context_;
 };
+
+class posted_exchange final : public http_exchange {
+ public:
+  posted_exchange(std::shared_ptr<loop_inbox> inbox, http_connection& connection, http_request request)
+      : inbox_{std::move(inbox)}, connection_{connection.weak_from_this()}, request_{std::move(request)} {}
+  ~posted_exchange() override {
+    if (!has_responded_) post(&http_connection::abandon);
+  }
+
+  const http_request& request() const noexcept override { return request_; }
+  void read_body(std::function<void(std::string)> use) override {
+    post([use = std::move(use)](http_connection& connection) { connection.read_body(use); });
+  }
+  void respond(http_response response) override {
+    if (has_responded_.exchange(true)) return;
+    post([response = std::move(response)](http_connection& connection) mutable {
+      connection.respond(std::move(response));
+    });
+  }
+  bool send_event(std::shared_ptr<const std::string> event) override {
+    post([event = std::move(event)](http_connection& connection) { connection.send_event(event); });
+    return !connection_.expired();
+  }
+
+ private:
+  void post(std::function<void(http_connection&)> work) const {
+    inbox_->post([connection = connection_, work = std::move(work)] {
+      if (const auto live = connection.lock()) work(*live);
+    });
+  }
+
+  const std::shared_ptr<loop_inbox> inbox_;
+  const std::weak_ptr<http_connection> connection_;
+  const http_request request_;
+  std::atomic<bool> has_responded_{false};
+};
+
+http_response call_handler(const http_handler& handler, const http_request& request) {
+  if (request.method != "GET") {
+    auto refusal = http_error(405, errc::unsupported, "only GET and HEAD are allowed");
+    refusal.headers.emplace_back("Allow", "GET, HEAD");
+    return refusal;
+  }
+  try {
+    return handler();
+  } catch (const std::exception& exception) {
+    return http_error(500, errc::unavailable, exception.what());
+  }
+}
+
+result<void> copy_certificate(SSL_CTX* from, SSL_CTX* to) {
+  STACK_OF(X509)* chain = nullptr;
+  SSL_CTX_get_extra_chain_certs(from, static_cast<void*>(&chain));
+  SSL_CTX_set_min_proto_version(to, TLS1_2_VERSION);
+  auto* certificate = SSL_CTX_get0_certificate(from);
+  auto* key = SSL_CTX_get0_privatekey(from);
+  if (certificate != nullptr && key != nullptr && SSL_CTX_use_cert_and_key(to, certificate, key, chain, 1) == 1) {
+    return {};
+  }
+  return fail(errc::invalid_argument, "TLS needs a certificate with its key");
+}
 
 result<tcp::endpoint> resolve(asio::io_context& context, const http_options& options) {
   error_code ec;
@@ -182,16 +117,28 @@ result<tcp::endpoint> resolve(asio::io_context& context, const http_options& opt
 /// The server's thread and everything that it uses. Other threads call only the public functions.
 class http_server::loop {
  public:
-  loop(const http_options& options, http_routes routes) : options_{options}, routes_{std::move(routes)} {}
+  loop(const http_options& options, http_routes routes, http_service service)
+      : routes_{std::move(routes)},
+        service_{std::move(service)},
+        pool_{options, std::bind_front(&loop::dispatch, this)} {}
   loop(const loop&) = delete;
   loop& operator=(const loop&) = delete;
   ~loop() {
+    inbox_->close();
     asio::post(context_, [this] { stop(); });
     if (thread_.joinable()) thread_.join();
   }
 
   result<void> open() {
-    const auto endpoint = resolve(context_, options_);
+    auto& options = pool_.options;
+    if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+      options.connections_max = std::min<std::size_t>(options.connections_max, files.rlim_max / 4 * 3);
+    }
+    if (options.certificate != nullptr) {
+      auto& tls = pool_.tls.emplace(asio::ssl::context::tls_server);
+      if (auto copied = copy_certificate(options.certificate, tls.native_handle()); !copied) return copied;
+    }
+    const auto endpoint = resolve(context_, options);
     if (!endpoint) return fail(endpoint.error());
     error_code ec;
     acceptor_.open(endpoint->protocol(), ec);
@@ -199,7 +146,7 @@ class http_server::loop {
     if (!ec) acceptor_.bind(*endpoint, ec);
     if (!ec) acceptor_.listen(asio::socket_base::max_listen_connections, ec);
     if (ec) {
-      return fail(errc::unavailable, "http {}:{}: cannot be opened ({})", options_.host, options_.port, ec.message());
+      return fail(errc::unavailable, "http {}:{}: cannot be opened ({})", options.host, options.port, ec.message());
     }
     port_ = acceptor_.local_endpoint(ec).port();
     return {};
@@ -230,25 +177,25 @@ class http_server::loop {
       });
       return;
     }
-    if (connection_count_ < options_.connections_max) {
-      start_connection(std::move(socket));
-    } else {
+    if (pool_.open.size() < pool_.options.connections_max) {
+      std::make_shared<http_connection>(std::move(socket), pool_)->start();
+    } else if (!pool_.tls) {
       refuse_connection(socket);
     }
     accept();
   }
 
-  void start_connection(tcp::socket socket) {
-    auto client = std::make_shared<connection>(std::move(socket), options_, routes_, connection_count_);
-    std::erase_if(connections_, [](const std::weak_ptr<connection>& entry) { return entry.expired(); });
-    connections_.push_back(client);
-    client->start();
+  void dispatch(http_connection& connection, http_request request) {
+    const auto route = routes_.find(std::string_view{request.target}.substr(0, request.target.find('?')));
+    if (route != routes_.end()) return connection.respond(call_handler(route->second, request));
+    if (!service_) return connection.respond(http_error(404, errc::not_found, "there is no such path"));
+    service_(std::make_shared<posted_exchange>(inbox_, connection, std::move(request)));
   }
 
   /// Answers with 503. The response fits into a new socket's buffer, so sending it does not block.
   static void refuse_connection(tcp::socket& socket) {
-    constexpr std::string_view response =
-        "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nContent-Length: 21\r\n\r\ntoo many connections\n";
+    const auto response =
+        to_wire(http_error(503, errc::limit_exceeded, "there are too many connections"), /*keeps_open=*/false);
     error_code ignored;
     socket.non_blocking(true, ignored);
     (void)socket.send(asio::buffer(response.data(), response.size()), 0, ignored);
@@ -259,19 +206,17 @@ class http_server::loop {
     error_code ignored;
     acceptor_.close(ignored);
     retry_timer_.cancel();
-    for (const auto& entry : connections_) {
-      if (const auto live = entry.lock()) live->close();
-    }
+    while (!pool_.open.empty()) (*pool_.open.begin())->close();
   }
 
-  const http_options options_;
   const http_routes routes_;
-  std::size_t connection_count_{0};
+  const http_service service_;
   std::uint16_t port_{0};
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
   asio::steady_timer retry_timer_{context_};
-  std::vector<std::weak_ptr<connection>> connections_;
+  const std::shared_ptr<loop_inbox> inbox_{std::make_shared<loop_inbox>(context_)};
+  http_connection::pool pool_;
   std::thread thread_;
 };
 
@@ -279,8 +224,9 @@ http_server::http_server(std::unique_ptr<loop> server_loop) : loop_{std::move(se
 
 http_server::~http_server() = default;
 
-result<std::unique_ptr<http_server>> http_server::start(const http_options& options, http_routes routes) {
-  auto server_loop = std::make_unique<loop>(options, std::move(routes));
+result<std::unique_ptr<http_server>> http_server::start(const http_options& options, http_routes routes,
+                                                        http_service service) {
+  auto server_loop = std::make_unique<loop>(options, std::move(routes), std::move(service));
   if (auto opened = server_loop->open(); !opened) return fail(opened.error());
   server_loop->run();
   return std::unique_ptr<http_server>{new http_server{std::move(server_loop)}};

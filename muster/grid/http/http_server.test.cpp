@@ -61,13 +61,13 @@ class raw_client {
 
 class http : public ::testing::Test {
  protected:
-  void start(http_options options = {}) {
+  void start(http_options options = {}, http_service service = {}) {
     if (options.host.empty()) options.host = "127.0.0.1";
     http_routes routes;
     routes["/metrics"] = [] { return http_response{200, "text/plain", "muster_up 1\n"}; };
     routes["/health"] = [this] { return to_http(health_); };
     routes["/broken"] = []() -> http_response { throw std::runtime_error{"it broke"}; };
-    auto started = http_server::start(options, std::move(routes));
+    auto started = http_server::start(options, std::move(routes), std::move(service));
     ASSERT_TRUE(started) << started.error().message;
     server_ = std::move(*started);
   }
@@ -228,6 +228,47 @@ TEST_F(http, does_not_hang_when_it_stops_while_connections_wait_to_be_accepted) 
     released[1].set_value();
     server_.reset();
   }
+}
+
+TEST_F(http, does_not_store_an_endless_header_whose_fields_end_just_before_each_read) {
+  start();
+  std::string request = "GET /metrics HTTP/1.1\r\n";
+  for (std::size_t end = 1020; end < 20'000; end += 1024) {
+    request += "X: ";
+    request.append(end - request.size(), 'x').append("\r\n");
+  }
+  EXPECT_THAT(round_trip(request + "Connection: close\r\n\r\n"), StartsWith("HTTP/1.1 431 "));
+}
+
+TEST_F(http, reads_a_body_on_demand_in_any_form_up_to_its_limit) {
+  start({.host = "", .body_bytes_max = 4}, [](const std::shared_ptr<http_exchange>& exchange) {
+    exchange->read_body([exchange](std::string body) { exchange->respond({200, "text/plain", std::move(body)}); });
+  });
+  const std::string post = "POST /x HTTP/1.1\r\nConnection: close\r\n";
+  const std::string chunked = post + "Transfer-Encoding: chunked\r\n\r\n2\r\nab\r\n";
+  EXPECT_THAT(round_trip(chunked + "2\r\ncd\r\n0\r\n\r\n"), EndsWith("\r\n\r\nabcd"));
+  EXPECT_THAT(round_trip(chunked + "3\r\ncde\r\n0\r\n\r\n"), StartsWith("HTTP/1.1 413 "));
+  EXPECT_THAT(round_trip(post + "Content-Length: 5\r\n\r\n"), StartsWith("HTTP/1.1 413 "));
+  raw_client client{server_->port()};
+  client.send(post + "Content-Length: 2\r\nExpect: 100-continue\r\n\r\n");
+  EXPECT_THAT(client.read_until_it_ends_with("\r\n\r\n"), StartsWith("HTTP/1.1 100 "));
+  client.send("ab");
+  EXPECT_THAT(client.read_to_end(), EndsWith("\r\n\r\nab"));
+}
+
+TEST_F(http, drops_a_stream_that_is_not_read_and_serves_others_meanwhile) {
+  std::promise<std::shared_ptr<http_exchange>> arrived;
+  start({.host = "", .request_timeout = 1h}, [&](const auto& exchange) { arrived.set_value(exchange); });
+  raw_client slow{server_->port()};
+  slow.send("GET /stream HTTP/1.1\r\n\r\n");
+  const auto stream = arrived.get_future().get();
+  const auto event = std::make_shared<const std::string>(std::size_t{1} << 20U, 'x');
+  for (int count = 0; stream->send_event(event); ++count) {
+    ASSERT_LT(count, 200);
+    EXPECT_THAT(get("/metrics"), StartsWith("HTTP/1.1 200 OK\r\n"));
+  }
+  server_.reset();
+  EXPECT_FALSE(stream->send_event(event));
 }
 
 TEST_F(http, names_the_address_that_it_cannot_open) {

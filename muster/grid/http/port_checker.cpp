@@ -20,7 +20,7 @@ namespace {
 
 namespace asio = boost::asio;
 using asio::ip::tcp;
-using boost::system::error_code;
+using error_code = boost::system::error_code;
 
 class check_attempt : public std::enable_shared_from_this<check_attempt> {
  public:

@@ -71,7 +71,7 @@ struct activity {
   catalog::persistent_map<catalog::by_id<server_activity>> servers;
   catalog::persistent_map<catalog::by_id<node_activity>> nodes;
   std::size_t disabled_servers{0};
-  catalog::adapter_map failing_adapters;  ///< those of `adapters` whose servers fail their checks
+  catalog::adapter_map failing_adapters;  ///< those of `adapters` whose servers fail their checks, or are withdrawn
 
   [[nodiscard]] bool is_failing(std::string_view adapter) const noexcept {
     return !failing_adapters.empty() && failing_adapters.find(adapter) != nullptr;

@@ -45,7 +45,7 @@ std::string metrics_reference() {
   std::string out =
       R"(# Metrics of a replica
 
-`Muster.Registry.Http.Endpoint` starts an HTTP server with two pages, for example at `http://127.0.0.1:9461/health`:
+`Muster.Registry.Http.Endpoint` starts an HTTP server with two open pages, such as `http://127.0.0.1:9461/health`:
 
 | page | answer |
 | --- | --- |

@@ -83,6 +83,7 @@ void server::advance() {
   if (is_start_requested_) {
     if (const auto allowed = may_start(); !allowed) fail_start(allowed.error());
   }
+  advance_proof();
   if (step_ == step::none && state_ != state::deactivating) take_next_step();
 }
 
@@ -255,7 +256,10 @@ void server::handle(const call_done& done) {
   }
   if (delivery_tickets_.erase(done.ticket) != 0) finish_delivery(done);
   if (checking_.tickets.erase(done.ticket) != 0) finish_check(done);
-  if (done.ticket == output_ticket_) condition_.last_failure.output = done.text;
+  if (done.ticket == output_ticket_) {
+    condition_.last_failure.output = done.text;
+    output_ticket_ = 0;
+  }
   if (done.failure && done.ticket == shutdown_ticket_) send_to_host(signal_process{"SIGTERM"});
 }
 
@@ -265,8 +269,8 @@ instant server::next_deadline() const noexcept {
   const auto leftovers_at =
       ending_ ? std::min(ending_->terminate_helpers_at, ending_->terminate_all_at) : instant_never;
   const auto drained_at = shared_.drained_at > shared_.now ? *shared_.drained_at : instant_never;
-  return std::min({forgiveness_time(), next_check_time(), drained_at, deadline_, ask_to_end_at_, leftovers_at,
-                   restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+  return std::min({forgiveness_time(), next_check_time(), proof_deadline(), drained_at, deadline_, ask_to_end_at_,
+                   leftovers_at, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
 }
 
 node_protocol::server_status server::status() const {

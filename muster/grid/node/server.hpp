@@ -23,7 +23,8 @@ namespace muster::grid_node {
 /// So a server never has two processes, and no data is erased while a process uses it. "Map the user" finds the
 /// operating system account for the `user` in the server's descriptor. server.cpp implements the steps,
 /// server_stopping.cpp the end of a process, server_properties.cpp the delivery of properties, server_health.cpp
-/// failures and checks, server_adoption.cpp adoption, and server_commands.cpp the requests of replicas.
+/// failures and checks, server_adoption.cpp adoption, server_proof.cpp withdrawal and proof, and server_commands.cpp
+/// the requests of replicas.
 class server {
  public:
   /// `directory` describes the server's directory as the node found it at startup; a new server has only the id. If an
@@ -52,6 +53,8 @@ class server {
   void handle(const node_protocol::enable_server& command, const caller& requester);
   void handle(const node_protocol::register_adapter& command, const caller& requester);
   void handle(const node_protocol::register_process& command, const caller& requester);
+  void handle(const node_protocol::withdraw_server& command, const caller& requester);
+  void handle(const node_protocol::prove_server& command, const caller& requester);
 
   void handle(const action_done& done);
   void handle(const call_done& done);
@@ -131,8 +134,14 @@ class server {
   [[nodiscard]] instant forgiveness_time() const noexcept;
   void configure_check();
   [[nodiscard]] instant next_check_time() const noexcept;
+  [[nodiscard]] bool is_warming_up() const noexcept;
   void begin_check();
   void finish_check(const call_done& done);
+
+  void advance_proof();
+  /// Empty while the proof goes on.
+  [[nodiscard]] std::optional<result<void>> proof_verdict() const;
+  [[nodiscard]] instant proof_deadline() const noexcept;
 
   void handle_deadlines();
   void handle_leftover_deadlines();
@@ -251,6 +260,12 @@ class server {
   std::uint64_t output_ticket_{0};
   std::optional<descriptor::health_check> check_;
   check_state checking_;
+
+  // The withdrawal and the proof.
+  instant withdrawn_until_{};
+  std::multimap<instant, caller> withdrawal_waiters_;  ///< by the time of the answer
+  std::vector<caller> proof_waiters_;
+  bool has_failed_in_proof_{false};
 };
 
 }  // namespace muster::grid_node

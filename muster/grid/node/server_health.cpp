@@ -41,6 +41,7 @@ void server::record_failure(std::string cause, instant time) {
   const duration uptime = time - start_time_;
   probation_ = activation_time_ ? std::clamp(2 * uptime, probation_min, probation_max) : duration{};
   ++failure_count_;
+  has_failed_in_proof_ = true;
   if (!activation_time_ || uptime < start_period) {
     condition_.fault = server_fault::fails_to_start;
   } else if (failure_count_ >= crashes_in_a_row || disabled_until_) {
@@ -82,6 +83,10 @@ instant server::next_check_time() const noexcept {
   return check_ && state_ == state::active && checking_.tickets.empty() ? checking_.due_at : instant_never;
 }
 
+bool server::is_warming_up() const noexcept {
+  return !checking_.has_passed && shared_.now < *activation_time_ + check_->grace;
+}
+
 void server::begin_check() {
   checking_.due_at = shared_.now + check_->interval;
   if (check_->protocol != descriptor::check_protocol::ice) {
@@ -91,6 +96,7 @@ void server::begin_check() {
   // Each adapter may have its own thread pool.
   for (const auto& [id, proxy] : adapters_) checking_.tickets.insert(call_remote(ping_adapter{proxy, check_->timeout}));
   if (!process_.is_null()) checking_.tickets.insert(call_remote(ping_adapter{process_, check_->timeout}));
+  if (checking_.tickets.empty()) finish_check({});  // there is nothing to ping
 }
 
 void server::finish_check(const call_done& done) {
@@ -108,8 +114,7 @@ void server::finish_check(const call_done& done) {
     log(severity::warning, "server_check_failed").with("message", *failure);
   }
   // A disabled server could not start again.
-  const bool is_warming_up = !checking_.has_passed && shared_.now < *activation_time_ + check_->grace;
-  if (!check_->restarts || is_warming_up || !is_enabled()) return;
+  if (!check_->restarts || is_warming_up() || !is_enabled()) return;
   record_failure("it failed its check: " + *failure, shared_.now);
   deactivation_timeout_ = std::min(deactivation_timeout_, check_->timeout);  // a process that hangs cannot shut down
   is_outdated_ = is_start_requested_ = true;

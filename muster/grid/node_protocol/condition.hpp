@@ -25,6 +25,7 @@ struct server_condition {
   server_failure last_failure{};
   std::string install_failure{};
   std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
+  bool is_withdrawn{false};     ///< see `withdraw_server`
 
   friend bool operator==(const server_condition&, const server_condition&) = default;
 };

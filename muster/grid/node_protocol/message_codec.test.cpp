@@ -100,7 +100,11 @@ TEST(wire, version_3_adds_the_update_notice) {
 }
 
 TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
-  expect_golden_bytes<to_node>("nodes-4", {{"drain_node", request{1, drain_node{true, 2ns}}}}, decode_to_node);
+  expect_golden_bytes<to_node>("nodes-4",
+                               {{"drain_node", request{1, drain_node{true, 2ns}}},
+                                {"withdraw_server", request{1, withdraw_server{"s", 2ns}}},
+                                {"prove_server", request{1, prove_server{"s"}}}},
+                               decode_to_node);
   expect_golden_bytes<to_replica>("nodes-4", {{"reload_notice", reload_notice{}}}, decode_to_replica);
   const server_condition condition{1, 2, server_fault::keeps_crashing, {3, "c", "o"}, "i", "k"};
   const report sent{{{.id = "s", .condition = condition}}, node_condition{{"v", "d", "c"}, /*is_drained=*/true}};

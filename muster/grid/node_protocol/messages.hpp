@@ -276,8 +276,22 @@ struct drain_node {
   duration delay{};
 };
 
-using command = std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server,
-                             register_adapter, register_process, ping_node, shut_down_node, inspect, drain_node>;
+/// A *withdrawn* server is the last resort of its groups. Answered `delay` later, or at once if the server does not
+/// run. The withdrawal ends with a successful `prove_server`, or else by itself. Needs `version_with_conditions`.
+struct withdraw_server {
+  std::string server{};
+  duration delay{};
+};
+
+/// Starts the server unless it is disabled, and withdraws it until it has been active for a second and passes its
+/// check. Answered then, or with `unavailable` at its first failure. Needs `version_with_conditions`.
+struct prove_server {
+  std::string server{};
+};
+
+using command =
+    std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server, register_adapter,
+                 register_process, ping_node, shut_down_node, inspect, drain_node, withdraw_server, prove_server>;
 
 /// The node answers each request with one `reply`.
 struct request {

@@ -12,6 +12,8 @@ namespace {
 using locator::node_presence;
 using node_protocol::server_fault;
 
+constexpr std::string_view output_lead = "; its error output ends with: ";
+
 void add_warnings(findings& out, std::string_view daemon, const node_protocol::daemon_condition& condition) {
   const auto add = [&](kind found, const std::string& warning) {
     if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
@@ -25,7 +27,7 @@ std::string cause_with_output(const node_protocol::server_failure& failure) {
   for (const char c : std::string_view{failure.output}.substr(0, failure.output.find_last_not_of("\r\n") + 1)) {
     if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
   }
-  return lines.empty() ? failure.cause : fmt::format("{}; its error output ends with: {}", failure.cause, lines);
+  return lines.empty() ? failure.cause : fmt::format("{}{}{}", failure.cause, output_lead, lines);
 }
 
 }  // namespace
@@ -45,11 +47,23 @@ findings examine_replica(const replica_view& replica) {
   return out;
 }
 
-findings examine_application(const catalog::application& application) {
-  const auto& faults = application.owned->problems;
-  if (faults.empty()) return {};
-  return {
-      {kind::application_invalid, fmt::format("application '{}' is invalid: {}", application.id(), faults.front())}};
+findings examine_application(const catalog::application& application, const std::vector<replica_view>& replicas) {
+  findings out;
+  if (const auto& faults = application.owned->problems; !faults.empty()) {
+    out.push_back(
+        {kind::application_invalid, fmt::format("application '{}' is invalid: {}", application.id(), faults.front())});
+  }
+  const auto drives = [&](const replica_view& replica) {
+    return std::ranges::count(replica.driven_rollouts, application.row_key) != 0;
+  };
+  if (application.rollout &&
+      (std::ranges::none_of(replicas, drives) || std::ranges::any_of(replicas, &replica_view::lacks_master))) {
+    out.push_back(
+        {kind::rollout_interrupted,
+         fmt::format("the rollout of application '{}' is interrupted, and {}; use `muster app resume` or `undo`",
+                     application.id(), progress_text(*application.rollout))});
+  }
+  return out;
 }
 
 findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid) {
@@ -118,6 +132,15 @@ findings examine_group(const catalog::replica_group& group, const catalog::state
   const auto cause = first == nullptr ? "it is empty"
                                       : fmt::format("server '{}' {}", first->server, obstacle_of(*first, stored, grid));
   return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
+}
+
+std::string_view without_secrets(std::string_view message) {
+  message = message.substr(0, message.find(output_lead));
+  for (const std::string_view lead : {" is invalid:", " be installed:"}) {
+    const auto found = message.find(lead);
+    if (found != std::string_view::npos) message = message.substr(0, found + lead.size() - 1);
+  }
+  return message;
 }
 
 }  // namespace muster::problems

@@ -17,13 +17,15 @@ struct replica_view {
   std::string name;
   replica_presence presence{replica_presence::active};
   node_protocol::daemon_condition condition{};
+  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
   // A replica knows these only of itself.
   bool lacks_master{false};
   std::string trouble{};
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);
-[[nodiscard]] findings examine_application(const catalog::application& application);
+[[nodiscard]] findings examine_application(const catalog::application& application,
+                                           const std::vector<replica_view>& replicas);
 /// A node `is_needed` if servers are deployed on it. Any other may be absent.
 [[nodiscard]] findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
@@ -34,5 +36,8 @@ struct replica_view {
 /// soon as it is wanted.
 [[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
                                            const deployment::grid_state& grid);
+
+/// A failure's message without a server's error output, and without a cause that may quote a descriptor's values.
+[[nodiscard]] std::string_view without_secrets(std::string_view message);
 
 }  // namespace muster::problems

@@ -17,6 +17,7 @@ enum class kind : std::uint8_t {
   slave_missing,
   slave_behind,
   application_invalid,
+  rollout_interrupted,
   node_down,
   node_never_connected,
   disk_filling,
@@ -29,9 +30,9 @@ enum class kind : std::uint8_t {
 };
 
 inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master", "replica_in_trouble", "slave_missing", "slave_behind", "application_invalid", "node_down",
-     "node_never_connected", "disk_filling", "certificate_expiring", "installation_failed", "server_start_failed",
-     "server_crashing", "server_check_failed", "group_unavailable"});
+    {"no_master", "replica_in_trouble", "slave_missing", "slave_behind", "application_invalid", "rollout_interrupted",
+     "node_down", "node_never_connected", "disk_filling", "certificate_expiring", "installation_failed",
+     "server_start_failed", "server_crashing", "server_check_failed", "group_unavailable"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::group_unavailable) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {

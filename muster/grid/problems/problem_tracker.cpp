@@ -34,6 +34,9 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   if (!previous.stored.applications().is_same_as(state_.stored.applications())) {
     update_applications(previous, nodes, groups);
   }
+  for (const auto& name : rolling_) {
+    set_findings("application", name, examine_application(*state_.stored.find_application(name), state_.replicas));
+  }
   for_each_changed(previous.grid.activity.nodes, grid.activity.nodes,
                    [&](auto name, const auto*) { nodes.emplace(name); });
   for (const auto& name : nodes) {
@@ -63,7 +66,10 @@ void problem_tracker::update_replicas(const observed_state& previous) {
 void problem_tracker::update_applications(const observed_state& previous, names& nodes, names& groups) {
   const auto& stored = state_.stored;
   for_each_changed(previous.stored.applications(), stored.applications(), [&](auto name, const auto* application) {
-    set_findings("application", name, application != nullptr ? examine_application(*application) : findings{});
+    set_findings("application", name,
+                 application != nullptr ? examine_application(*application, state_.replicas) : findings{});
+    rolling_.erase(std::string{name});
+    if (application != nullptr && application->rollout) rolling_.emplace(name);
   });
   for_each_changed(previous.stored.replica_groups(), stored.replica_groups(),
                    [&](auto id, const auto*) { groups.emplace(id); });

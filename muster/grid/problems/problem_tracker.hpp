@@ -37,6 +37,7 @@ class problem_tracker {
   observed_state state_;
   groups_by_name groups_of_server_;
   groups_by_name groups_of_node_;  ///< has each node with servers
+  names rolling_;                  ///< the applications with a rollout
   problem_map problems_;
   // For one call of `update`.
   std::int64_t now_ms_{0};

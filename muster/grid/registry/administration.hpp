@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -29,6 +31,10 @@ struct update_policy {
   /// The change fails unless each connected node confirms that all of the application's servers match the descriptor.
   /// With `restarts::allowed`, that includes the properties with which their processes were started.
   bool is_reviewed{false};
+  /// An addition or a sync fails unless the affected servers that should run become active and pass their checks.
+  bool waits{false};
+  /// If set, a sync is a `rolling_update` with this delay.
+  std::optional<duration> rolling_delay{};
 };
 
 struct node_description {
@@ -45,6 +51,9 @@ struct process_name {
 
 /// Reads the templates and property sets in an XML file. The program supplies this function, because it does I/O.
 using template_reader = std::function<result<IceGrid::ApplicationDescriptor>(const std::string& path)>;
+
+class rolling_update;
+enum class rollout_goal : std::uint8_t { complete, undo };
 
 /// Checks and carries out the requests that administrators send to one replica, no matter which interface they arrive
 /// through. Create one instance for each `registry::service`, in a `shared_ptr`.
@@ -101,6 +110,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void instantiate_server(const requester& caller, const std::string& application, const std::string& node,
                           IceGrid::ServerInstanceDescriptor instance, done answer);
 
+  /// Drives an interrupted rollout on, or joins one that is running. Answers when it has ended.
+  void continue_rollout(const requester& caller, const std::string& name, rollout_goal goal, done answer);
+
   /// On success, the pointer is never null.
   [[nodiscard]] admin_result<std::shared_ptr<const IceGrid::ApplicationInfo>> application_info(
       const std::string& name) const;
@@ -121,8 +133,9 @@ class administration : public std::enable_shared_from_this<administration> {
   void start_server(const requester& caller, const std::string& id, done answer) const;
   /// Answers when the process has ended.
   void stop_server(const requester& caller, const std::string& id, done answer) const;
-  /// Stops the server if it runs, and starts it. Leaves a disabled server as it is.
-  void restart_server(const requester& caller, const std::string& id, done answer) const;
+  /// Withdraws the server from its groups, stops it `delay` later, and starts it. Answers when it is active and passes
+  /// its check. Leaves a disabled server as it is.
+  void restart_server(const requester& caller, const std::string& id, duration delay, done answer) const;
   /// `signal` is a name or a number.
   void signal_server(const requester& caller, const std::string& id, const std::string& signal, done answer) const;
   void enable_server(const requester& caller, const std::string& id, bool is_enabled, done answer) const;
@@ -157,6 +170,8 @@ class administration : public std::enable_shared_from_this<administration> {
                  admin_answer<node_protocol::file_chunk> answer) const;
 
  private:
+  friend class rolling_update;
+
   struct application_request {
     requester caller;
     std::string application;
@@ -177,6 +192,8 @@ class administration : public std::enable_shared_from_this<administration> {
   void change_application(const requester& caller, const std::string& name, catalog::change change,
                           update_policy policy, done answer);
   void enqueue(application_request request);
+  /// Wraps `answer` as `update_policy::waits` says. Call it before the change.
+  [[nodiscard]] done with_wait(const std::string& name, update_policy policy, done answer) const;
   // These two run on the strand.
   void begin_change(const application_request& request);
   void await_rollout(const std::string& application, update_policy policy, replication::serial serial, done answer);
@@ -191,7 +208,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   const config::registry_settings& settings_;
   const ports ports_;
-  change_queue queue_;  ///< belongs to the strand
+  change_queue queue_;                                               ///< belongs to the strand
+  std::map<std::uint64_t, std::weak_ptr<rolling_update>> rollouts_;  ///< likewise; by the row key of the application
 };
 
 }  // namespace muster::registry

@@ -5,6 +5,8 @@
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/restart_check.hpp"
+#include "muster/grid/registry/rolling_update.hpp"
+#include "muster/grid/registry/server_steps.hpp"
 
 // Requests about applications, and the update lock, which lets one session keep others from changing applications.
 namespace muster::registry {
@@ -54,7 +56,26 @@ admin_result<void> verdict_of(const std::string& application, const deployment::
   if (outcome.has_kept_data) {
     reason += "\nThe data of the servers and services that the change removes stays on their nodes.";
   }
-  return refuse({errc::conflict, std::move(reason)});
+  return tl::unexpected{admin_error{.cause = {errc::conflict, std::move(reason)}, .is_stored = true}};
+}
+
+/// The changed servers that should run. If none has changed, or any may have restarted, it takes all that should.
+std::vector<std::string> servers_to_await(const published_state& before, const published_state& after,
+                                          const std::string& name, update_policy policy) {
+  const auto* application = after.view.state.find_application(name);
+  if (application == nullptr) return {};
+  const auto has_changed = [&](const descriptor::server_entry& server) {
+    const auto* old_server = before.view.state.find_server(server.id);
+    return old_server == nullptr || old_server->entry != server;
+  };
+  const auto& servers = application->owned->servers;
+  const bool takes_all = policy.restarts == restarts::allowed || std::ranges::none_of(servers, has_changed);
+  std::vector<std::string> ids;
+  for (const auto& server : servers) {
+    if (!takes_all && !has_changed(server)) continue;
+    if (should_run(after, server.id, runs_or_fails(before, server.id), /*is_wanted=*/false)) ids.push_back(server.id);
+  }
+  return ids;
 }
 
 }  // namespace
@@ -92,7 +113,22 @@ void administration::add_application(const requester& caller, IceGrid::Applicati
 void administration::sync_application(const requester& caller, IceGrid::ApplicationDescriptor application,
                                       update_policy policy, done answer) {
   const catalog::sync_application change{make_edit_stamp(caller), share(std::move(application))};
-  change_application(caller, change.descriptor->name, change, policy, std::move(answer));
+  if (!policy.rolling_delay) {
+    return change_application(caller, change.descriptor->name, change, policy, std::move(answer));
+  }
+  if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
+  const catalog::rollout wanted{change.descriptor, *policy.rolling_delay};
+  ports_.service.sessions().strand().post([self = shared_from_this(), caller, wanted, answer = std::move(answer)] {
+    rolling_update::begin(*self, caller, wanted, answer);
+  });
+}
+
+void administration::continue_rollout(const requester& caller, const std::string& name, rollout_goal goal,
+                                      done answer) {
+  if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
+  ports_.service.sessions().strand().post([self = shared_from_this(), caller, name, goal, answer = std::move(answer)] {
+    rolling_update::resume(*self, caller, name, goal, answer);
+  });
 }
 
 void administration::update_application(const requester& caller, IceGrid::ApplicationUpdateDescriptor update,
@@ -129,7 +165,21 @@ void administration::change_application(const requester& caller, const std::stri
   };
   const bool is_plain = policy.restarts == restarts::allowed && !policy.is_reviewed;
   const auto kind = is_plain ? change_queue::kind::independent : change_queue::kind::exclusive;
-  enqueue({caller, name, policy, kind, std::move(make_change), std::move(answer)});
+  enqueue({caller, name, policy, kind, std::move(make_change), with_wait(name, policy, std::move(answer))});
+}
+
+administration::done administration::with_wait(const std::string& name, update_policy policy, done answer) const {
+  if (!policy.waits) return answer;
+  const auto conclude = [answer](admin_result<void> verdict) {
+    if (!verdict) verdict.error().cause.message.insert(0, "the change is stored, but ");
+    answer(verdict);
+  };
+  return [&replica = ports_.service, before = ports_.service.current(), name, policy, answer,
+          conclude](const admin_result<void>& stored) {
+    if (!stored) return answer(stored);
+    for_all_servers(servers_to_await(*before, *replica.current(), name, policy),
+                    std::bind_front(prove, std::ref(replica)), conclude, replica.sessions().strand());
+  };
 }
 
 void administration::enqueue(application_request request) {

@@ -4,6 +4,7 @@
 
 #include "muster/grid/descriptor/plan.hpp"
 #include "muster/grid/registry/administration.hpp"
+#include "muster/grid/registry/server_steps.hpp"
 
 // Requests about nodes and their servers. A slave can answer all of them without the master.
 namespace muster::registry {
@@ -125,16 +126,21 @@ void administration::stop_server(const requester& caller, const std::string& id,
                  with_audit({caller, "stop_server", id}, std::move(answer)));
 }
 
-void administration::restart_server(const requester& caller, const std::string& id, done answer) const {
+void administration::restart_server(const requester& caller, const std::string& id, duration delay, done answer) const {
   const auto state = ports_.service.current();
   if (const auto* server = state->nodes.servers.find(id); server != nullptr && !server->status.is_enabled) {
     return answer(refuse({errc::unavailable, "the server is disabled, so it could not start again"}));
   }
-  // A client may start the server between the two steps.
-  auto start = [self = shared_from_this(), caller, id, answer = std::move(answer)](const admin_result<void>& stopped) {
-    stopped ? self->start_server(caller, id, accepting_conflict(answer)) : answer(stopped);
+  const auto self = shared_from_this();
+  const auto check = [self, id, answer](const admin_result<void>& started) {
+    started ? prove(self->ports_.service, id, answer) : answer(started);
   };
-  stop_server(caller, id, accepting_conflict(std::move(start)));
+  // A client may start the server between the two steps.
+  const auto start = [self, caller, id, check, answer = std::move(answer)](const admin_result<void>& stopped) {
+    stopped ? self->start_server(caller, id, accepting_conflict(check)) : answer(stopped);
+  };
+  withdraw(ports_.service, id, delay,
+           [self, caller, id, start] { self->stop_server(caller, id, accepting_conflict(start)); });
 }
 
 void administration::signal_server(const requester& caller, const std::string& id, const std::string& signal,

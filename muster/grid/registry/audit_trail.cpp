@@ -48,6 +48,14 @@ struct change_recorder {
   audit_record operator()(const catalog::remove_application& change) const {
     return {.action = "remove_application", .subject = change.name};
   }
+  audit_record operator()(const catalog::set_rollout& change) const {
+    return {.action = "roll_application",
+            .subject = change.rollout->target->name,
+            .detail = progress_text(*change.rollout)};
+  }
+  audit_record operator()(const catalog::remove_rollout& change) const {
+    return {.action = "undo_rollout", .subject = change.application};
+  }
 };
 
 }  // namespace

@@ -81,10 +81,12 @@ std::vector<problems::replica_view> publisher::replica_views() const {
       {.name = name_,
        .presence = state->phase == replication::phase::catching_up ? behind : active,
        .condition = own_endpoints_.condition,
+       .driven_rollouts = own_endpoints_.driven_rollouts,
        .lacks_master = state->master_name.empty(),
        .trouble = trouble_}};
   for (const auto& replica : replicas_->replicas) {
-    if (replica.published.name != name_) views.push_back({replica.published.name, active, replica.condition});
+    if (replica.published.name == name_) continue;
+    views.push_back({replica.published.name, active, replica.condition, replica.driven_rollouts});
   }
   if (!state->accepts_changes) return views;
   for (const auto& known : driver_.replica().known_replicas()) {

@@ -26,6 +26,8 @@ bytes encode(const replica_endpoints& endpoints) {
     for (const auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) {
       out.string(*text);
     }
+    out.u64(endpoints.driven_rollouts.size());
+    for (const auto key : endpoints.driven_rollouts) out.u64(key);
   }
   return std::move(out).take();
 }
@@ -49,6 +51,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   if (in.failed()) return fail(errc::corrupt, "the encoded endpoints of a replica end too early");
   auto& condition = endpoints.condition;  // a text that is not there reads as empty
   for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
+  for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());
   return endpoints;
 }
 

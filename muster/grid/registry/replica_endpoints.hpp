@@ -1,6 +1,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
@@ -15,8 +16,9 @@ struct replica_endpoints {
   /// The replica's name, and proxies with its published endpoints. `published.is_master` is not encoded: the receiver
   /// sets it from the list of serving replicas (`replication::replica_set`).
   locator::active_replica published;
-  std::string host;                             ///< the machine's name, for `IceGrid::RegistryInfo`
-  node_protocol::daemon_condition condition{};  ///< release 0.1.0 sends none
+  std::string host;                              ///< the machine's name, for `IceGrid::RegistryInfo`
+  node_protocol::daemon_condition condition{};   ///< release 0.1.0 sends none
+  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications; sent with `condition`
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

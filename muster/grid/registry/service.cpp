@@ -1,6 +1,7 @@
 #include "muster/grid/registry/service.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <utility>
 
 #include "muster/grid/registry/allocations.hpp"
@@ -148,9 +149,24 @@ void service::handle_event(const replication::event& core_event) {
 
 void service::propose(catalog::change change, change_done done) {
   auto shared_done = std::make_shared<change_done>(std::move(done));
-  auto posted = strand_.try_post(
-      [this, change = std::move(change), shared_done]() mutable { driver_.propose(change, std::move(*shared_done)); });
+  auto posted = strand_.try_post([this, change = std::move(change), shared_done]() mutable {
+    if (const auto checked = check_all_understand(change); !checked) return (*shared_done)(fail(checked.error()));
+    driver_.propose(change, std::move(*shared_done));
+  });
   if (!posted) (*shared_done)(fail(std::move(posted).error()));
+}
+
+result<void> service::check_all_understand(const catalog::change& change) const {
+  const std::string needed{catalog::version_needed_for(change)};
+  if (needed.empty()) return {};
+  for (const auto& replica : publisher_.replica_views()) {
+    if (replica.name == name_ || ::strverscmp(replica.condition.version.c_str(), needed.c_str()) >= 0) continue;
+    return fail(errc::incompatible,
+                "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
+                "replicas forget`",
+                needed, replica.name);
+  }
+  return {};
 }
 
 void service::barrier(std::function<void()> done) {
@@ -184,6 +200,7 @@ void service::describe(std::function<void(replication::status)> done) {
 void service::set_endpoints(replica_endpoints endpoints) {
   strand_.post([this, endpoints = std::move(endpoints)]() mutable {
     endpoints.condition = publisher_.own_endpoints().condition;
+    endpoints.driven_rollouts = publisher_.own_endpoints().driven_rollouts;
     announce(endpoints);
   });
 }
@@ -193,6 +210,12 @@ void service::set_condition(node_protocol::daemon_condition condition) {
     auto endpoints = publisher_.own_endpoints();
     if (std::exchange(endpoints.condition, condition) != condition) announce(endpoints);
   });
+}
+
+void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys) {
+  auto endpoints = publisher_.own_endpoints();
+  endpoints.driven_rollouts = std::move(row_keys);
+  announce(endpoints);
 }
 
 void service::announce(const replica_endpoints& endpoints) {
@@ -247,6 +270,10 @@ void service::handle_discovery_complete(std::uint64_t round) {
 
 void service::forget_replica(replication::replica_info replica) {
   strand_.post([this, replica = std::move(replica)] { driver_.replica().forget_replica(replica, strand_.now()); });
+}
+
+void service::with_replica(std::function<void(const replication::replica&)> use) {
+  strand_.post([this, use = std::move(use)] { use(driver_.replica()); });
 }
 
 void service::handle_shut_down(replication::peer_id from) {

@@ -91,7 +91,7 @@ class service {
 
   /// Proposes a change. Once it is durable here and visible on every active replica, `done` gets its serial number.
   /// Errors: those of `catalog::apply`, `not_master` (names the master), `unavailable`, `limit_exceeded`,
-  /// `storage_full`, `outcome_unknown`.
+  /// `storage_full`, `outcome_unknown`, and `incompatible` if a known replica would not understand the change.
   void propose(catalog::change change, change_done done);
   /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
   void barrier(std::function<void()> done);
@@ -116,6 +116,8 @@ class service {
   void set_endpoints(replica_endpoints endpoints);
   /// Likewise for this replica's condition, which `set_endpoints` leaves as it is.
   void set_condition(node_protocol::daemon_condition condition);
+  /// Likewise for the rollouts that this master drives. Call it on the strand.
+  void set_driven_rollouts(std::vector<std::uint64_t> row_keys);
   /// Passes `publisher::replica_views` and the status of the same moment to `done`.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
   /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
@@ -134,6 +136,8 @@ class service {
   /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
+  /// Runs `use` on the strand, so that the transport can learn which peer is the master or an active slave.
+  void with_replica(std::function<void(const replication::replica&)> use);
   /// Shuts this process down if `from` is this replica's master.
   void handle_shut_down(replication::peer_id from);
 
@@ -145,6 +149,7 @@ class service {
   void turn();
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
+  [[nodiscard]] result<void> check_all_understand(const catalog::change& change) const;
   void publish_batch();
   void announce(const replica_endpoints& endpoints);
   void handle_event(const replication::event& core_event);

@@ -88,6 +88,14 @@ void session_registry::when_not_locked(session::session_id id, task on_allowed,
   });
 }
 
+void session_registry::list(std::function<void(const std::vector<session::session_info>&)> answer) {
+  strand_.post([this, answer = std::move(answer)] {
+    std::vector<session::session_info> all;
+    table_.for_each([&](const session::session_info& session) { all.push_back(session); });
+    answer(all);
+  });
+}
+
 void session_registry::tick(instant now) {
   const auto survives_timeout = [this](session::session_id id) {
     const auto& on_timeout = requests_.at(id.value()).on_timeout;

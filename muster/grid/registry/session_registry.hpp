@@ -50,6 +50,8 @@ class session_registry {
   /// Runs `on_allowed` on the strand, or `on_denied` if another session holds the lock. A change that `on_allowed`
   /// proposes may still be in progress when another session acquires the lock; `service::barrier` waits for it.
   void when_not_locked(session::session_id id, task on_allowed, std::function<void(session::access_denied)> on_denied);
+  /// Passes all sessions to `answer`, the oldest first.
+  void list(std::function<void(const std::vector<session::session_info>&)> answer);
   /// Fails if another session holds the lock. Call it only on the strand.
   [[nodiscard]] session::update_lock::outcome check_lock(session::session_id id) const { return lock_.check(id); }
 

@@ -35,6 +35,8 @@ constexpr auto app_verbs = std::to_array<app_verb_row>({
     {app_verb::list, "list", "", "List the deployed applications.", "--replica Slave1 --Ice.Config=admin.conf"},
     {app_verb::describe, "describe", "NAME", "Show a deployed application with templates and variables expanded.",
      "Shop --json --Ice.Config=admin.conf"},
+    {app_verb::resume, "resume", "NAME", "Go on with an interrupted rollout.", "Shop --Ice.Config=admin.conf"},
+    {app_verb::undo, "undo", "NAME", "Take an unfinished rollout back.", "Shop --Ice.Config=admin.conf"},
 });
 
 constexpr std::string_view app_exit_status = R"(
@@ -82,6 +84,17 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
     auto* refusal = parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
     parser.add_flag("--restart", line.restarts, "Also restart a server that was started with other properties.")
         ->excludes(refusal);
+  }
+  if (is_update || row.verb == app_verb::add) {
+    parser.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their checks.");
+  }
+  if (is_update) {
+    auto* rolling = parser.add_flag("--rolling", line.rolls, "Restart one server at a time, and go back at a failure.");
+    rolling->excludes("--no-restart", "--restart");
+    parser.add_option("--delay", line.delay, "How long a withdrawn member still runs (default 1s).")
+        ->type_name("TIME")
+        ->check(check_delay)
+        ->needs(rolling);
   }
   parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }

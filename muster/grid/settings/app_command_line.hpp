@@ -9,7 +9,7 @@
 
 namespace muster::config {
 
-enum class app_verb { help, validate, show, diff, add, sync, update, remove, list, describe };
+enum class app_verb { help, validate, show, diff, add, sync, update, remove, list, describe, resume, undo };
 
 /// The parsed command line of `muster app`.
 struct app_command_line {
@@ -25,6 +25,9 @@ struct app_command_line {
   bool is_dry_run{};        ///< also set for `diff`
   bool refuses_restarts{};  ///< --no-restart
   bool restarts{};          ///< --restart
+  bool waits{};             ///< --wait
+  bool rolls{};             ///< --rolling
+  std::string delay{};      ///< of a rollout; empty for the default
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};
 };

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <array>
 
-#include "muster/base/duration_text.hpp"
-#include "muster/config/number_text.hpp"
 #include "muster/grid/settings/program_arguments.hpp"
 
 namespace muster::config {
@@ -23,7 +21,7 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"servers", "describe", "Show all that is known about servers.", "shop-1"},
     {"servers", "start", "Start servers, and wait until they are active.", "'shop-*'"},
     {"servers", "stop", "Stop servers; disable them first to keep them from starting again.", "--app Shop"},
-    {"servers", "restart", "Stop and start servers one at a time, until one fails.", "--group Tills"},
+    {"servers", "restart", "Withdraw, restart and check one server at a time, until one fails.", "--group Tills"},
     {"servers", "enable", "Let servers start, and let clients find them.", "shop-1"},
     {"servers", "disable", "Keep servers from starting, and hide them from clients.", "shop-1"},
     {"servers", "signal", "Send a signal to servers.", "shop-1 SIGHUP"},
@@ -62,6 +60,10 @@ void add_server_options(CLI::App& parser, operate_command_line& line, std::vecto
   add_parameter(parser, line.selection, "--node", "NAME", "Only the servers of this node.");
   add_parameter(parser, line.selection, "--app", "NAME", "Only those of this application.");
   add_parameter(parser, line.selection, "--group", "ID", "Only the members of this replica group.");
+  if (line.verb == "restart") {
+    add_parameter(parser, line.parameters, "--delay", "TIME", "How long a withdrawn member still runs (default 1s).")
+        ->check(check_delay);
+  }
   if (line.verb != "logs") return;
   parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
   add_parameter(parser, line.parameters, "-n,--lines", "N", "Begin with the last N lines (default 100; -1 for all).");
@@ -79,11 +81,7 @@ void add_operate_options(CLI::App& parser, operate_command_line& line, std::vect
   }
   if (line.verb == "drain") {
     add_parameter(parser, line.parameters, "--delay", "TIME", "How long clients may still call (default 5s).")
-        ->check([](const std::string& value) {
-          return parse_duration(value) && parse_integer(value).value_or(0) == 0
-                     ? ""
-                     : "expected a time with a unit, such as 30s";
-        });
+        ->check(check_delay);
     parser.add_flag_callback(
         "--force", [&line] { line.parameters.emplace_back("force", "true"); },
         "Even if a replica group is left without a member.");

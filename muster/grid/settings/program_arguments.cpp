@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/base/duration_text.hpp"
+#include "muster/config/number_text.hpp"
 #include "muster/grid/settings/property_argument.hpp"
 
 namespace muster::config {
@@ -56,6 +58,11 @@ std::string help_text(CLI::App& app, std::string_view program, std::size_t colum
     footer.replace(offset, placeholder.size(), program);
   }
   return app.help() + footer;
+}
+
+std::string check_delay(const std::string& value) {
+  const bool is_valid = parse_duration(value) && parse_integer(value).value_or(0) == 0;
+  return is_valid ? "" : "expected a time with a unit, such as 30s";
 }
 
 }  // namespace muster::config

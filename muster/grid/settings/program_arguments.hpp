@@ -32,4 +32,7 @@ void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string,
 [[nodiscard]] std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width,
                                     std::string footer);
 
+/// CLI11's validator for `--delay`: the complaint, or an empty text.
+[[nodiscard]] std::string check_delay(const std::string& value);
+
 }  // namespace muster::config

@@ -191,8 +191,20 @@ constexpr auto registry_rows = std::to_array<property_spec>({
 
     // Monitoring and logs.
     {"Muster.Registry.Http.Endpoint", host_port, "", 0, 0, supported,
-     "Address of the HTTP server for GET /metrics (Prometheus) and GET /health. A port without a host means 127.0.0.1. "
-     "If unset, there is no HTTP server.",
+     "Address of the HTTP server for /metrics (Prometheus), /health and /api/v1/. A port without a host means "
+     "127.0.0.1. If unset, there is no HTTP server.",
+     ""},
+    {"Muster.Registry.Http.Tokens", path, "", 0, 0, supported,
+     "File with the hashes of the bearer tokens for /api/v1/, as muster token writes it. Changes take effect without a "
+     "restart.",
+     ""},
+    {"Muster.Registry.Http.Anonymous", text, "none", 0, 0, supported,
+     "The right of a request to /api/v1/ without a login or a token: none, read or register.", ""},
+    {"Muster.Registry.Http.Tls", boolean, "0", 0, int_max, supported,
+     "The HTTP server speaks only TLS, with the certificate of IceSSL.CertFile.", ""},
+    {"Muster.Registry.Http.Hosts", text, "", 0, 0, supported,
+     "Host names under which clients call /api/v1/, separated by commas. Addresses, localhost, the machine's name and "
+     "the endpoint's host are always allowed.",
      ""},
     {"Muster.Log.Level", level, "info", 0, 0, supported,
      "Lowest level that is logged: error, warning, info, debug or trace. Ice.LogFile, Ice.UseSyslog and "

@@ -1,6 +1,7 @@
 #include "muster/grid/settings/registry_settings.hpp"
 
 #include <algorithm>
+#include <sstream>
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/settings/common_settings.hpp"
@@ -121,7 +122,12 @@ std::optional<http_settings> read_http(value_reader& reader) {
   if (endpoint.empty()) return std::nullopt;
   auto parsed = parse_host_port(endpoint);
   if (!parsed) return std::nullopt;  // cannot happen: `reader.text` returns only valid values
-  return http_settings{std::move(parsed->host), parsed->port};
+  http_settings http{std::move(parsed->host), parsed->port, reader.boolean("Muster.Registry.Http.Tls")};
+  auto names = reader.text("Muster.Registry.Http.Hosts");
+  std::ranges::replace(names, ',', ' ');
+  std::istringstream words{names};
+  for (std::string name; words >> name;) http.host_names.push_back(name.substr(0, name.find(':')));
+  return http;
 }
 
 severity parse_level(std::string_view name) {
@@ -195,10 +201,18 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.replication = read_replication(reader);
   settings.requests = read_requests(reader);
   settings.http = read_http(reader);
+  settings.access = {reader.text("Muster.Registry.Http.Tokens"), reader.text("Muster.Registry.Http.Anonymous")};
   settings.log = read_log(reader);
   settings.start = start;
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
+  if (const auto& right = settings.access.anonymous_right; right != "none" && right != "read" && right != "register") {
+    return fail(errc::invalid_argument, "Muster.Registry.Http.Anonymous={}: expected none, read or register", right);
+  }
+  if (settings.http && settings.http->uses_tls && !reader.is_set("IceSSL.CertFile")) {
+    return fail(errc::invalid_argument,
+                "Muster.Registry.Http.Tls=1: the replica has no certificate; set IceSSL.CertFile");
+  }
   if (auto status = resolve_instance_name(settings); !status) return fail(status.error());
   if (auto status = check_settings(properties, settings); !status) return fail(status.error());
   warn_of_suspicious_settings(properties, settings, out.warnings);

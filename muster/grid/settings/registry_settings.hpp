@@ -118,7 +118,16 @@ struct request_settings {
 struct http_settings {
   std::string host;  ///< a literal address or a host name
   std::uint16_t port{};
+  bool uses_tls{};
+  std::vector<std::string> host_names{};  ///< further names under which clients call /api/
   friend bool operator==(const http_settings&, const http_settings&) = default;
+};
+
+/// Who may use /api/. A master without an HTTP server needs this too, for the changes that its slaves pass on.
+struct access_settings {
+  std::string token_file;
+  std::string anonymous_right;
+  friend bool operator==(const access_settings&, const access_settings&) = default;
 };
 
 enum class log_target { standard_error, file, syslog, journal };
@@ -167,6 +176,7 @@ struct registry_settings {
   replication_settings replication;
   request_settings requests;
   std::optional<http_settings> http;
+  access_settings access;
   log_settings log;
   start_options start;
 

@@ -122,6 +122,7 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 
 /// An allowed value that is not the default.
 std::string non_default_value(const property_spec& spec) {
+  if (spec.name == "Muster.Registry.Http.Anonymous") return "read";
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
     case value_kind::endpoints:
@@ -139,7 +140,8 @@ std::string non_default_value(const property_spec& spec) {
 }
 
 TEST(registry_settings, let_every_supported_property_have_an_effect) {
-  const property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
+  property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
+  base.insert({{"Muster.Registry.Http.Endpoint", "8"}, {"IceSSL.CertFile", "own.pem"}});
   const registry_settings before = settings_of(base);
   for (const property_spec& spec : registry_properties()) {
     if (!spec.default_value.empty()) {

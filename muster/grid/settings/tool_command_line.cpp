@@ -26,6 +26,7 @@ Usage: muster VERB [ARGUMENTS]
   replicas        list replicas; forget one that is retired
   app             check, deploy, compare and show applications
   events          show who changed what, and when
+  token           make a bearer token for the HTTP interface
   receptionist    run a cluster node that registers and finds actors, controlled from standard input
   db backup       copy a database while its replica runs
   db restore      create a database from a copy
@@ -331,6 +332,31 @@ EXIT STATUS
   return parsed;
 }
 
+result<command> parse_token(std::span<const std::string> arguments) {
+  verb_parser parser{"token", "Prints a new bearer token for /api/v1/. Only its hash is stored."};
+  make_token out;
+  parser.add_positional("NAME", out.name, "The user that the event log names: up to 64 letters, digits and -_.@");
+  parser.app()
+      .add_option("--right", out.right, "read (default), register or admin.")
+      ->type_name("RIGHT")
+      ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
+  parser.app()
+      .add_option("--file", out.file, "Add the hash to this file, which Muster.Registry.Http.Tokens names.")
+      ->type_name("FILE");
+  auto parsed = parser.parse(
+      arguments, [](const verb_parser&) { return command{make_token{}}; }, R"(
+EXAMPLE
+  muster token deployer --right admin --file /etc/muster/tokens
+)");
+  if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;
+  const auto is_plain = [](char c) {
+    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
+           std::string_view{"-_.@"}.find(c) != std::string_view::npos;
+  };
+  if (!out.name.empty() && out.name.size() <= 64 && std::ranges::all_of(out.name, is_plain)) return command{out};
+  return fail(errc::invalid_argument, "muster token: a name has 1 to 64 letters, digits and -_.@");
+}
+
 constexpr const char* db_overview = R"(Usage: muster db VERB [ARGUMENTS]
 
   backup DATABASE FOLDER     copy a database while its replica runs
@@ -378,10 +404,11 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
     return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
   }
   if (verb_name == "db") return parse_db(rest);
+  if (verb_name == "token") return parse_token(rest);
   if (verb_name == "ping") return parse_ping(rest);
   return fail(errc::invalid_argument,
               "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, app, events, "
-              "receptionist, db, ping and completion; see muster --help",
+              "token, receptionist, db, ping and completion; see muster --help",
               verb_name);
 }
 

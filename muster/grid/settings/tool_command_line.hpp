@@ -83,10 +83,16 @@ struct ping_replica {
   std::vector<std::pair<std::string, std::string>> properties{};  ///< Ice's properties for the connection
 };
 
+struct make_token {
+  std::string name;
+  std::string right{"read"};
+  std::string file;  ///< if empty, the line for the file is printed
+};
+
 /// The parsed command line of `muster`.
 using command = std::variant<show_text, show_version, run_registry, run_node, run_app, run_events, run_receptionist,
                              backup_database, restore_database, export_database, import_database, show_database,
-                             check_database, show_diverged_tail, ping_replica, run_operate>;
+                             check_database, show_diverged_tail, ping_replica, run_operate, make_token>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
 /// `show_text`. The `run_*` commands have their own parsers, so they get their arguments unchanged, even --help.

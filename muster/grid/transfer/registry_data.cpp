@@ -41,18 +41,33 @@ result<void> add_entry(const catalog::change& change, validated_data& out) {
   return catalog::apply(out.state, change, ++out.last_row_key, unused_rows);
 }
 
+void export_table(catalog::table table, const catalog::state& state, const proxy_text_codec& codec,
+                  registry_data& out) {
+  switch (table) {
+    case catalog::table::objects:
+      for (const auto& object : state.objects()) {
+        if (!object.is_deployed()) out.objects.push_back({codec.write(object.proxy()), std::string{object.type()}});
+      }
+      break;
+    case catalog::table::adapters:
+      for (const auto& adapter : state.adapters()) {
+        out.adapters.push_back(
+            {std::string{adapter.id()}, std::string{adapter.replica_group()}, codec.write(adapter.proxy())});
+      }
+      break;
+    case catalog::table::applications:
+      for (const auto& application : state.applications()) out.applications.push_back(*application.info);
+      break;
+    // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
+    case catalog::table::rollouts: break;
+  }
+}
+
 }  // namespace
 
 registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec) {
   registry_data out;
-  for (const auto& application : state.applications()) out.applications.push_back(*application.info);
-  for (const auto& object : state.objects()) {
-    if (!object.is_deployed()) out.objects.push_back({codec.write(object.proxy()), std::string{object.type()}});
-  }
-  for (const auto& adapter : state.adapters()) {
-    out.adapters.push_back(
-        {std::string{adapter.id()}, std::string{adapter.replica_group()}, codec.write(adapter.proxy())});
-  }
+  for (const auto table : catalog::tables) export_table(table, state, codec, out);
   std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
   std::ranges::sort(out.objects, {}, &object_data::proxy);
   std::ranges::sort(out.adapters, {}, &adapter_data::id);

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/api/texts.hpp"
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/admin_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"
@@ -35,7 +36,14 @@ registry::update_policy policy_of(const Ice::Current& current, registry::restart
   const auto found = current.ctx.find(request_context::update);
   if (found == current.ctx.end()) return {restarts};
   const bool avoids = restarts == registry::restarts::allowed && found->second == request_context::live;
-  return {avoids ? registry::restarts::avoided : restarts, /*is_reviewed=*/true};
+  registry::update_policy policy{avoids ? registry::restarts::avoided : restarts, /*is_reviewed=*/true};
+  const auto wait = current.ctx.find(request_context::wait);
+  policy.waits = wait != current.ctx.end();
+  if (!policy.waits || wait->second.empty()) return policy;
+  const auto delay = api::parse_delay(wait->second);
+  if (!delay) throw IceGrid::DeploymentException{delay.error().message};
+  policy.rolling_delay = *delay;
+  return policy;
 }
 
 }  // namespace

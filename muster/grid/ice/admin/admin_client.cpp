@@ -45,11 +45,12 @@ result<std::invoke_result_t<Call>> request_value(const Call& call) {
 }
 
 template <typename Call>
-result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
+result<void> request_change(const IceGrid::AdminPrx& admin, const admin_client::waiting& wait, const Call& call) {
   try {
-    call(*admin.ice_invocationTimeout(deployment_timeout_ms));
+    call(*admin.ice_invocationTimeout(wait ? -1 : deployment_timeout_ms));
     return {};
   } catch (const Ice::ConnectionLostException&) {
+    if (wait) return fail(errc::outcome_unknown, "the connection to the master was lost; see `muster status`");
     return fail(errc::outcome_unknown,
                 "the connection to the registry was lost, so the change may or may not be stored; a registry also "
                 "closes the connection if the application is larger than its Ice.MessageSizeMax");
@@ -59,6 +60,12 @@ result<void> request_change(const IceGrid::AdminPrx& admin, const Call& call) {
   } catch (const Ice::Exception&) {
     return fail(admin_call_error());
   }
+}
+
+Ice::Context update_context(const char* style, const admin_client::waiting& wait) {
+  Ice::Context context{{request_context::update, style}};
+  if (wait) context[request_context::wait] = *wait;
+  return context;
 }
 
 /// Finds the `Registry` object of a replica and pings it. Throws if the ping fails. Returns null if the locator does
@@ -188,37 +195,42 @@ result<std::vector<std::string>> admin_client::seen_nodes() const {
   return request_value([&] { return admin_->getAllNodeNames({{request_context::seen_nodes, "1"}}); });
 }
 
-result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor) const {
-  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
-    admin.addApplication(descriptor, {{request_context::update, request_context::live}});
+result<void> admin_client::add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait) const {
+  return request_change(*admin_, wait, [&](IceGrid::AdminPrx& admin) {
+    admin.addApplication(descriptor, update_context(request_context::live, wait));
   });
 }
 
-result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const {
-  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) {
-    const Ice::Context context{
-        {request_context::update, policy == restarts::allowed ? request_context::restart : request_context::live}};
+result<void> admin_client::sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy,
+                                const waiting& wait) const {
+  return request_change(*admin_, wait, [&](IceGrid::AdminPrx& admin) {
+    const auto context =
+        update_context(policy == restarts::allowed ? request_context::restart : request_context::live, wait);
     if (policy == restarts::refused) return admin.syncApplicationWithoutRestart(descriptor, context);
     admin.syncApplication(descriptor, context);
   });
 }
 
 result<api::response> admin_client::call(const api::request& asked) const {
-  const int timeout_ms = asked.method == "GET" ? login_timeout_ms : deployment_timeout_ms;
+  const int change_timeout_ms = asked.target.starts_with("/api/v1/applications/") ? -1 : deployment_timeout_ms;
+  const int timeout_ms = asked.method == "GET" ? login_timeout_ms : change_timeout_ms;
   const auto door = Ice::uncheckedCast<Muster::ApiPrx>(admin_, api_facet)->ice_invocationTimeout(timeout_ms);
   try {
     api::response answer;
-    answer.status = static_cast<unsigned>(door->call(asked.method, asked.target, answer.body));
+    answer.status = static_cast<unsigned>(door->call(asked.method, asked.target, asked.body, answer.body));
     return answer;
   } catch (const Ice::FacetNotExistException&) {
     return fail(errc::incompatible, "this command needs a registry that runs Muster 0.2 or later");
+  } catch (const Ice::ObjectNotExistException&) {
+    return fail(errc::unavailable, "the session with the registry has ended");
   } catch (const Ice::Exception&) {
+    if (const auto connection = door->ice_getCachedConnection()) connection->close(Ice::ConnectionClose::Forcefully);
     return fail(errc::outcome_unknown, "the registry has not answered: {}", to_text(std::current_exception()));
   }
 }
 
 result<void> admin_client::remove(const std::string& name) const {
-  return request_change(*admin_, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
+  return request_change(*admin_, /*wait=*/{}, [&](IceGrid::AdminPrx& admin) { admin.removeApplication(name); });
 }
 
 }  // namespace muster::ice

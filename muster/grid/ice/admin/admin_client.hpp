@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +33,10 @@ class admin_client {
     refused,
   };
 
+  /// The value of `request_context::wait`. A call that waits has no timeout, nor has one that continues a rollout.
+  /// Another thread should meanwhile `call` the registry: a failure there ends the session and all its calls.
+  using waiting = std::optional<std::string>;
+
   /// Logs in through the communicator's default locator. The communicator's properties `IceGridAdmin.Username`,
   /// `.Password`, `.AuthenticateUsingSSL` and `.Replica` mean what they mean for `icegridadmin`.
   [[nodiscard]] static result<admin_client> log_in(const Ice::CommunicatorPtr& communicator, purpose session_purpose);
@@ -55,9 +60,10 @@ class admin_client {
   /// The nodes that have been connected. IceGrid's registry adds those that an application names.
   [[nodiscard]] result<std::vector<std::string>> seen_nodes() const;
 
-  [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor) const;
+  [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait = {}) const;
   /// Replaces the deployed application that has the same name as `descriptor`.
-  [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy) const;
+  [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy,
+                                  const waiting& wait = {}) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
   /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.

@@ -51,29 +51,17 @@ void watch_shared_objects(const servant_context& adapters, const session_host& h
 
 }  // namespace
 
-result<void> add_administration(const servant_context& adapters, verifier_sources sources,
-                                registry::template_reader read_templates, const host_handler& on_created) {
-  sources.locator = adapters.locator;
-  auto verifiers = make_verifiers(adapters.communicator, adapters.settings, sources);
-  if (!verifiers) return fail(std::move(verifiers).error());
-
-  const registry::administration::ports ports{
-      .service = adapters.service,
-      .log = adapters.log,
-      .wall_clock_ms = [] { return IceUtil::Time::now(IceUtil::Time::Realtime).toMilliSeconds(); },
-      .make_uuid = [] { return Ice::generateUUID(); },
-      .read_templates = std::move(read_templates),
-  };
-  const auto host =
-      std::make_shared<session_host>(adapters, std::make_shared<registry::administration>(adapters.settings, ports));
-  if (on_created) on_created(host);
+std::shared_ptr<session_host> add_administration(const servant_context& adapters,
+                                                 std::shared_ptr<registry::administration> administration,
+                                                 permissions_verifiers verifiers) {
+  auto host = std::make_shared<session_host>(adapters, std::move(administration));
   const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
   // The names of a slave's objects end with the replica's name.
   const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
 
   adapters.client->add(
-      host->with_keep_alive(std::make_shared<registry_servant>(host, *std::move(verifiers), adapters.client)),
+      host->with_keep_alive(std::make_shared<registry_servant>(host, std::move(verifiers), adapters.client)),
       {"Registry" + suffix, instance});
   watch_shared_objects(adapters, *host);
   if (adapters.session_manager && settings.is_master()) {
@@ -90,7 +78,7 @@ result<void> add_administration(const servant_context& adapters, verifier_source
     adapter->add(std::make_shared<ssl_session_manager>(host, session::session_kind::admin, adapter),
                  {"AdminSSLSessionManager" + suffix, instance});
   }
-  return {};
+  return host;
 }
 
 }  // namespace muster::ice

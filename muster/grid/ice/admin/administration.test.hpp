@@ -22,6 +22,16 @@ inline config::property_map open_access_properties(const config::property_map& e
   return properties;
 }
 
+inline result<void> administer(const servant_context& adapters) {
+  const auto verifiers = make_verifiers(adapters.communicator, adapters.settings, {{}, {}, adapters.locator});
+  if (!verifiers) return fail(verifiers.error());
+  const registry::administration::ports ports{adapters.service, adapters.log,
+                                              [] { return IceUtil::Time::now().toMilliSeconds(); },
+                                              [] { return Ice::generateUUID(); }, /*read_templates=*/{}};
+  add_administration(adapters, std::make_shared<registry::administration>(adapters.settings, ports), *verifiers);
+  return {};
+}
+
 /// A registry replica that runs in the test's process and offers sessions and `IceGrid::Admin`.
 class administered_replica {
  public:
@@ -33,7 +43,7 @@ class administered_replica {
                   client_adapter = adapters.client;
                   session_manager = adapters.session_manager;
                   admin_session_manager = adapters.admin_session_manager;
-                  return add_administration(adapters);
+                  return administer(adapters);
                 }},
                 std::move(content)} {
     replica.wait_until_ready();

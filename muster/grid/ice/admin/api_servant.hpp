@@ -20,9 +20,10 @@ class api_servant final : public Muster::Api {
  public:
   api_servant(api_door door, registry::requester session) : door_{std::move(door)}, session_{std::move(session)} {}
 
-  void callAsync(std::string method, std::string target, std::function<void(int, const std::string&)> response,
-                 std::function<void(std::exception_ptr)>, const Ice::Current&) override {
-    door_(session_, {std::move(method), std::move(target)},
+  void callAsync(std::string method, std::string target, std::string body,
+                 std::function<void(int, const std::string&)> response, std::function<void(std::exception_ptr)>,
+                 const Ice::Current&) override {
+    door_(session_, {std::move(method), std::move(target), std::move(body)},
           [response = std::move(response)](const api::response& answer) {
             response(static_cast<int>(answer.status), answer.body);
           });

@@ -32,6 +32,7 @@ class permissions_verifier {
   /// `context` is the Ice context of the request for the session. Some verifiers read it.
   virtual void check(const std::string& user, const std::string& password, const Ice::Context& context,
                      verdict_done done) = 0;
+  [[nodiscard]] virtual bool accepts_all() const noexcept { return false; }
 };
 
 /// Checks a user by the details of the TLS connection. `authorise` is thread-safe and does not block.

@@ -48,7 +48,9 @@ class change_applier {
               [&](const catalog::add_application& entry) { admin_->addApplication(*entry.descriptor); },
               [&](const catalog::sync_application& entry) { admin_->syncApplication(*entry.descriptor); },
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
-              [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); }},
+              [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); },
+              // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
+              [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {}},
           change);
       return old_proxy;
     } catch (const IceGrid::DeploymentException& exception) {

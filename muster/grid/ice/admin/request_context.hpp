@@ -9,6 +9,8 @@ namespace muster::ice::request_context {
 inline constexpr const char* update = "Muster.Update";
 inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
+/// With `update`: the change waits for its servers. The value is the delay of a rolling update, or else empty.
+inline constexpr const char* wait = "Muster.Wait";
 
 /// For `getAllNodeNames`: only the nodes that the replica has seen.
 inline constexpr const char* seen_nodes = "Muster.SeenNodes";

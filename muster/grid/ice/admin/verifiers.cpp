@@ -5,6 +5,7 @@
 
 #include <Glacier2/PermissionsVerifier.h>
 #include <IceSSL/IceSSL.h>
+#include <IceSSL/OpenSSL.h>
 
 #include "muster/ice/base/exceptions.hpp"
 
@@ -20,6 +21,7 @@ class allow_all_users final : public permissions_verifier {
   void check(const std::string&, const std::string&, const Ice::Context&, verdict_done done) override {
     done(verdict{/*is_allowed=*/true, /*reason=*/{}});
   }
+  bool accepts_all() const noexcept override { return true; }
 };
 
 class allow_all_connections final : public ssl_permissions_verifier {
@@ -232,6 +234,15 @@ std::string subject_of(const Ice::ConnectionPtr& connection) {
     // The connection is closed. No reply can reach the peer, so an empty subject does no harm.
   }
   return {};
+}
+
+ssl_ctx_st* tls_context_of(const Ice::CommunicatorPtr& communicator) {
+  const auto plugins = communicator->getPluginManager();
+  for (const auto& name : plugins->getPlugins()) {
+    const auto tls = std::dynamic_pointer_cast<IceSSL::OpenSSL::Plugin>(plugins->getPlugin(name));
+    if (tls) return tls->getContext();
+  }
+  return nullptr;
 }
 
 }  // namespace muster::ice

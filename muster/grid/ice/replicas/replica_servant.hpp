@@ -24,6 +24,9 @@ class replica_servant final : public Muster::Replica {
                        const Ice::Current& current) override;
   void setServerProcessAsync(std::string server_id, byte_range process, std::function<void()> response,
                              std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
+  void callRouteAsync(std::string authorization, std::string address, bool is_local, std::string method,
+                      std::string target, std::string body, std::function<void(int, const std::string&)> response,
+                      std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void inspectAsync(byte_range request, std::function<void(const byte_range&)> response,
                     std::function<void(std::exception_ptr)> exception, const Ice::Current& current) override;
   void shutdownAsync(std::function<void()> response, std::function<void(std::exception_ptr)> exception,

@@ -14,6 +14,7 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/api/messages.hpp"
 #include "muster/grid/ice/replicas/replica_link.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/registry/transport.hpp"
@@ -46,6 +47,11 @@ class replica_transport final : public registry::transport, public std::enable_s
 
   /// To be called before the first message can arrive. The service must outlive the communicator's adapters.
   void attach(registry::service& service);
+  /// Likewise. `take` gets the requests that this master's slaves pass on.
+  void offer_routes(api::forwarder take) { routes_ = std::move(take); }
+  [[nodiscard]] const api::forwarder& routes() const noexcept { return routes_; }
+  /// On a slave: passes a request on to the master. The answer may take as long as their session lasts.
+  void forward_route(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Sets this replica's internal endpoints, so that `discover` skips this replica.
   void set_own_proxy(const std::shared_ptr<Ice::ObjectPrx>& internal);
   /// The servant of `<instance>/MusterReplica`. The caller adds it to the replica's internal object adapter.
@@ -105,6 +111,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   event_log& log_;
   registry::service* service_{nullptr};
+  api::forwarder routes_;
   /// Has no endpoints; takes requests on the connections that this replica opened.
   Ice::ObjectAdapterPtr bidirectional_adapter_;
   std::shared_ptr<Ice::ObjectPrx> own_proxy_;

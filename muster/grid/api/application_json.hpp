@@ -8,7 +8,7 @@
 
 #include "muster/grid/descriptor/contents.hpp"
 
-namespace muster::apps::app {
+namespace muster::api {
 
 /// Returns the JSON tree that `muster app show` and `describe` print, and that `diff` compares. Servers and replica
 /// groups appear with their templates and variables expanded. Everything else appears as the user wrote it.
@@ -18,4 +18,7 @@ namespace muster::apps::app {
 
 [[nodiscard]] boost::json::array texts_json(const std::vector<std::string>& texts);
 
-}  // namespace muster::apps::app
+/// Returns an object `{path, before, after}` for each value that differs. Null stands for a missing value.
+[[nodiscard]] boost::json::array changes_between(const boost::json::object& before, const boost::json::object& after);
+
+}  // namespace muster::api

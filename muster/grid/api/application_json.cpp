@@ -1,14 +1,14 @@
-#include "apps/app/application_json.hpp"
+#include "muster/grid/api/application_json.hpp"
 
 #include <map>
 
 #include <IceGrid/Descriptor.h>
 
-#include "apps/json_text.hpp"
+#include "muster/grid/api/json_text.hpp"
 #include "muster/grid/catalog/identity.hpp"
 #include "muster/grid/descriptor/plan.hpp"
 
-namespace muster::apps::app {
+namespace muster::api {
 namespace {
 
 namespace json = boost::json;
@@ -179,6 +179,25 @@ json::object node_json(const IceGrid::NodeDescriptor& node) {
           {"property_sets", map_json(node.propertySets, property_set_json)}};
 }
 
+void append_changes(json::array& out, json::array& path, const json::object& before, const json::object& after) {
+  const auto compare = [&](json::string_view name, const json::value& old_value, const json::value& new_value) {
+    path.emplace_back(name);
+    if (old_value.is_object() && new_value.is_object()) {
+      append_changes(out, path, old_value.get_object(), new_value.get_object());
+    } else if (old_value != new_value) {
+      out.emplace_back(json::object{{"path", path}, {"before", old_value}, {"after", new_value}});
+    }
+    path.pop_back();
+  };
+  const json::value missing;
+  for (const auto& member : before) {
+    compare(member.key(), member.value(), after.contains(member.key()) ? after.at(member.key()) : missing);
+  }
+  for (const auto& member : after) {
+    if (!before.contains(member.key())) compare(member.key(), missing, member.value());
+  }
+}
+
 }  // namespace
 
 json::array texts_json(const std::vector<std::string>& texts) {
@@ -200,4 +219,11 @@ json::object application_json(const IceGrid::ApplicationDescriptor& application,
       {"servers", keyed_by_name_json(expanded.servers, &descriptor::server_entry::id, server_json)}};
 }
 
-}  // namespace muster::apps::app
+json::array changes_between(const json::object& before, const json::object& after) {
+  json::array changes;
+  json::array path;
+  append_changes(changes, path, before, after);
+  return changes;
+}
+
+}  // namespace muster::api

@@ -1,8 +1,8 @@
-#include "apps/json_text.hpp"
+#include "muster/grid/api/json_text.hpp"
 
 #include "muster/base/utf8.hpp"
 
-namespace muster::apps {
+namespace muster::api {
 
 boost::json::string to_json_text(std::string_view text) {
   boost::json::string out;
@@ -17,4 +17,4 @@ boost::json::string to_json_text(std::string_view text) {
   return out;
 }
 
-}  // namespace muster::apps
+}  // namespace muster::api

@@ -1,0 +1,145 @@
+#include "apps/http_door.hpp"
+
+#include "muster/grid/http/bearer_token.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr duration queue_time_max = std::chrono::seconds{10};
+
+api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+  return [exchange](api::response answer) {
+    os::http_response response{answer.status, "application/json", std::move(answer.body) + '\n'};
+    if (answer.status == 401) {
+      response.headers = {{"WWW-Authenticate", R"(Basic realm="Muster", charset="UTF-8")"},
+                          {"WWW-Authenticate", R"(Bearer realm="Muster")"}};
+    }
+    exchange->respond(std::move(response));
+  };
+}
+
+api::credentials credentials_of(const os::http_request& request) {
+  bool is_local = request.is_from_loopback;
+  for (const auto* name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"}) {
+    is_local &= request.header(name).empty();
+  }
+  return {std::string{request.header("authorization")}, request.address, is_local};
+}
+
+}  // namespace
+
+http_door::http_door(const std::function<api::backend(executor&)>& backend_on, const std::string& machine_name,
+                     api::forwarder to_master, event_log& log)
+    : replica_{backend_on(strand_)},
+      to_master_{std::move(to_master)},
+      log_{log},
+      tokens_{replica_.settings.access.token_file, log},
+      gatekeeper_{api::parse_right(replica_.settings.access.anonymous_right).value(),
+                  {.strand = strand_,
+                   .log = log,
+                   .find_token =
+                       [this](std::string_view token) {
+                         tokens_.refresh();
+                         return tokens_.owner_of(os::hash_of_token(token));
+                       },
+                   .verify = std::bind_front(&http_door::verify, this)}} {
+  if (const auto& http = replica_.settings.http) {
+    own_names_ = http->host_names;
+    own_names_.insert(own_names_.end(), {machine_name, http->host});
+  }
+  strand_.at_turn_end([this] {
+    tokens_.refresh();  // for the streams
+    strand_.wake_at(feed_.turn());
+  });
+}
+
+void http_door::set_verifier(std::shared_ptr<ice::permissions_verifier> verifier) {
+  strand_.post([this, verifier = std::move(verifier)] { verifier_ = verifier; });
+}
+
+void http_door::stop() {
+  is_stopping_ = true;
+  strand_.stop();
+  gatekeeper_.refuse_waiting();
+}
+
+void http_door::post(task work, const api::responder& done) {
+  auto in_time = [this, work = std::move(work), done, deadline = strand_.now() + queue_time_max]() mutable {
+    if (!is_stopping_ && strand_.now() < deadline) return work();
+    done(api::to_response({errc::unavailable, "the replica is overloaded or shutting down; try again"}));
+  };
+  if (const auto posted = strand_.try_post(std::move(in_time)); !posted) done(api::to_response(posted.error()));
+}
+
+void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
+  const auto& request = exchange->request();
+  const auto done = responder_of(exchange);
+  if (!request.target.starts_with("/api/")) {
+    return done(api::to_response({errc::not_found, "this replica serves /health, /metrics and /api/v1/"}));
+  }
+  const auto checked =
+      api::check_origin({request.header("host"), request.header("origin"), request.header("sec-fetch-site")},
+                        own_names_, replica_.settings.http->uses_tls);
+  if (!checked) return done(api::to_response(checked.error()));
+  if (!replica_.service.current()->is_serving) {
+    return done(api::to_response({errc::unavailable, "this replica does not serve yet; /health says why"}));
+  }
+  post([this, exchange] { admit(exchange); }, done);
+}
+
+void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange) {
+  const auto& request = exchange->request();
+  const auto needs = api::needs_of({request.method, request.target});
+  gatekeeper_.admit(credentials_of(request), needs.right, [this, exchange, needs](const auto& admission) {
+    if (!admission) return responder_of(exchange)(admission.error());
+    if (needs.kind == api::route_kind::stream) return open_stream(exchange);
+    if (needs.right == api::right::read) return serve(exchange, *admission, /*body=*/{});
+    exchange->read_body([this, exchange, user = *admission](std::string body) {
+      post([this, exchange, user, body = std::move(body)]() mutable { serve(exchange, user, std::move(body)); },
+           responder_of(exchange));
+    });
+  });
+}
+
+void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::principal& user,
+                      std::string body) {
+  const auto& request = exchange->request();
+  const api::request asked{request.method, request.target, std::move(body)};
+  if (replica_.service.current()->role == replication::role::slave &&
+      api::needs_of(asked).kind == api::route_kind::change) {
+    return to_master_(credentials_of(request), asked, responder_of(exchange));
+  }
+  api::handle(replica_, {.user = user.name, .address = request.address}, user.right, asked, responder_of(exchange));
+}
+
+void http_door::take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done) {
+  const auto answer = [this, address = sender.address, asked, done](const api::gatekeeper::admission& user) {
+    if (user) return api::handle(replica_, {.user = user->name, .address = address}, user->right, asked, done);
+    if (user.error().status != 401) return done(user.error());
+    done(api::to_response({errc::permission_denied, "the master does not accept this login or token"}));
+  };
+  post([this, sender, needed = api::needs_of(asked).right, answer] { gatekeeper_.admit(sender, needed, answer); },
+       done);
+}
+
+void http_door::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
+  const auto sender = api::parse_authorization(exchange->request().header("authorization"));
+  const auto token_hash = sender && !sender->user ? os::hash_of_token(sender->secret) : "";
+  feed_.subscribe([this, exchange, token_hash](const api::live_feed::event_text& event) {
+    return (token_hash.empty() || tokens_.owner_of(token_hash)) && exchange->send_event(event);
+  });
+}
+
+void http_door::verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done) {
+  if (!verifier_) return done(fail(errc::unavailable, "this replica checks no logins before it serves"));
+  const auto& verifier = *verifier_;
+  // Many grids have the null verifier, and an HTTP port that was opened only for metrics.
+  if (!verifier || (verifier->accepts_all() && !is_local)) return done(false);
+  verifier->check(*login.user, login.secret, /*context=*/{}, [&log = log_, done](const result<ice::verdict>& verdict) {
+    if (verdict) return done(verdict->is_allowed);
+    log.write(event{severity::warning, "permissions_verifier_failed"}.with("message", verdict.error().message));
+    done(fail(errc::unavailable, "the permissions verifier has not answered"));
+  });
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,593 @@
+openapi: 3.1.0
+info:
+  title: Muster
+  version: "1"
+  description: See guide-http.md for access and limits. `x-right` is the right that an operation needs.
+  license: {name: MIT, identifier: MIT}
+security: [{token: []}, {login: []}]
+
+paths:
+  /api/v1:
+    get:
+      operationId: listRoutes
+      summary: The routes of this replica
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Routes"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/status:
+    get:
+      operationId: getStatus
+      summary: Problems, replicas, nodes, and the number of servers in each state
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Status"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/problems:
+    get:
+      operationId: listProblems
+      summary: The current problems, causes first
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Problems"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/stream:
+    get:
+      operationId: followGrid
+      summary: An event `picture`, then events `change`, each with a Picture as its data
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Stream"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/events:
+    get:
+      operationId: listEvents
+      summary: A page of this replica's event log
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/since"
+        - $ref: "#/components/parameters/cursor"
+      responses: {"200": {$ref: "#/components/responses/EventPage"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/sessions:
+    get:
+      operationId: listSessions
+      summary: The Ice sessions with this replica
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Sessions"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/replicas:
+    get:
+      operationId: listReplicas
+      summary: The replicas, the master first
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/replicas/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    delete:
+      operationId: forgetReplica
+      summary: Forget a stopped slave
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/nodes:
+    get:
+      operationId: listNodes
+      summary: The nodes
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Nodes"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/nodes/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeNode
+      summary: A node with its machine and its problems
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Node"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/nodes/{name}/drain:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: drainNode
+      summary: Withdraw a node's adapters; the node stops its servers after the delay
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/force"
+      responses: {"200": {$ref: "#/components/responses/Node"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/nodes/{name}/resume:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: resumeNode
+      summary: Let a drained node run its servers again
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Node"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers:
+    get:
+      operationId: listServers
+      summary: The servers that match
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/id"
+        - $ref: "#/components/parameters/node"
+        - $ref: "#/components/parameters/app"
+        - $ref: "#/components/parameters/group"
+      responses: {"200": {$ref: "#/components/responses/Servers"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeServer
+      summary: A server; only `admin` gets options, environment and properties
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/logs:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: readServerLog
+      summary: A piece of a server's output
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/file"
+        - $ref: "#/components/parameters/lines"
+        - $ref: "#/components/parameters/cursor"
+      responses: {"200": {$ref: "#/components/responses/LogPiece"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/start:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: startServer
+      summary: Start a server, and wait until it is active
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/stop:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: stopServer
+      summary: Stop a server, and wait until its process has ended
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/restart:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: restartServer
+      summary: Withdraw a server, restart it, and wait until it passes its check
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/delay"
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/enable:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: enableServer
+      summary: Let a server start, and let clients find it
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/disable:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: disableServer
+      summary: Keep a server from starting, and hide it from clients
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/servers/{name}/signal:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: signalServer
+      summary: Send a signal to a server
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/signal"
+      responses: {"200": {$ref: "#/components/responses/Server"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications:
+    get:
+      operationId: listApplications
+      summary: The applications, with the progress of their rollouts
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/validate:
+    post:
+      operationId: validateApplication
+      summary: Check an application by itself
+      x-right: admin
+      requestBody: {$ref: "#/components/requestBodies/Application"}
+      responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/diff:
+    post:
+      operationId: diffApplication
+      summary: What a sync would change
+      x-right: admin
+      requestBody: {$ref: "#/components/requestBodies/Application"}
+      responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/sync:
+    post:
+      operationId: syncApplication
+      summary: Add or replace an application
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/restart"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/rolling"
+        - $ref: "#/components/parameters/delay"
+      requestBody: {$ref: "#/components/requestBodies/Application"}
+      responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeApplication
+      summary: An application; only `admin` gets the descriptor
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Application"}, default: {$ref: "#/components/responses/Error"}}
+    delete:
+      operationId: removeApplication
+      summary: Remove an application, and delete its servers' data
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/{name}/resume:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: resumeRollout
+      summary: Drive an unfinished rollout to its end
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/applications/{name}/undo:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: undoRollout
+      summary: Take an unfinished rollout back
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/groups:
+    get:
+      operationId: listGroups
+      summary: The replica groups, by id
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/limit"
+      responses: {"200": {$ref: "#/components/responses/Groups"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/groups/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeGroup
+      summary: A replica group with its adapters and its problems
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Group"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/adapters:
+    get:
+      operationId: listAdapters
+      summary: The object adapters, by id
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/limit"
+      responses: {"200": {$ref: "#/components/responses/Adapters"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/objects:
+    get:
+      operationId: listObjects
+      summary: The well-known objects, by id
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/limit"
+        - $ref: "#/components/parameters/type"
+      responses: {"200": {$ref: "#/components/responses/Objects"}, default: {$ref: "#/components/responses/Error"}}
+
+components:
+  securitySchemes:
+    token: {type: http, scheme: bearer}
+    login: {type: http, scheme: basic}
+
+  parameters:
+    name: {name: name, in: path, required: true, schema: {type: string}}
+    since:
+      {name: since, in: query, schema: {type: string},
+       description: "Only events from this UTC time on, such as 2026-01-31T14:30"}
+    cursor:
+      {name: cursor, in: query, schema: {type: string},
+       description: "Go on where an earlier answer has ended"}
+    delay:
+      {name: delay, in: query, schema: {type: string},
+       description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
+    force:
+      {name: force, in: query, schema: {type: boolean},
+       description: "Even if a replica group is left without a member"}
+    id:
+      {name: id, in: query, schema: {type: array, items: {type: string}},
+       description: "Ids, or patterns such as till-*"}
+    node:
+      {name: node, in: query, schema: {type: string},
+       description: "Only the servers of this node"}
+    app:
+      {name: app, in: query, schema: {type: string},
+       description: "Only those of this application"}
+    group:
+      {name: group, in: query, schema: {type: string},
+       description: "Only the members of this replica group"}
+    file:
+      {name: file, in: query, schema: {type: string, default: stderr},
+       description: "stdout, stderr, or a log that the descriptor lists"}
+    lines:
+      {name: lines, in: query, schema: {type: integer, default: 100},
+       description: "Begin with so many last lines; -1 for all"}
+    signal:
+      {name: signal, in: query, required: true, schema: {type: string},
+       description: "A name or a number"}
+    restart:
+      {name: restart, in: query, schema: {type: boolean},
+       description: "true is --restart of `muster app sync`, and false is --no-restart"}
+    wait:
+      {name: wait, in: query, schema: {type: boolean},
+       description: "Answer when the affected servers are active and pass their checks"}
+    rolling:
+      {name: rolling, in: query, schema: {type: boolean},
+       description: "Restart one server at a time, and go back at the first failure"}
+    after:
+      {name: after, in: query, schema: {type: string},
+       description: "The last id of the previous page"}
+    limit:
+      {name: limit, in: query, schema: {type: integer, minimum: 1, maximum: 10000, default: 10000},
+       description: "A shorter page is the last"}
+    type:
+      {name: type, in: query, schema: {type: string},
+       description: "Only objects of this type"}
+
+  requestBodies:
+    Application:
+      required: true
+      content:
+        application/xml: {schema: {type: string}}
+        application/json: {schema: {$ref: "#/components/schemas/Files"}}
+
+  responses:
+    Stream: {description: Server-sent events, content: {text/event-stream: {schema: {type: string}}}}
+    Error:
+      description: A refusal or a failure
+      content: {application/json: {schema: {$ref: "#/components/schemas/Error"}}}
+    Adapters:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Adapter"}}}}
+    Application:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Application"}}}
+    Applications:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Application"}}}}
+    Change:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Change"}}}
+    EventPage:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/EventPage"}}}
+    Group:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Group"}}}
+    Groups:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Group"}}}}
+    LogPiece:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/LogPiece"}}}
+    Node:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Node"}}}
+    Nodes:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Node"}}}}
+    Objects:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Object"}}}}
+    Problems:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Problem"}}}}
+    Replicas:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Replica"}}}}
+    Routes:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Route"}}}}
+    Server:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Server"}}}
+    Servers:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Server"}}}}
+    Sessions:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Session"}}}}
+    Status:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
+
+  schemas:
+    Error:
+      type: object
+      required: [error, code]
+      properties:
+        error: {type: string}
+        code: {type: string}
+    Route:
+      type: object
+      required: [method, path, right, parameters]
+      properties:
+        method: {type: string}
+        path: {type: string}
+        right: {type: string}
+        parameters: {type: array, items: {type: string}}
+    Status:
+      type: object
+      required: [instance, replica, problems, replicas, nodes, servers]
+      properties:
+        instance: {type: string}
+        replica: {type: string}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+        replicas: {type: array, items: {$ref: "#/components/schemas/Replica"}}
+        nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
+        servers: {type: object, additionalProperties: {type: integer}}
+    Problem:
+      type: object
+      required: [kind, subject, subject_type, since, message]
+      properties:
+        kind: {type: string}
+        subject: {type: string}
+        subject_type: {type: string}
+        since: {type: string, format: date-time}
+        message: {type: string}
+        age_s: {type: integer}
+    Picture:
+      type: object
+      properties:
+        problems: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Problem"}, {type: "null"}]}}
+        replicas: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Replica"}, {type: "null"}]}}
+        nodes: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Node"}, {type: "null"}]}}
+        applications: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Application"}, {type: "null"}]}}
+        servers: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Server"}, {type: "null"}]}}
+        groups: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Group"}, {type: "null"}]}}
+    EventPage:
+      type: object
+      required: [events, cursor, at_end, gap]
+      properties:
+        events: {type: array, items: {type: object}}
+        cursor: {type: string}
+        at_end: {type: boolean}
+        gap: {type: boolean}
+    Session:
+      type: object
+      required: [id, kind, user, age_s, holds_lock]
+      properties:
+        id: {type: integer}
+        kind: {type: string}
+        user: {type: string}
+        age_s: {type: integer}
+        holds_lock: {type: boolean}
+    Replica:
+      type: object
+      required: [name, role, state, term, lag, version, host]
+      properties:
+        name: {type: string}
+        role: {type: string}
+        state: {type: string}
+        term: {type: [integer, "null"]}
+        lag: {type: [integer, "null"]}
+        version: {type: [string, "null"]}
+        host: {type: [string, "null"]}
+    Node:
+      type: object
+      required: [name, state, servers, running, load, version, host]
+      properties:
+        name: {type: string}
+        state: {type: string}
+        servers: {type: integer}
+        running: {type: [integer, "null"]}
+        load: {type: [number, "null"]}
+        version: {type: [string, "null"]}
+        host: {type: [string, "null"]}
+        address: {type: string}
+        system: {type: string}
+        processors: {type: integer}
+        data_directory: {type: string}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+    Server:
+      type: object
+      required: [id, node, application, state, enabled, withdrawn, pid, started_at, restarts, last_failure, check_failure]
+      properties:
+        id: {type: string}
+        node: {type: string}
+        application: {type: string}
+        state: {type: string}
+        enabled: {type: [boolean, "null"]}
+        withdrawn: {type: boolean}
+        pid: {type: [integer, "null"]}
+        started_at: {type: [string, "null"], format: date-time}
+        restarts: {type: [integer, "null"]}
+        last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
+        check_failure: {type: [string, "null"]}
+        uptime_s: {type: [integer, "null"]}
+        activation: {type: string}
+        exe: {type: string}
+        options: {type: array, items: {type: string}}
+        environment: {type: array, items: {type: string}}
+        properties: {type: object, additionalProperties: {type: string}}
+        logs: {type: array, items: {type: string}}
+        adapters: {type: array, items: {$ref: "#/components/schemas/Adapter"}}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+    Failure:
+      type: object
+      required: [time, cause, output]
+      properties:
+        time: {type: string, format: date-time}
+        cause: {type: string}
+        output: {type: string}
+    LogPiece:
+      type: object
+      required: [text, file_id, cursor, at_end]
+      properties:
+        text: {type: string}
+        file_id: {type: string}
+        cursor: {type: string}
+        at_end: {type: boolean}
+    Application:
+      type: object
+      required: [name, revision, updated, updated_by, servers, rollout]
+      properties:
+        name: {type: string}
+        revision: {type: integer}
+        updated: {type: string, format: date-time}
+        updated_by: {type: string}
+        servers: {type: integer}
+        rollout: {oneOf: [{$ref: "#/components/schemas/Rollout"}, {type: "null"}]}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+        descriptor: {type: object}
+    Rollout:
+      type: object
+      required: [switched, total, failure]
+      properties:
+        switched: {type: integer}
+        total: {type: integer}
+        failure: {type: [string, "null"]}
+    Files:
+      type: object
+      required: [files]
+      properties:
+        files: {type: object, additionalProperties: {type: string}}
+        main: {type: string}
+        targets: {type: array, items: {type: string}}
+        variables: {type: object, additionalProperties: {type: string}}
+    Change:
+      type: object
+      required: [name, warnings]
+      properties:
+        name: {type: string}
+        warnings: {type: array, items: {type: string}}
+        outcome: {type: string}
+        servers: {$ref: "#/components/schemas/ServerChanges"}
+        changes: {type: array, items: {$ref: "#/components/schemas/ValueChange"}}
+    ServerChanges:
+      type: object
+      required: [added, removed, changed, restarted, untouched]
+      properties:
+        added: {type: array, items: {type: string}}
+        removed: {type: array, items: {type: string}}
+        changed: {type: array, items: {type: string}}
+        restarted: {type: array, items: {type: string}}
+        untouched: {type: array, items: {type: string}}
+    ValueChange:
+      type: object
+      required: [path, before, after]
+      properties:
+        path: {type: array, items: {type: string}}
+        before: {}
+        after: {}
+    Group:
+      type: object
+      required: [id, application, policy, members, available]
+      properties:
+        id: {type: string}
+        application: {type: [string, "null"]}
+        policy: {type: string}
+        members: {type: integer}
+        available: {type: integer}
+        adapters: {type: array, items: {$ref: "#/components/schemas/Adapter"}}
+        problems: {type: array, items: {$ref: "#/components/schemas/Problem"}}
+    Adapter:
+      type: object
+      required: [id, group, server, endpoints]
+      properties:
+        id: {type: string}
+        group: {type: [string, "null"]}
+        server: {type: [string, "null"]}
+        endpoints: {type: [string, "null"]}
+    Object:
+      type: object
+      required: [id, type, application, adapter, endpoints]
+      properties:
+        id: {type: string}
+        type: {type: string}
+        application: {type: [string, "null"]}
+        adapter: {type: [string, "null"]}
+        endpoints: {type: [string, "null"]}

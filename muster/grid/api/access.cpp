@@ -1,0 +1,89 @@
+#include "muster/grid/api/access.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include <boost/archive/iterators/binary_from_base64.hpp>
+#include <boost/archive/iterators/transform_width.hpp>
+
+namespace muster::api {
+namespace {
+
+std::string in_lower_case(std::string_view text) {
+  std::string out{text};
+  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+  return out;
+}
+
+bool has_only(std::string_view text, std::string_view characters) {
+  return text.find_first_not_of(characters) == std::string_view::npos;
+}
+
+/// Empty if the text is malformed.
+std::string from_base64(std::string text) {
+  namespace iterators = boost::archive::iterators;
+  using decoder = iterators::transform_width<iterators::binary_from_base64<std::string::const_iterator>, 8, 6>;
+  text.resize(text.find_last_not_of('=') + 1);
+  if (!has_only(in_lower_case(text), "abcdefghijklmnopqrstuvwxyz0123456789+/")) return {};
+  std::string out(text.size() * 3 / 4, '\0');
+  std::copy_n(decoder{text.cbegin()}, out.size(), out.begin());
+  return out;
+}
+
+}  // namespace
+
+std::optional<right> parse_right(std::string_view name) {
+  const auto* found = std::ranges::find(right_names, name);
+  return found != right_names.end() ? std::optional{static_cast<right>(found - right_names.begin())} : std::nullopt;
+}
+
+result<token_table> parse_tokens(std::string_view text) {
+  constexpr std::size_t hash_digits = 64;
+  token_table tokens;
+  std::istringstream lines{std::string{text}};
+  std::string line;
+  for (std::size_t number = 1; std::getline(lines, line); ++number) {
+    std::array<std::string, 4> words;
+    auto& [name, right_name, hash, excess] = words;
+    std::istringstream{line.substr(0, line.find('#'))} >> name >> right_name >> hash >> excess;
+    if (name.empty()) continue;
+    const auto granted = parse_right(right_name).value_or(right::none);
+    hash = in_lower_case(hash);
+    if (granted == right::none || hash.size() != hash_digits || !has_only(hash, "0123456789abcdef") ||
+        !excess.empty()) {
+      return fail(errc::invalid_argument, "line {}: expected a name, then read, register or admin, then a SHA-256 hash",
+                  number);
+    }
+    tokens[hash] = {name, granted};
+  }
+  return tokens;
+}
+
+std::optional<authorization> parse_authorization(std::string_view header) {
+  std::string scheme;
+  std::string value;
+  std::istringstream{std::string{header}} >> scheme >> value;
+  scheme = in_lower_case(scheme);
+  if (scheme == "bearer") return authorization{std::nullopt, value};
+  const auto login = scheme == "basic" ? from_base64(value) : "";
+  const auto colon = login.find(':');
+  if (colon == 0 || colon == std::string::npos) return std::nullopt;
+  return authorization{login.substr(0, colon), login.substr(colon + 1)};
+}
+
+result<void> check_origin(const browser_headers& headers, std::span<const std::string> own_names, bool uses_tls) {
+  const auto host = in_lower_case(headers.host);
+  const auto name = host.substr(0, host.find(':'));
+  const bool is_fixed = host.starts_with('[') || has_only(name, "0123456789.") || name == "localhost";
+  if (!is_fixed && std::ranges::count(own_names, name, in_lower_case) == 0) {
+    return fail(errc::permission_denied, "this replica is not named '{}'; add the name to Muster.Registry.Http.Hosts",
+                name);
+  }
+  // A proxy may add TLS.
+  const auto origin = in_lower_case(headers.origin);
+  const bool is_own = origin.empty() || origin == "https://" + host || (!uses_tls && origin == "http://" + host);
+  if (is_own && headers.fetch_site != "cross-site" && headers.fetch_site != "same-site") return {};
+  return fail(errc::permission_denied, "a page from another origin may not use this interface");
+}
+
+}  // namespace muster::api

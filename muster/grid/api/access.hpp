@@ -1,0 +1,58 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+
+/// Rights, tokens, and the headers that decide who gets in (docs/grid/guide-http.md).
+namespace muster::api {
+
+/// Each includes those before it.
+enum class right : std::uint8_t { none, read, register_services, admin };
+inline constexpr auto right_names = std::to_array<std::string_view>({"none", "read", "register", "admin"});
+
+[[nodiscard]] constexpr std::string_view to_string(right value) {
+  return right_names.at(static_cast<std::size_t>(value));
+}
+[[nodiscard]] std::optional<right> parse_right(std::string_view name);
+
+struct principal {
+  std::string name;
+  api::right right{right::none};
+};
+
+/// By the SHA-256 of each token, in lower-case hexadecimal digits.
+using token_table = std::map<std::string, principal, std::less<>>;
+
+/// Reads lines of `NAME RIGHT HASH`; `#` begins a comment. An error names the line, and quotes none of it.
+[[nodiscard]] result<token_table> parse_tokens(std::string_view text);
+
+struct authorization {
+  std::optional<std::string> user;  ///< of a login; a bearer token has none
+  std::string secret;
+
+  friend bool operator==(const authorization&, const authorization&) = default;
+};
+
+/// Reads the value of an `Authorization` header with the scheme `Basic` or `Bearer`.
+[[nodiscard]] std::optional<authorization> parse_authorization(std::string_view header);
+
+/// The headers that a browser sets and a page cannot change. A missing one is empty.
+struct browser_headers {
+  std::string_view host{};
+  std::string_view origin{};
+  std::string_view fetch_site{};
+};
+
+/// Fails with `permission_denied` for a page of another origin, and for a host name that is not among `own_names`:
+/// the owner of that name could point it at this replica. An address and `localhost` cannot be rebound.
+[[nodiscard]] result<void> check_origin(const browser_headers& headers, std::span<const std::string> own_names,
+                                        bool uses_tls);
+
+}  // namespace muster::api

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <boost/json/array.hpp>
+
+#include "muster/grid/catalog/state.hpp"
+
+/// What `muster app` and the routes say about a change. `before` is null for an addition, and `after` for a removal.
+namespace muster::api {
+
+/// The tools of Ice 3.8 store `application-distrib="false"` for every server, where the file's default is true. Without
+/// a distribution the attribute has no effect, so the servers of `from_file` take the stored value.
+void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, descriptor::contents& expanded,
+                              const catalog::state& stored);
+
+/// "added", "removed", "updated" or "unchanged".
+[[nodiscard]] const char* outcome_of(const catalog::application* before, const IceGrid::ApplicationDescriptor* after);
+/// See `changes_between`. The values may be secrets.
+[[nodiscard]] boost::json::array changed_values(const catalog::application* before,
+                                                const IceGrid::ApplicationDescriptor* after);
+
+}  // namespace muster::api

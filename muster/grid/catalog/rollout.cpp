@@ -1,0 +1,112 @@
+#include "muster/grid/catalog/rollout.hpp"
+
+#include <algorithm>
+#include <map>
+#include <set>
+
+#include <IceGrid/Descriptor.h>
+
+#include "muster/base/codec.hpp"
+#include "muster/grid/catalog/identity.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+
+namespace muster::catalog {
+namespace {
+
+constexpr std::uint8_t rollout_version = 1;
+
+/// Maps each id and object to the server or group that has it, both as a message names them.
+std::map<std::string, std::string> holders_in(const descriptor::contents& contents) {
+  std::map<std::string, std::string> holders;
+  const auto add = [&](const std::string& holder, const std::string& id, const auto& objects) {
+    holders[fmt::format("the id '{}'", id)] = holder;
+    for (const auto& entry : objects) holders[fmt::format("object '{}'", to_text(view_of(entry.id)))] = holder;
+  };
+  for (const auto& group : contents.replica_groups) add(fmt::format("group '{}'", group.id), group.id, group.objects);
+  for (const auto& entry : contents.adapters) {
+    const auto server = fmt::format("server '{}'", entry.server);
+    add(server, entry.id, entry.objects);
+    add(server, entry.id, entry.allocatables);
+  }
+  return holders;
+}
+
+}  // namespace
+
+bytes encode(const rollout& value) {
+  byte_writer out;
+  out.u8(rollout_version);
+  out.blob(descriptor::encode(*value.target));
+  out.u64(static_cast<std::uint64_t>(value.delay.count()));
+  out.u64(value.switched);
+  out.string(value.failure);
+  for (const auto& step : value.steps) {
+    out.string(step.server);
+    out.u8(step.was_running ? 1 : 0);
+  }
+  return std::move(out).take();
+}
+
+result<std::shared_ptr<const rollout>> decode_rollout(byte_view input) {
+  byte_reader in{input};
+  if (const auto version = in.u8(); !in.failed() && version != rollout_version) {
+    return fail(errc::incompatible, "a rollout has format {}, but this program knows only {}", version,
+                rollout_version);
+  }
+  auto target = descriptor::decode_application(in.blob());
+  if (!target) return fail(target.error());
+  rollout out{.target = std::make_shared<const IceGrid::ApplicationDescriptor>(*std::move(target)),
+              .delay = duration{static_cast<duration::rep>(in.u64())},
+              .switched = in.u64(),
+              .failure = std::string{in.string()}};
+  while (!in.failed() && !in.at_end()) out.steps.push_back({std::string{in.string()}, in.u8() != 0});
+  if (auto finished = in.finish("a rollout"); !finished) return fail(finished.error());
+  if (out.switched > out.steps.size()) return fail(errc::corrupt, "a rollout is past its last server");
+  return std::make_shared<const rollout>(std::move(out));
+}
+
+descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored, const rollout* rolling) {
+  auto out = descriptor::expand_application(stored);
+  if (rolling == nullptr) return out;
+  std::set<std::string_view> switched;
+  for (std::size_t i = 0; i < rolling->switched; ++i) switched.insert(rolling->steps[i].server);
+  std::erase_if(out.servers, [&](const auto& server) { return switched.contains(server.id); });
+  std::erase_if(out.adapters, [&](const auto& entry) { return switched.contains(entry.server); });
+  out.warnings.clear();  // each step would log them again
+
+  const auto target = descriptor::expand_application(*rolling->target);
+  for (const auto& server : target.servers) {
+    if (!switched.contains(server.id)) continue;
+    out.servers.push_back(server);
+    if (std::ranges::count(out.nodes, server.node) == 0) out.nodes.push_back(server.node);
+  }
+  // A new group comes with its first member. An existing one keeps its settings until the end.
+  std::set<std::string_view> new_groups;
+  for (const auto& entry : target.adapters) {
+    if (!switched.contains(entry.server)) continue;
+    out.adapters.push_back(entry);
+    new_groups.insert(entry.replica_group);
+  }
+  for (const auto& group : out.replica_groups) new_groups.erase(group.id);
+  for (const auto& group : target.replica_groups) {
+    if (new_groups.contains(group.id)) out.replica_groups.push_back(group);
+  }
+  return out;
+}
+
+result<void> check_can_roll(const descriptor::contents& before, const descriptor::contents& after) {
+  const auto new_holders = holders_in(after);
+  for (const auto& [name, holder] : holders_in(before)) {
+    const auto found = new_holders.find(name);
+    if (found == new_holders.end() || found->second == holder) continue;
+    return fail(errc::conflict, "this update cannot roll, because {} passes from {} to {}", name, holder,
+                found->second);
+  }
+  return {};
+}
+
+std::string progress_text(const rollout& value) {
+  return fmt::format("{} of {} servers have the new descriptor", value.switched, value.steps.size());
+}
+
+}  // namespace muster::catalog

@@ -1,0 +1,44 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+
+namespace muster::catalog {
+
+/// An update of an application that reaches its servers one at a time. Until it ends, the application keeps its
+/// descriptor, and only the *switched* servers follow `target`.
+struct rollout {
+  struct step {
+    std::string server;
+    bool was_running{false};  ///< when the rollout began
+  };
+
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> target{};  ///< never null
+  duration delay{};                                                ///< from a member's withdrawal to its stop
+  std::vector<step> steps{};                                       ///< the added and changed servers
+  std::size_t switched{0};                                         ///< the first so many of `steps`
+  std::string failure{};  ///< why the rollout is being undone; empty while it goes forward
+};
+
+/// The first byte is the version of the format.
+[[nodiscard]] bytes encode(const rollout& value);
+/// Fails with `corrupt` or `incompatible`. Any input is safe.
+[[nodiscard]] result<std::shared_ptr<const rollout>> decode_rollout(byte_view input);
+
+/// The entries that are in effect. `rolling` may be null.
+[[nodiscard]] descriptor::contents expand_during(const IceGrid::ApplicationDescriptor& stored, const rollout* rolling);
+
+/// Fails with `conflict` if an adapter's id or an object passes to another server or group: for a while, both or
+/// neither would have it.
+[[nodiscard]] result<void> check_can_roll(const descriptor::contents& before, const descriptor::contents& after);
+
+/// Such as "2 of 3 servers have the new descriptor".
+[[nodiscard]] std::string progress_text(const rollout& value);
+
+}  // namespace muster::catalog

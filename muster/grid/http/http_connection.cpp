@@ -1,0 +1,234 @@
+#include "muster/grid/http/http_connection.hpp"
+
+#include <algorithm>
+#include <cctype>
+#include <utility>
+
+#include <boost/json/serialize.hpp>
+
+#include "muster/base/utf8.hpp"
+
+namespace muster::os {
+namespace {
+
+namespace http = boost::beast::http;
+
+constexpr std::size_t header_read_bytes = 1024;
+constexpr std::size_t body_read_bytes = std::size_t{64} << 10U;
+constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
+constexpr std::size_t backlog_events_max = 256;
+constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
+
+std::string head_of(const http_response& response, bool keeps_open) {
+  const std::string reason{http::obsolete_reason(http::int_to_status(response.status))};
+  auto head = fmt::format(
+      "HTTP/1.1 {} {}\r\nServer: muster\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
+      "X-Content-Type-Options: nosniff\r\nConnection: {}\r\n",
+      response.status, reason, response.content_type, keeps_open ? "keep-alive" : "close");
+  for (const auto& [name, value] : response.headers) head += fmt::format("{}: {}\r\n", name, value);
+  return head;
+}
+
+}  // namespace
+
+http_response http_error(unsigned status, errc code, std::string_view message) {
+  const boost::json::object body{{"error", escape_invalid_utf8(message)}, {"code", to_string(code)}};
+  return {status, "application/json", boost::json::serialize(body) + '\n'};
+}
+
+std::string to_wire(const http_response& response, bool keeps_open) {
+  return fmt::format("{}Content-Length: {}\r\n\r\n", head_of(response, keeps_open), response.body.size()) +
+         response.body;
+}
+
+http_connection::http_connection(http_socket::tcp::socket socket, pool& owner)
+    : pool_{owner},
+      socket_{std::move(socket), owner.tls ? &*owner.tls : nullptr},
+      timer_{socket_.plain().get_executor()} {}
+
+void http_connection::start() {
+  pool_.open.insert(shared_from_this());
+  // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
+  close_after(pool_.options.request_timeout);
+  socket_.open(then([this](std::size_t) { read_request(); }));
+}
+
+void http_connection::close() {
+  const auto self = shared_from_this();
+  phase_ = phase::closed;
+  boost::system::error_code ignored;
+  socket_.plain().close(ignored);
+  clear_timeout();
+  pool_.unsent_bytes -= std::exchange(response_bytes_, 0);
+  pool_.open.erase(self);
+}
+
+void http_connection::abandon() {
+  if (phase_ == phase::waiting || phase_ == phase::streaming) close();
+}
+
+http_socket::transfer_done http_connection::then(std::function<void(std::size_t)> step) {
+  return [self = shared_from_this(), step = std::move(step)](boost::system::error_code failure, std::size_t size) {
+    failure || self->phase_ == phase::closed ? self->close() : step(size);
+  };
+}
+
+void http_connection::close_after(std::chrono::milliseconds timeout, std::size_t transfer_bytes) {
+  timer_.expires_after(timeout + std::chrono::seconds{transfer_bytes / bytes_per_second_min});
+  timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
+    // The error code does not tell of a new deadline that was set after the old one had passed.
+    if (self->timer_.expiry() <= std::chrono::steady_clock::now()) self->close();
+  });
+}
+
+void http_connection::clear_timeout() { timer_.expires_at(std::chrono::steady_clock::time_point::max()); }
+
+// --- Requests ---
+
+void http_connection::read_request() {
+  phase_ = phase::header;
+  parsed_bytes_ = 0;
+  parser_.emplace();
+  parser_->header_limit(static_cast<std::uint32_t>(pool_.options.header_bytes_max));
+  parser_->body_limit(pool_.options.body_bytes_max);
+  parse();
+}
+
+void http_connection::parse() {
+  const auto is_complete = [this] { return phase_ == phase::header ? parser_->is_header_done() : parser_->is_done(); };
+  boost::system::error_code failure;
+  while (!failure && !is_complete() && input_.size() != 0) {
+    const auto size = parser_->put(input_.data(), failure);
+    input_.consume(size);
+    parsed_bytes_ += size;
+  }
+  // Beast's own limit does not count the fields that it has consumed already.
+  if (phase_ == phase::header && parsed_bytes_ > pool_.options.header_bytes_max) failure = http::error::header_limit;
+  if (failure && failure != http::error::need_more) return refuse(failure);
+  if (!is_complete()) {
+    if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);  // of a chunk
+    const auto room = input_.prepare(phase_ == phase::header ? header_read_bytes : body_read_bytes);
+    return socket_.read_some(room, then([this](std::size_t size) {
+                               input_.commit(size);
+                               parse();
+                             }));
+  }
+  clear_timeout();
+  if (std::exchange(phase_, phase::waiting) == phase::header) return hand_over_header();
+  std::exchange(use_body_, {})(std::move(parser_->get().body()));
+}
+
+void http_connection::hand_over_header() {
+  namespace ip = boost::asio::ip;
+  boost::system::error_code failure;
+  auto address = socket_.plain().remote_endpoint(failure).address();
+  if (failure) return close();
+  if (address.is_v6() && address.to_v6().is_v4_mapped()) address = ip::make_address_v4(ip::v4_mapped, address.to_v6());
+  const auto& header = parser_->get();
+  http_request request{.method = header.method() == http::verb::head ? "GET" : std::string{header.method_string()},
+                       .target = std::string{header.target()},
+                       .headers = {},
+                       .address = address.to_string(),
+                       .is_from_loopback = address.is_loopback()};
+  for (const auto& field : header) {
+    std::string name{field.name_string()};
+    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+    auto& value = request.headers[name];
+    value.append(value.empty() ? "" : ", ").append(field.value().data(), field.value().size());
+  }
+  pool_.on_request(*this, std::move(request));
+}
+
+void http_connection::read_body(std::function<void(std::string)> use) {
+  if (phase_ != phase::waiting) return;
+  phase_ = phase::body;
+  use_body_ = std::move(use);
+  if (!parser_->is_done() && boost::beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
+    send(std::make_shared<const std::string>("HTTP/1.1 100 Continue\r\n\r\n"));
+  }
+  close_after(pool_.options.request_timeout, parser_->content_length().value_or(pool_.options.body_bytes_max));
+  parse();
+}
+
+void http_connection::refuse(boost::system::error_code failure) {
+  const auto refuse_size = [this](unsigned status, std::string_view part, std::size_t bytes_max) {
+    respond(http_error(status, errc::limit_exceeded, fmt::format("a {} may have at most {} bytes", part, bytes_max)));
+  };
+  if (failure == http::error::header_limit) return refuse_size(431, "header", pool_.options.header_bytes_max);
+  if (failure == http::error::body_limit) return refuse_size(413, "body", pool_.options.body_bytes_max);
+  respond(http_error(400, errc::invalid_argument, "this is not an HTTP request"));
+}
+
+// --- Responses ---
+
+void http_connection::respond(http_response response) {
+  if (phase_ >= phase::responding) return;
+  // After a body that was not read, the next request cannot be found.
+  keeps_open_ = phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive();
+  phase_ = phase::responding;
+  if (response.body.size() > small_response_bytes && pool_.unsent_bytes > pool_.options.unsent_bytes_max) {
+    response = http_error(503, errc::limit_exceeded, "too many large answers wait for their readers; try again later");
+  }
+  auto text = to_wire(response, keeps_open_);
+  if (parser_->get().method() == http::verb::head) text.resize(text.size() - response.body.size());
+  response_bytes_ = text.size();
+  pool_.unsent_bytes += response_bytes_;
+  send(std::make_shared<const std::string>(std::move(text)));
+}
+
+void http_connection::send_event(std::shared_ptr<const std::string> event) {
+  if (phase_ == phase::waiting) {
+    // The header keeps nginx from collecting the events.
+    const http_response start{200, "text/event-stream", /*body=*/{}, {{"X-Accel-Buffering", "no"}}};
+    const bool is_head = parser_->get().method() == http::verb::head;
+    phase_ = is_head ? phase::responding : phase::streaming;
+    keeps_open_ = false;
+    send(std::make_shared<const std::string>(head_of(start, keeps_open_) + "\r\n"));
+    if (is_head) return;
+    drain(header_read_bytes);  // notices when the client leaves
+    return send(std::move(event));
+  }
+  if (phase_ != phase::streaming) return;
+  const bool lags = output_.size() > 2 && output_bytes_ - output_.front()->size() > pool_.options.backlog_bytes_max;
+  lags || output_.size() > backlog_events_max ? close() : send(std::move(event));
+}
+
+void http_connection::send(std::shared_ptr<const std::string> text) {
+  output_bytes_ += text->size();
+  output_.push_back(std::move(text));
+  if (output_.size() == 1) write_from(0);
+}
+
+void http_connection::write_from(std::size_t offset) {
+  const auto& text = *output_.front();
+  if (offset == 0) close_after(pool_.options.request_timeout, text.size());
+  socket_.write_some(boost::asio::buffer(text) + offset, then([this, offset, total = text.size()](std::size_t size) {
+                       if (offset + size < total) return write_from(offset + size);
+                       output_bytes_ -= total;
+                       output_.pop_front();
+                       output_.empty() ? on_all_written() : write_from(0);
+                     }));
+}
+
+void http_connection::on_all_written() {
+  if (phase_ == phase::streaming) clear_timeout();
+  if (phase_ != phase::responding) return;
+  pool_.unsent_bytes -= std::exchange(response_bytes_, 0);
+  close_after(keeps_open_ ? pool_.options.idle_timeout : pool_.options.request_timeout);
+  if (keeps_open_) return read_request();
+  phase_ = phase::draining;
+  boost::system::error_code ignored;
+  socket_.plain().shutdown(http_socket::tcp::socket::shutdown_send, ignored);
+  drain(4 * pool_.options.body_bytes_max);
+}
+
+/// Discards input until the client closes the connection or has sent `bytes_left` bytes. Closing a socket that has
+/// unread bytes would cause a TCP reset, and the client might lose the response.
+void http_connection::drain(std::size_t bytes_left) {
+  input_.clear();
+  socket_.read_some(
+      input_.prepare(std::min(bytes_left, small_response_bytes)),
+      then([this, bytes_left](std::size_t size) { size < bytes_left ? drain(bytes_left - size) : close(); }));
+}
+
+}  // namespace muster::os

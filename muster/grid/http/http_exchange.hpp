@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace muster::os {
+
+struct http_request {
+  std::string method;  ///< HEAD arrives as GET, and the server leaves the response's body out
+  std::string target;
+  std::map<std::string, std::string, std::less<>> headers;  ///< by names in lower case; commas join repeated ones
+  std::string address;                                      ///< of the client, without the port
+  bool is_from_loopback{false};
+
+  /// Empty if the request has no such header.
+  [[nodiscard]] std::string_view header(std::string_view name) const {
+    const auto found = headers.find(name);
+    return found != headers.end() ? found->second : std::string_view{};
+  }
+};
+
+struct http_response {
+  unsigned status{200};
+  std::string content_type;
+  std::string body;
+  std::vector<std::pair<std::string, std::string>> headers{};
+};
+
+/// One request whose header has arrived. Any thread may use it, also after the server has ended; no function blocks.
+/// Its owner calls `respond` once, or `send_event` repeatedly. Dropping it without a response closes the connection.
+class http_exchange {
+ public:
+  http_exchange() = default;
+  http_exchange(const http_exchange&) = delete;
+  http_exchange& operator=(const http_exchange&) = delete;
+  virtual ~http_exchange() = default;
+
+  [[nodiscard]] virtual const http_request& request() const noexcept = 0;
+  /// A body is read only on demand, so a stranger's takes no memory. `use` runs on the server's thread. If the body is
+  /// malformed or too large, the server answers instead.
+  virtual void read_body(std::function<void(std::string)> use) = 0;
+  virtual void respond(http_response response) = 0;
+  /// Appends to a stream of server-sent events. Returns false once the client has gone or was dropped.
+  virtual bool send_event(std::shared_ptr<const std::string> event) = 0;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,56 @@
+// The slave's side and the master's side of `Muster::Replica::callRoute`.
+
+#include "muster/grid/ice/replicas/replica_servant.hpp"
+#include "muster/grid/ice/replicas/replica_transport.hpp"
+#include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+
+void replica_transport::forward_route(const api::credentials& sender, const api::request& asked,
+                                      const api::responder& done) {
+  const auto on_reply = [done](int status, std::string answer) {
+    done({static_cast<unsigned>(status), std::move(answer)});
+  };
+  const auto on_failure = [done](const std::exception_ptr& failure) {
+    const auto cause = to_error(failure);
+    done(api::to_response(cause.code == errc::incompatible
+                              ? error{cause.code, "the master is too old for this request; upgrade it"}
+                              : error{errc::outcome_unknown, "the master has not answered: " + cause.message}));
+  };
+  service().with_replica([=, self = shared_from_this()](const replication::replica& replica) {
+    const auto master = replica.master_peer();
+    const auto link = master ? self->find(*master) : nullptr;
+    if (!link) {
+      return done(api::to_response({errc::not_master, "this replica reaches no master, so nothing can be changed"}));
+    }
+    try {
+      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(sender.authorization, sender.address, sender.is_local,
+                                                                asked.method, asked.target, asked.body, on_reply,
+                                                                on_failure);
+    } catch (const Ice::LocalException&) {
+      on_failure(std::current_exception());
+    }
+  });
+}
+
+void replica_servant::callRouteAsync(std::string authorization, std::string address, bool is_local, std::string method,
+                                     std::string target, std::string body,
+                                     std::function<void(int, const std::string&)> response,
+                                     std::function<void(std::exception_ptr)>, const Ice::Current& current) {
+  const api::responder done = [response = std::move(response)](const api::response& answer) {
+    response(static_cast<int>(answer.status), answer.body);
+  };
+  const auto transport = transport_.lock();
+  const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
+  if (!link) return done(api::to_response({errc::unavailable, "the master is shutting down"}));
+  const api::credentials sender{std::move(authorization), std::move(address), is_local};
+  const api::request asked{std::move(method), std::move(target), std::move(body)};
+  transport->service().with_replica(
+      [transport, sender, asked, done, from = link->id()](const replication::replica& replica) {
+        if (replica.is_active_slave(from)) return transport->routes()(sender, asked, done);
+        done(api::to_response({errc::unavailable, "only an active slave of this master may pass a request on"}));
+      });
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,47 @@
+#include <gtest/gtest.h>
+
+#include "muster/grid/node/test_node.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+using namespace std::chrono_literals;
+
+TEST(a_withdrawal, is_answered_after_its_delay_and_ends_by_itself) {
+  test_node tested;
+  tested.run_server(test_plan());
+  const auto request = tested.ask(node_protocol::withdraw_server{"s", 5s});
+  EXPECT_TRUE(tested.reported().condition.is_withdrawn);
+  EXPECT_EQ(tested.outcome(request), "waits");
+  tested.advance_time(5s);
+  EXPECT_EQ(tested.outcome(request), "done");
+  EXPECT_TRUE(tested.reported().condition.is_withdrawn);
+  tested.advance_time(1min);
+  EXPECT_FALSE(tested.reported().condition.is_withdrawn);
+}
+
+TEST(a_proof, starts_the_server_and_keeps_it_withdrawn_until_it_has_been_active_for_a_second) {
+  test_node tested;
+  tested.assign(test_plan());
+  const auto request = tested.ask(node_protocol::prove_server{"s"});
+  tested.register_server();
+  tested.advance_time(999ms);
+  EXPECT_TRUE(tested.reported().condition.is_withdrawn);
+  tested.advance_time(1ms);
+  EXPECT_EQ(tested.outcome(request), "done");
+  EXPECT_FALSE(tested.reported().condition.is_withdrawn);
+}
+
+TEST(a_proof, fails_if_the_server_ends_just_after_it_has_registered) {
+  for (const int exit_code : {0, 3}) {
+    test_node tested;
+    tested.assign(test_plan());
+    const auto request = tested.ask(node_protocol::prove_server{"s"});
+    tested.register_server();
+    tested.end_process(exit_code);
+    EXPECT_EQ(tested.outcome(request), exit_code == 0 ? "it has ended" : "it ended with exit code 3");
+  }
+}
+
+}  // namespace
+}  // namespace muster::grid_node

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/registry/admin_result.hpp"
+#include "muster/grid/registry/service.hpp"
+
+/// What restarts, rollouts and waiting updates do with a server. Any thread may call these functions. Their callbacks
+/// run in a task of their own on the replica's strand.
+namespace muster::registry {
+
+/// A server that an earlier update has left failing counts, so that the next one must show that it is repaired.
+[[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
+[[nodiscard]] bool is_group_member(const published_state& state, const std::string& server);
+/// Whether a deployed server must be active after an update. With `is_wanted`, one that starts on demand must be.
+[[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
+                              bool is_wanted);
+
+/// See `node_protocol::withdraw_server`. Does nothing if the server is in no group, or its node is down or too old.
+void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
+/// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. An error names the server.
+void prove(service& replica, const std::string& server, const admin_answer<void>& answer);
+
+using server_step = std::function<void(const std::string& server, const admin_answer<void>&)>;
+/// Takes the step for many servers at a time. After a failure it begins no more, and answers with that failure.
+void for_all_servers(std::vector<std::string> servers, server_step step, admin_answer<void> answer, executor& strand);
+
+}  // namespace muster::registry

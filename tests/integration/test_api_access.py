@@ -1,0 +1,126 @@
+"""Who gets into /api/v1/, and what each right shows."""
+
+import ssl
+import unittest
+
+from support.api import OPERATIONS, Api, events, login
+from support.certificates import Authority
+from support.commands import muster, run
+from support.descriptors import XML, script
+from support.grid import wait_until
+from support.operator_test import OperatorTest
+
+HTTP = "Muster.Registry.Http."
+
+
+class AccessTest(OperatorTest):
+    def setUp(self):
+        super().setUp()
+        self.tokens = self.grid.scratch / "tokens"
+        self.tokens.write_text("\ufeff# As an editor on Windows saves it.\r\n# No line end:")
+        self.grid.properties[HTTP + "Tokens"] = self.tokens
+
+    def token(self, right, file=None):
+        return "Bearer " + muster("token", f"{right}-user", "--right", right, "--file", file or self.tokens).strip()
+
+    def start_master(self, **properties):
+        self.master = self.grid.add("Master").start(**properties)
+
+    def test_each_route_needs_its_right(self):
+        self.start_master()
+        stranger = Api(self.master, None)
+        reader, service = (Api(self.master, self.token(right)) for right in ("read", "register"))
+        for (method, path), operation in OPERATIONS.items():
+            target = path.removeprefix("/api/v1").format(name="x")
+            stranger.call(method, target, status=401)
+            if operation["x-right"] == "admin":
+                reader.call(method, target, status=403)
+                service.call(method, target, status=403)
+        Api(self.master, self.token("admin")).post("/applications/sync", XML)
+        self.assertEqual(service.get("/applications")[0]["updated_by"], "admin-user")
+
+    def test_a_reader_sees_no_property_option_environment_or_output(self):
+        self.grid.properties[HTTP + "Anonymous"] = "read"
+        self.start_grid()
+        self.deploy(script("a", "echo s3cret >&2; exit 3", envs=["KEY=s3cret"], properties={"Key": "s3cret"}))
+        self.start_failure("a")
+        admin, reader = Api(self.master), Api(self.master, None)
+        for target in ("/problems", "/status", "/servers", "/servers/a", "/applications/app"):
+            wait_until(lambda: "s3cret" in str(admin.get(target)), f"{target} shows it to an administrator")
+            self.assertNotIn("s3cret", str(reader.get(target)))
+        with reader.open("GET", "/stream") as stream:
+            self.assertNotIn("s3cret", str(next(events(stream))))
+        reader.get("/servers/a/logs", status=401)
+
+    def test_a_token_that_leaves_the_file_loses_its_access_and_its_stream(self):
+        self.start_master()
+        token = self.token("read")
+        self.assertNotIn(token[-20:], self.tokens.read_text())
+        api = Api(self.master, token)
+        stream = events(self.enterContext(api.open("GET", "/stream")))
+        next(stream)
+        self.tokens.write_text("")
+        api.get("/status", status=401)
+        self.deploy()
+        self.assertFalse([data for _, data in stream if "applications" in data])
+
+    def test_the_master_checks_a_passed_on_change_itself(self):
+        own_file = self.grid.scratch / "slave-tokens"
+        token = self.token("admin", own_file)
+        self.start_master()
+        api = Api(self.grid.add("slave1").start(**{HTTP + "Tokens": own_file}), token)
+        self.assertIn("the master does not accept", api.post("/applications/sync", XML, status=403))
+        self.tokens.write_text(own_file.read_text())
+        self.assertEqual(api.post("/applications/sync", XML)["outcome"], "added")
+
+    def test_the_null_verifier_does_not_count_behind_a_proxy(self):
+        self.start_master()
+        Api(self.master).get("/status")
+        Api(self.master).get("/status", X_Forwarded_For="127.0.0.9", status=401)
+
+    def test_failed_logins_are_slowed_down_and_tokens_are_not(self):
+        passwords = self.grid.scratch / "passwords"
+        passwords.write_text("ann " + run("openssl", "passwd", "-6", "se:cret").stdout)
+        self.start_master(**{"IceGrid.Registry.AdminPermissionsVerifier": None,
+                             "IceGrid.Registry.AdminCryptPasswords": passwords})
+        token = self.token("read")
+
+        def status_of(password):
+            with Api(self.master, login("ann", password)).open("GET", "/status") as response:
+                return response.status
+        self.assertEqual([status_of(word) for word in ("se:cret", *"12345")], [200] + [401] * 5)
+        wait_until(lambda: status_of("wrong") == 429, "logins are refused unchecked")
+        Api(self.master, token).get("/status")
+        wait_until(lambda: status_of("se:cret") == 200, "the delay has passed")
+
+    def test_a_page_from_another_origin_or_under_a_rebound_name_gets_nothing(self):
+        self.start_master(**{HTTP + "Hosts": "a.example, Grid.example"})
+        api = Api(self.master)
+        for headers in ({"Origin": "http://other.example"}, {"Origin": "null"}, {"Origin": "http://127.0.0.1:1"},
+                        {"Sec-Fetch-Site": "cross-site"}, {"Host": "127.0.0.1.other.example"},
+                        {"Host": "other.example:80", "Origin": "http://other.example:80"}):
+            api.get("/status", status=403, **headers)
+            api.post("/applications/sync", XML, status=403, **headers)
+        self.assertEqual(api.get("/applications", Host="grid.example:81", Origin="http://grid.example:81"), [])
+
+    def test_tls_uses_the_replicas_certificate(self):
+        authority = Authority(self.grid.directory, "ca")
+        self.start_master(wait=False, **authority.issue("localhost"), **{HTTP + "Tls": "1"})
+        self.master.wait_log("event=serving")
+        api = Api(self.master, tls=ssl.create_default_context(cafile=authority.path("ca.pem")))
+        self.assertEqual(api.post("/applications/sync", XML + " " * 100000)["outcome"], "added")
+        with api.open("GET", "/stream") as stream:
+            self.assertIn("app", next(events(stream))[1]["applications"])
+
+    def test_wrong_settings_stop_the_start_and_name_the_property(self):
+        damaged = self.grid.scratch / "damaged"
+        damaged.write_text("ann root 12\n")
+        self.assertIn("line 1", muster("token", "bo", "--file", damaged, status=1))
+        master = self.grid.add("Master")
+        for name, value in (("Anonymous", "admin"), ("Tls", "1"), ("Tokens", damaged)):
+            self.assertEqual(master.start(wait=False, **{HTTP + name: value}).wait_end(), 1)
+            self.assertIn(HTTP + name, master.log())
+
+
+if __name__ == "__main__":
+    unittest.main()

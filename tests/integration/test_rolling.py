@@ -1,0 +1,204 @@
+"""Updates that wait for their servers, and updates and restarts that roll."""
+
+import contextlib
+import threading
+import unittest
+from concurrent.futures import ThreadPoolExecutor
+
+import Ice
+from support.api import Api
+from support.commands import muster
+from support.descriptors import GATE, PROGRAMS
+from support.grid import wait_until
+from support.ice_client import IceGrid, communicator
+from support.node_test import State
+from support.operator_test import OperatorTest
+from support.ports import free_port
+
+ROLLING = ("--rolling", "--delay", "100ms")
+
+
+def server_xml(name, properties, exe, activation):
+    return f"""<server id="{name}" exe="{PROGRAMS}/{exe}" activation="{activation}">
+      <adapter name="Hello" endpoints="tcp -h 127.0.0.1" replica-group="group"/>
+      {"".join(f'<property name="{key}" value="{value}"/>' for key, value in properties.items())}</server>"""
+
+
+class RollingTest(OperatorTest):
+    def setUp(self):
+        super().setUp()
+        self.start_grid(has_slave=True)
+
+    def file(self, version, names="abc", exe="test_server", activation="always", **properties_of):
+        servers = [server_xml(name, {"Version": version, **properties_of.get(name, {})}, exe, activation)
+                   for name in names]
+        path = self.grid.scratch / f"{version}.xml"
+        path.write_text(f"""<icegrid><application name="app">
+          <replica-group id="group"><load-balancing type="round-robin" n-replicas="1"/></replica-group>
+          <node name="node1">{"".join(servers)}</node></application></icegrid>""")
+        return str(path)
+
+    def update(self, file, *options, status=0):
+        return self.muster("app", "sync", file, *options, status=status)
+
+    def versions(self):
+        return {name: self.ask(f"{name}.Hello", property_name="Version") for name in self.admin.getAllServerIds()}
+
+    def pids(self):
+        return self.column("pid", "servers", "list")
+
+    @contextlib.contextmanager
+    def clients(self):
+        """Calls the group throughout, and fails if a call does. Yields the versions that have answered."""
+        seen, is_over = set(), threading.Event()
+
+        def call(replica, caches):
+            with communicator(self.grid.locator_of(replica), Ice__RetryIntervals=0) as client:
+                proxy = Ice.PropertiesAdminPrx.uncheckedCast(client.stringToProxy("any@group"))
+                proxy = proxy.ice_locatorCacheTimeout(-1 if caches else 0).ice_connectionCached(caches)
+                while not is_over.wait(0.002):
+                    seen.add(proxy.getProperty("Version"))
+        with ThreadPoolExecutor() as pool:
+            callers = [pool.submit(call, *how) for how in ((self.master, True), (self.slave, False))]
+            try:
+                wait_until(lambda: seen, "the group answers")
+                yield seen
+            finally:
+                is_over.set()
+            for caller in callers:
+                caller.result()
+
+    def hold_at_b(self):
+        """Begins a rollout to version 2, in which `b` does not become active until its gate opens."""
+        self.update(self.file("1"), "--wait")
+        command = self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
+        self.wait_state("b", State.Activating)
+        return command
+
+    def test_no_call_fails_during_a_good_update_a_bad_update_and_a_restart(self):
+        self.update(self.file("1"), "--wait")
+        with self.clients() as seen:
+            self.assertIn("restarted: a, b, c", self.update(self.file("2"), *ROLLING))
+            pids = self.pids()
+            self.assertRegex(self.update(self.file("3", exe="missing"), *ROLLING, status=1), "restored.*'a'.*missing")
+            self.assertEqual(self.pids()[1:], pids[1:])
+            self.muster("servers", "restart", "--group", "group", "--delay", "100ms")
+            self.assertFalse(set(pids) & set(self.pids()))
+        self.assertEqual(seen, {"1", "2"})
+        self.assertIn("unchanged", self.muster("app", "diff", self.file("2")))
+        self.wait_problems()
+        self.assertNotIn("rollout_interrupted", self.master.log() + self.slave.log())
+
+    def test_a_member_that_fails_its_check_gets_no_call(self):
+        self.update(self.file("1"), "--wait")
+        check = {"Muster.Check": f"tcp:{free_port()}", "Muster.Check.Interval": "100ms", "Muster.Check.Grace": "1s"}
+        with self.clients() as seen:
+            self.assertIn("fails its check", self.update(self.file("2", a=check), *ROLLING, status=1))
+        self.assertEqual(seen, {"1"})
+
+    def test_servers_are_removed_last_and_a_failure_takes_all_steps_back(self):
+        self.update(self.file("1", activation="manual"))
+        self.muster("servers", "start", "*")
+        pid = self.admin.getServerPid("c")
+        self.assertIn("exit code 4", self.update(self.file("2", "abd", b={"Test.ExitCode": 4}), *ROLLING, status=1))
+        self.assertEqual((self.versions(), self.admin.getServerPid("c")), (dict.fromkeys("abc", "1"), pid))
+        self.assertTrue(self.node.server_directory("d").exists())
+        self.update(self.file("2", "ab"), *ROLLING)
+        self.assertEqual(self.versions(), dict.fromkeys("ab", "2"))
+        self.assertFalse(self.node.server_directory("c").exists())
+
+    def test_a_wrong_program_does_not_pass_because_its_group_is_idle(self):
+        self.update(self.file("1", activation="on-demand"), "--wait")
+        self.assertEqual(self.pids(), [None] * 3)
+        self.update(self.file("2", activation="on-demand", exe="missing"), *ROLLING, status=1)
+
+    def test_wait_fails_with_the_reason_each_time(self):
+        for _ in range(2):
+            self.assertRegex(self.update(self.file("1", b={"Test.ExitCode": 4}), "--wait", status=1),
+                             "stored, but server 'b'.*exit code 4")
+        self.update(self.file("2"), "--wait")
+        self.assertEqual(self.column("state", "servers", "list"), ["active"] * 3)
+        self.node.stop()
+        self.assertIn("node1", self.update(self.file("3"), "--wait", status=1))
+        self.assertIn("cannot roll", self.update(self.file("4"), *ROLLING, status=1))
+
+    def test_wait_does_not_pass_manual_servers_that_the_last_update_has_left_down(self):
+        self.update(self.file("1", activation="manual"))
+        self.muster("servers", "start", "*")
+        for _ in range(2):
+            self.update(self.file("2", activation="manual", exe="missing"), "--wait", status=1)
+        self.update(self.file("3", activation="manual"), "--wait")
+        self.assertEqual(self.versions(), dict.fromkeys("abc", "3"))
+
+    def test_a_member_that_crashes_after_it_has_passed_stops_the_rollout(self):
+        command = self.hold_at_b()
+        pids = self.pids()
+        self.admin.sendSignal("a", "SIGSEGV")
+        self.wait_new_process("a", pids[0])
+        self.grid.open_gate("b")
+        self.assertEqual((command.process.wait(), self.versions(), self.pids()[2]),
+                         (1, dict.fromkeys("abc", "1"), pids[2]))
+
+    def test_going_back_stops_no_member_that_serves_if_the_previous_descriptor_fails_too(self):
+        broken = {"Test.ExitCode": 4}
+        self.update(self.file("1", "b", b=broken))
+        self.assertIn("interrupted", self.update(self.file("2", "ab", b=broken), *ROLLING, status=1))
+        self.assertEqual(self.ask("group"), "a")
+        self.assertIn("restored; but with it, server 'b'", self.muster("app", "undo", "app", status=1))
+
+    def test_the_master_goes_on_without_the_command(self):
+        self.hold_at_b().process.kill()
+        self.assertIn("unfinished rollout", self.update(self.file("3"), *ROLLING, status=1))
+        self.grid.open_gate("b")
+        wait_until(lambda: self.admin.getApplicationInfo("app").revision == 2, "the rollout is complete")
+        self.assertEqual(self.versions(), dict.fromkeys("abc", "2"))
+
+    def test_an_interrupted_rollout_is_a_problem_and_can_be_resumed(self):
+        command = self.hold_at_b()
+        pid = self.admin.getServerPid("c")
+        self.master.kill()
+        self.assertEqual(command.process.wait(), 1)
+        self.assertIn("unfinished rollout", muster("db", "export", self.master.database, "-"))
+        self.master.start()
+        self.node.wait_up(self.master)
+        for replica in ("Master", "slave1"):
+            wait_until(lambda: "2 of 3" in self.problems("--replica", replica).get("rollout_interrupted app", ""),
+                       f"{replica} has the problem")
+        self.assertEqual(self.admin.getServerPid("c"), pid)
+        self.grid.open_gate("b")
+        self.wait_state("b", State.Active)
+        self.assertIsNone(Api(self.master).post("/applications/app/resume")[0]["rollout"])
+        self.assertEqual(self.versions(), dict.fromkeys("abc", "2"))
+        self.assertIn("no unfinished rollout", self.muster("app", "resume", "app", status=1))
+        self.wait_problems()
+
+    def test_a_promoted_slave_undoes_a_rollout_that_it_has_from_a_snapshot(self):
+        self.hold_at_b()
+        late = self.grid.add("late").start()
+        self.node.wait_up(late)
+        self.master.kill()
+        late.stop()
+        late.replica_name = "Master"
+        late.start()
+        self.node.wait_up(late)
+        self.grid.open_gate("b")
+        Api(late).post("/applications/app/undo")
+        self.assertEqual([self.ask(f"{name}.Hello", late, property_name="Version") for name in "abc"], ["1"] * 3)
+
+    def test_undo_turns_a_running_rollout_back_without_waiting_for_a_start(self):
+        command = self.hold_at_b()
+        self.assertIn("restored", self.muster("app", "undo", "app"))
+        self.assertEqual((command.process.wait(), self.versions()), (1, dict.fromkeys("abc", "1")))
+
+    def test_a_plain_sync_ends_a_rollout_and_a_partial_update_is_refused(self):
+        command = self.hold_at_b()
+        with self.assertRaises(IceGrid.DeploymentException):
+            self.admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app"))
+        self.assertIn("unfinished rollout", self.update(self.file("3"), "--restart", "--wait"))
+        self.assertEqual((command.process.wait(), self.versions()), (1, dict.fromkeys("abc", "3")))
+        self.master.stop()
+        self.assertIsNone(Api(self.master.start()).get("/applications")[0]["rollout"])
+
+
+if __name__ == "__main__":
+    unittest.main()
