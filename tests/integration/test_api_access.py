@@ -52,6 +52,15 @@ class AccessTest(OperatorTest):
             self.assertNotIn("s3cret", str(next(events(stream))))
         reader.get("/servers/a/logs", status=401)
 
+    def test_a_script_with_a_revoked_token_keeps_no_login_out(self):
+        self.start_master()
+
+        def is_slowed():
+            with Api(self.master, "Bearer revoked").open("GET", "/status") as response:
+                return response.status == 429
+        wait_until(is_slowed, "the token's failures are slowed down")
+        Api(self.master).get("/status")
+
     def test_a_token_that_leaves_the_file_loses_its_access_and_its_stream(self):
         self.start_master()
         token = self.token("read")
@@ -62,7 +71,7 @@ class AccessTest(OperatorTest):
         self.tokens.write_text("")
         api.get("/status", status=401)
         self.deploy()
-        self.assertFalse([data for _, data in stream if "applications" in data])
+        self.assertFalse(any("applications" in data for _, data in stream))
 
     def test_the_master_checks_a_passed_on_change_itself(self):
         own_file = self.grid.scratch / "slave-tokens"

@@ -89,6 +89,27 @@ class RollingTest(OperatorTest):
         self.wait_problems()
         self.assertNotIn("rollout_interrupted", self.master.log() + self.slave.log())
 
+    def check_withdrawal_before_the_stop(self, *command):
+        self.update(self.file("1"), "--wait")
+        pids = self.pids()
+        self.in_background(*command, "--delay", "1h")
+        for replica in (self.master, self.slave):
+            wait_until(lambda: Api(replica).get("/servers/a")["withdrawn"], f"{replica.name} knows the withdrawal")
+            self.assertEqual({self.ask("group", replica) for _ in range(6)}, {"b", "c"})
+        self.assertEqual(self.pids(), pids)
+
+    def test_an_update_takes_a_member_out_of_its_group_while_it_still_runs(self):
+        self.check_withdrawal_before_the_stop("app", "sync", self.file("2"), "--rolling")
+
+    def test_a_restart_takes_a_member_out_of_its_group_while_it_still_runs(self):
+        self.check_withdrawal_before_the_stop("servers", "restart", "--group", "group")
+
+    def test_a_restart_of_a_group_begins_with_a_stopped_member_and_leaves_out_a_disabled_one(self):
+        self.update(self.file("1", activation="manual"))
+        self.muster("servers", "start", "a")
+        self.muster("servers", "disable", "b")
+        self.assertEqual(self.column("id", "servers", "restart", "--group", "group", "--delay", "0"), ["c", "a"])
+
     def test_a_member_that_fails_its_check_gets_no_call(self):
         self.update(self.file("1"), "--wait")
         check = {"Muster.Check": f"tcp:{free_port()}", "Muster.Check.Interval": "100ms", "Muster.Check.Grace": "1s"}

@@ -100,7 +100,7 @@ void node_requests::advance_all(const std::string& node, queue& requests) {
 bool node_requests::advance(const std::string& node, pending_request& entry) {
   const auto presence = grid_.presence_of(node);
   const bool is_responsive = presence == node_presence::responsive;
-  // A node that is being reloaded forgets its requests. Those of clients and servers are safe to repeat.
+  // A node that is being reloaded forgets its requests. Those of clients, servers and updates are safe to repeat.
   if (const auto& command = entry.request.content; entry.is_sent && presence == node_presence::awaited) {
     entry.is_sent = !is_registration(command) && !is_step_of_update(command) &&
                     !std::holds_alternative<node_protocol::activate_adapter>(command);

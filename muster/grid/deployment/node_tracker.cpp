@@ -71,7 +71,8 @@ void node_tracker::handle_applications_changed(const replica_state& previous) {
   auto changes = changes_between(previous.catalog, shared_.replica.catalog);
   if (is_own_change) {
     const auto settled = without_ended_rollouts(previous.catalog, shared_.replica.catalog);
-    assignments_.record_removals(changes_between(settled, shared_.replica.catalog));
+    const bool ends_rollout = !settled.applications().is_same_as(previous.catalog.applications());
+    assignments_.record_removals(ends_rollout ? changes_between(settled, shared_.replica.catalog) : changes);
   }
   if (style.is_reviewed) add_unchanged(changes, shared_.replica.catalog, style.application);
   name_set affected_nodes;
