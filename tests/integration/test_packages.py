@@ -90,6 +90,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/doc/muster/examples/slave.conf": "-rw-r--r--",
             "/usr/share/doc/muster/icegridnode.md": "-rw-r--r--",
             "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
+            "/usr/share/doc/muster/openapi.yaml": "-rw-r--r--",
             "/usr/share/man/man1/muster.1": "-rw-r--r--",
             "/usr/share/muster/alerts.yml": "-rw-r--r--",
             "/usr/share/bash-completion/completions/muster": "-rw-r--r--",
