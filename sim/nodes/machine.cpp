@@ -64,13 +64,14 @@ grid_node::call_done machine::perform(const grid_node::remote_call& call) {
   return done;
 }
 
-std::vector<grid_node::found_server> machine::scan() const {
+std::vector<grid_node::found_server> machine::scan() {
+  if (run_.defect == sabotage::overlooks_leftovers) last_overlooked_pid_ = last_pid_;
   std::vector<grid_node::found_server> found;
   found.reserve(directories_.size());
   for (const auto& [server, files] : directories_) {
     std::int32_t pid = processes_.contains(server) ? processes_.at(server).pid : 0;
     if (leftovers_.contains(server)) pid = leftovers_.at(server).pid;
-    found.push_back({server, files.is_enabled, run_.defect == sabotage::overlooks_leftovers ? 0 : pid});
+    found.push_back({server, files.is_enabled, pid > last_overlooked_pid_ ? pid : 0});
     if (run_.defect == sabotage::loses_records) continue;
     if (processes_.contains(server)) found.back().adoption = records_.at(server);
   }
@@ -147,11 +148,12 @@ void machine::end_process(const std::string& server, bool has_failed) {
   grid_node::process_ended report{server, has_failed, has_failed ? "exit code 1" : "exit code 0", !has_failed};
   if (run_.fails_by_chance()) leftovers_.emplace(server, leftover{ended.mapped().pid, report});
   report.has_leftovers = leftovers_.contains(server);
-  on_ended_(report);
+  if (ended.mapped().pid > last_overlooked_pid_) on_ended_(report);
 }
 
 void machine::end_leftover(const std::string& server) {
-  if (const auto ended = leftovers_.extract(server)) on_ended_(ended.mapped().report);
+  const auto ended = leftovers_.extract(server);
+  if (ended && ended.mapped().pid > last_overlooked_pid_) on_ended_(ended.mapped().report);
 }
 
 bool machine::is_running(const std::string& server, std::int32_t pid) const {

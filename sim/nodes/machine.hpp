@@ -39,7 +39,7 @@ class machine {
 
   [[nodiscard]] grid_node::action_done perform(const grid_node::host_action& action);
   [[nodiscard]] grid_node::call_done perform(const grid_node::remote_call& call);
-  [[nodiscard]] std::vector<grid_node::found_server> scan() const;
+  [[nodiscard]] std::vector<grid_node::found_server> scan();
   void store(const grid_node::adoption_record& record) { records_[record.server] = record.content; }
   [[nodiscard]] bool is_running(const std::string& server, std::int32_t pid) const;
   void crash(const std::string& server) { end_process(server, /*has_failed=*/true); }
@@ -76,6 +76,7 @@ class machine {
   std::map<std::string, directory> directories_;
   std::map<std::string, bytes> records_;
   std::int32_t last_pid_;  ///< unique across machines, because a process's proxies use its pid as their port
+  std::int32_t last_overlooked_pid_{0};  ///< a node that has overlooked a process does not see its end either
 };
 
 /// The value of the property "Setting" in the server's configuration. The simulation changes this property to check
