@@ -22,8 +22,8 @@
 ///
 /// The actor may handle a message marked `may_run_inline` inside `tell`, on the sender's thread. Only messages that
 /// change registrations have this mark. Handling the other messages there is unsafe: it may call user code, or stop the
-/// transport from one of the transport's own threads. A message marked `skips_dead_letter` does not become a dead
-/// letter when the actor stops.
+/// transport from one of the transport's own threads. Any message may be queued when the node ends. Only
+/// `remote_tell`, which carries a user's message, then becomes a dead letter.
 namespace muster::cluster {
 
 class node_core;
@@ -100,10 +100,12 @@ struct remote_tell {
   counted_bytes reserved_bytes;
 };
 struct remote_watch {
+  static constexpr bool skips_dead_letter = true;
   death_watch watcher;
   bool is_wanted{true};  ///< false: unwatch
 };
 struct remote_stop {
+  static constexpr bool skips_dead_letter = true;
   actor_address target;
   stop_when when{};
 };
@@ -119,10 +121,12 @@ struct recheck_path {
 };
 /// Runs a function that was passed to `node::post`.
 struct run_callback {
+  static constexpr bool skips_dead_letter = true;
   std::function<void(registrations&)> callback;
 };
 /// Like `run_callback`, but calls no user code.
 struct change_registrations {
+  static constexpr bool skips_dead_letter = true;
   static constexpr bool may_run_inline = true;
   std::function<void(registrations&)> callback;
 };
@@ -131,14 +135,17 @@ struct withdraw_more {
   static constexpr bool skips_dead_letter = true;
 };
 struct inspect {
+  static constexpr bool skips_dead_letter = true;
   std::function<void(const node_core&)> callback;
 };
 struct subscription {
+  static constexpr bool skips_dead_letter = true;
   actor_ref<member_news> subscriber;
   bool is_wanted{true};  ///< false: unsubscribe
 };
 /// A *tenant* is an actor that runs singletons or entities.
 struct add_tenant {
+  static constexpr bool skips_dead_letter = true;
   actor_ref<tenant_news> tenant;
 };
 /// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
@@ -146,6 +153,7 @@ struct handed_over {
   static constexpr bool skips_dead_letter = true;
 };
 struct gossip_interval {
+  static constexpr bool skips_dead_letter = true;
   duration interval{};
 };
 /// Prepares a leave: the tenants hand over their work, and then the node waits for the last messages from its peers.

@@ -30,6 +30,22 @@ TEST(a_posted_function, that_throws_fails_its_future_and_the_node_keeps_running)
   expect_alive(cluster);
 }
 
+TEST(a_posted_function, that_meets_the_end_of_its_node_makes_no_dead_letter) {
+  test_cluster cluster;
+  cluster.start_all(2);
+  const auto handle = cluster.at("A").handle;
+  std::future<void> posted;
+  handle->leave([&] {
+    posted = handle->post([](registrations&) {});
+    (void)handle->inspect([](const node_core&) {});
+    handle->unsubscribe({});
+  });
+  cluster.run(seconds{10});
+  ASSERT_TRUE(posted.valid());
+  EXPECT_ANY_THROW(posted.get());
+  EXPECT_EQ(cluster.system("A").dead_letters().count(), 0U);
+}
+
 TEST(an_observer, that_throws_leaves_the_node_and_other_observers_unharmed) {
   struct throwing_observer final : registration_observer {
     void handle_news(const registration_news&) override { throw std::runtime_error{"broken"}; }
