@@ -63,21 +63,21 @@ endif()
 set(folders
     slice muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
-    muster/placement muster/routing muster/os)
+    muster/placement muster/routing muster/discovery muster/os)
 if(NOT MUSTER_CORES_ONLY)
   list(APPEND folders muster/ice/base muster/ice/cluster muster/runtime)
 endif()
 if(MUSTER_REGISTRY)
   set(grid
       settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
-      observation problems node registry api transfer store http daemon processes)
+      observation services problems node registry api consul dns gateway transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
     list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins)
   endif()
   list(TRANSFORM grid PREPEND muster/grid/)
   list(APPEND folders ${grid})
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND folders apps)
+    list(APPEND folders console apps)
   endif()
 endif()
 if(MUSTER_TESTS)

@@ -39,7 +39,9 @@ void append_member(std::string& line, std::string_view name, std::uint64_t numbe
 result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor) {
   constexpr std::size_t page_lines_max = 2000;
   os::event_file_reader files{directory};
-  if (!cursor.empty()) {
+  if (cursor == "recent") {
+    files.seek_from_end(std::uint64_t{256} << 10U);
+  } else if (!cursor.empty()) {
     const auto file = config::parse_integer(cursor.substr(0, cursor.find(':'))).value_or(-1);
     const auto offset = config::parse_integer(cursor.substr(cursor.find(':') + 1)).value_or(-1);
     if (file < 0 || offset < 0) return fail(errc::invalid_argument, "the cursor is not from an earlier answer");

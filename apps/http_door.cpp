@@ -19,11 +19,12 @@ api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) 
 }
 
 api::credentials credentials_of(const os::http_request& request) {
-  bool is_local = request.is_from_loopback;
+  bool is_proxied = false;
   for (const auto* name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"}) {
-    is_local &= request.header(name).empty();
+    is_proxied |= !request.header(name).empty();
   }
-  return {std::string{request.header("authorization")}, request.address, is_local};
+  return {std::string{request.header("authorization")}, request.address, request.is_from_loopback && !is_proxied,
+          is_proxied};
 }
 
 }  // namespace
@@ -48,9 +49,17 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, c
     own_names_.insert(own_names_.end(), {machine_name, http->host});
   }
   strand_.at_turn_end([this] {
-    tokens_.refresh();  // for the streams
-    strand_.wake_at(feed_.turn());
+    is_awake_ = false;
+    if (const auto now = strand_.now(); now >= tokens_expire_) {
+      tokens_expire_ = now + std::chrono::milliseconds{50};
+      tokens_.refresh();  // for the streams
+    }
+    strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
   });
+}
+
+void http_door::wake() {
+  if (!is_awake_.exchange(true)) strand_.post([] {});
 }
 
 void http_door::set_verifier(std::shared_ptr<ice::permissions_verifier> verifier) {
@@ -73,9 +82,10 @@ void http_door::post(task work, const api::responder& done) {
 
 void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto& request = exchange->request();
-  const auto done = responder_of(exchange);
-  if (!request.target.starts_with("/api/")) {
-    return done(api::to_response({errc::not_found, "this replica serves /health, /metrics and /api/v1/"}));
+  const bool is_for_consul = request.target.starts_with(consul::path_prefix);
+  const auto done = is_for_consul ? consul_door::responder_of(exchange) : responder_of(exchange);
+  if (!is_for_consul && !request.target.starts_with("/api/")) {
+    return done(api::to_response({errc::not_found, "this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"}));
   }
   const auto checked =
       api::check_origin({request.header("host"), request.header("origin"), request.header("sec-fetch-site")},
@@ -83,6 +93,9 @@ void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
   if (!checked) return done(api::to_response(checked.error()));
   if (!replica_.service.current()->is_serving) {
     return done(api::to_response({errc::unavailable, "this replica does not serve yet; /health says why"}));
+  }
+  if (is_for_consul) {
+    return post([this, exchange] { consul_.take(exchange, credentials_of(exchange->request())); }, done);
   }
   post([this, exchange] { admit(exchange); }, done);
 }
@@ -109,17 +122,19 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
       api::needs_of(asked).kind == api::route_kind::change) {
     return to_master_(credentials_of(request), asked, responder_of(exchange));
   }
-  api::handle(replica_, {.user = user.name, .address = request.address}, user.right, asked, responder_of(exchange));
+  api::handle(replica_, requester_of(user.name, credentials_of(request)), user.right, asked, responder_of(exchange));
 }
 
 void http_door::take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done) {
-  const auto answer = [this, address = sender.address, asked, done](const api::gatekeeper::admission& user) {
-    if (user) return api::handle(replica_, {.user = user->name, .address = address}, user->right, asked, done);
+  const bool is_for_consul = asked.target.starts_with(consul::path_prefix);
+  const auto answer = [=, this](const api::gatekeeper::admission& user) {
+    if (user && is_for_consul) return consul_.take_forwarded(requester_of(user->name, sender), asked, done);
+    if (user) return api::handle(replica_, requester_of(user->name, sender), user->right, asked, done);
     if (user.error().status != 401) return done(user.error());
     done(api::to_response({errc::permission_denied, "the master does not accept this login or token"}));
   };
-  post([this, sender, needed = api::needs_of(asked).right, answer] { gatekeeper_.admit(sender, needed, answer); },
-       done);
+  const auto needed = is_for_consul ? api::right::register_services : api::needs_of(asked).right;
+  post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
 }
 
 void http_door::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/consul_door.hpp"
 #include "apps/token_file.hpp"
 #include "muster/grid/api/gatekeeper.hpp"
 #include "muster/grid/api/live_feed.hpp"
@@ -27,6 +28,8 @@ class http_door {
   void take(const std::shared_ptr<os::http_exchange>& exchange);
   /// On a master: takes a request that a slave has passed on.
   void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
+  /// Makes the waiting queries look at the services.
+  void wake();
   /// Refuses the queued requests, and all later ones.
   void stop();
 
@@ -47,6 +50,9 @@ class http_door {
   std::optional<std::shared_ptr<ice::permissions_verifier>> verifier_;
   api::gatekeeper gatekeeper_;
   api::live_feed feed_{replica_};
+  consul_door consul_{replica_, strand_, gatekeeper_, to_master_};
+  std::atomic<bool> is_awake_{false};
+  instant tokens_expire_{};
 };
 
 }  // namespace muster::apps

@@ -9,11 +9,13 @@
 
 #include "apps/application_file.hpp"
 #include "apps/audit_log.hpp"
+#include "apps/console_pages.hpp"
 #include "apps/copied_database.hpp"
 #include "apps/replication_options.hpp"
 #include "muster/grid/daemon/configured_hosts.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
+#include "muster/grid/dns/responder.hpp"
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
@@ -28,17 +30,13 @@
 #include "muster/ice/base/tls_plugin.hpp"
 #include "muster/os/entropy.hpp"
 #include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::apps {
 namespace {
 
 // How long the shutdown waits for the service to answer pending calls and to close its sessions with other replicas.
 constexpr std::chrono::seconds stop_timeout{5};
-
-std::string host_name() {
-  std::array<char, 256> name{};
-  return gethostname(name.data(), name.size() - 1) == 0 ? std::string{name.data()} : std::string{"localhost"};
-}
 
 os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
   return {.is_serving = state.is_serving && is_open,
@@ -141,7 +139,7 @@ result<void> registry_process::open_passwords(ice::verifier_sources& passwords) 
 
 result<void> registry_process::apply_settings(ice::registry_host_options& options, ice::verifier_sources& passwords) {
   options.settings = settings_;
-  options.host_name = host_name();
+  options.host_name = os::host_name();
   options.seed = os::entropy_seed();
   if (auto opened = open_passwords(passwords); !opened) return opened;
   if (!settings_.access.token_file.empty()) {
@@ -216,7 +214,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                                     .session_timeout = settings_.sessions.node_session_timeout,
                                                     .replication_timeout = settings_.replication.acknowledge_timeout},
                                           .replica_trace = settings_.trace.replica,
-                                          .observer_queue_max = settings_.sessions.observer_queue_max},
+                                          .observer_queue_max = settings_.sessions.observer_queue_max,
+                                          .services = settings_.services},
                                          {.strand = *strand_,
                                           .store = *store_,
                                           .peers = *peers_,
@@ -225,7 +224,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .metrics = metrics_,
                                           .listener = *host_,
                                           .audit = make_audit_sink(),
-                                          .wall_clock_ms = os::wall_clock_ms},
+                                          .wall_clock_ms = os::wall_clock_ms,
+                                          .prober = &prober_,
+                                          .on_services_changed = [this] { announce_services(); }},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);
@@ -235,6 +236,10 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
   open_administration();
   if (auto opened = start_http(); !opened) return opened;
+  if (auto opened = start_dns(); !opened) return opened;
+  auto joined = cluster_door::join(properties_, settings_.replica_name, log_);
+  if (!joined) return fail(joined.error());
+  cluster_ = *std::move(joined);
   return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
 }
 
@@ -248,6 +253,14 @@ void registry_process::start() {
   host_->start();
   service_->start();
   has_started_ = true;
+  if (http_) service_->set_url(http_url());
+  if (cluster_) {
+    strand_->post(
+        [this, sink = cluster_->start_gateway(std::bind_front(&registry::service::set_cluster, service_.get()))] {
+          to_gateway_ = sink;
+          announce_services();
+        });
+  }
   condition_.emplace(condition_watch::subjects{{directory_->path()}, certificate_, [this] { return map_warning(); }},
                      std::bind_front(&registry::service::set_condition, service_.get()));
 }
@@ -259,14 +272,15 @@ void registry_process::open_administration() {
                                                  .wall_clock_ms = os::wall_clock_ms,
                                                  .make_uuid = [] { return Ice::generateUUID(); },
                                                  .read_templates = read_default_templates});
-  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), host_name(),
+  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), os::host_name(),
                      std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
   peers_->offer_routes(std::bind_front(&http_door::take_forwarded, &*http_door_));
 }
 
 api::backend registry_process::backend_on(executor& door) const {
   return {settings_,       *service_,         door,
-          administration_, os::wall_clock_ms, std::bind_front(read_event_page, directory_->path())};
+          administration_, os::wall_clock_ms, std::bind_front(read_event_page, directory_->path()),
+          metrics_};
 }
 
 result<void> registry_process::add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords) {
@@ -301,17 +315,44 @@ result<void> registry_process::start_http() {
   if (settings_.http->uses_tls && certificate == nullptr) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
   }
-  auto server = os::http_server::start(
-      {.host = settings_.http->host, .port = settings_.http->port, .certificate = certificate},
-      {{"/metrics",
-        [this] {
-          return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
-        }},
-       {"/health", [this] { return os::to_http(health()); }}},
-      std::bind_front(&http_door::take, &*http_door_));
+  auto pages = console_pages();
+  pages["/metrics"] = [this] {
+    return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
+  };
+  pages["/health"] = [this] { return os::to_http(health()); };
+  auto server =
+      os::http_server::start({.host = settings_.http->host, .port = settings_.http->port, .certificate = certificate},
+                             std::move(pages), std::bind_front(&http_door::take, &*http_door_));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   return {};
+}
+
+std::string registry_process::http_url() const {
+  const auto& http = *settings_.http;
+  if (!http.url.empty()) return http.url;
+  const auto host = http.host == "0.0.0.0" || http.host == "::" ? os::host_name() : http.host;
+  return fmt::format("{}://{}", http.uses_tls ? "https" : "http", catalog::authority_of(host, http_->port()));
+}
+
+result<void> registry_process::start_dns() {
+  const auto& wanted = settings_.services.dns;
+  if (wanted.host.empty()) return {};
+  auto answer = [this, zone = dns::responder{settings_.services, os::entropy_seed()}](
+                    byte_view query, const config::ip_address& sender, bool is_stream) mutable {
+    const auto state = service_->current();
+    return zone.answer(query, sender, is_stream ? dns::carrier::tcp : dns::carrier::udp,
+                       state->knows_services ? &state->services : nullptr);
+  };
+  auto server = os::dns_server::start({wanted.host, wanted.port, wanted.networks}, std::move(answer));
+  if (!server) return fail(server.error().code, "Muster.Registry.Dns.Endpoint: {}", server.error().message);
+  dns_ = *std::move(server);
+  return {};
+}
+
+void registry_process::announce_services() {
+  if (settings_.http) http_door_->wake();
+  if (const auto state = service_->current(); to_gateway_ && state->knows_services) to_gateway_(state->services);
 }
 
 os::health registry_process::health() const {
@@ -343,6 +384,8 @@ std::string registry_process::locator() const {
 registry_process::~registry_process() {
   if (http_door_) http_door_->stop();
   http_.reset();
+  dns_.reset();
+  cluster_.reset();
   condition_.reset();
   if (routes_) routes_->stop();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a

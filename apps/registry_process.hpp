@@ -7,12 +7,15 @@
 
 #include <Ice/Ice.h>
 
+#include "apps/cluster_door.hpp"
 #include "apps/condition_watch.hpp"
 #include "apps/daemon.hpp"
 #include "apps/http_door.hpp"
 #include "apps/inspector.hpp"
+#include "apps/service_prober.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
+#include "muster/grid/http/dns_server.hpp"
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/http/http_server.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
@@ -60,6 +63,9 @@ class registry_process final : public daemon_process {
   [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords);
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] result<void> start_http();
+  [[nodiscard]] result<void> start_dns();
+  [[nodiscard]] std::string http_url() const;
+  void announce_services();
   [[nodiscard]] std::string metrics_text();
   [[nodiscard]] os::health health() const;
 
@@ -90,6 +96,10 @@ class registry_process final : public daemon_process {
   std::shared_ptr<registry::administration> administration_;
   std::optional<http_door> http_door_;
   std::unique_ptr<os::http_server> http_;
+  std::unique_ptr<os::dns_server> dns_;
+  service_prober prober_{settings_.services};
+  std::unique_ptr<cluster_door> cluster_;
+  gateway::view_sink to_gateway_;  ///< belongs to `strand_`
   std::optional<condition_watch> condition_;
   bool has_started_{false};
 };

@@ -34,8 +34,10 @@ result<Ice::CommunicatorHolder> communicator_for_proxies() {
 std::string state_counts_text(const catalog::state& state) {
   std::size_t dynamic_objects = 0;
   for (const auto& object : state.objects()) dynamic_objects += object.is_deployed() ? 0U : 1U;
-  return fmt::format("applications: {}, objects: {}, adapters: {}", state.applications().size(), dynamic_objects,
-                     state.adapters().size());
+  const auto instances = state.services().instances.size();
+  return fmt::format("applications: {}, objects: {}, adapters: {}{}", state.applications().size(), dynamic_objects,
+                     state.adapters().size(),
+                     instances == 0 ? "" : fmt::format(", instances of services: {}", instances));
 }
 
 bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::state& state) {
@@ -58,6 +60,9 @@ result<void> export_data(const config::export_database& command) {
     print_warning(
         "muster db export",
         fmt::format("application '{}' is exported as it was before its unfinished rollout", application.id()));
+  }
+  if (command.is_for_icegriddb && !state->services().instances.empty()) {
+    print_warning("muster db export", "the registered services are left out, because IceGrid has none");
   }
   const bytes content =
       (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);

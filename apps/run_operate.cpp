@@ -7,8 +7,11 @@ namespace {
 
 result<int> run_operate_verb(const operate::command_line& line) {
   if (line.noun == "status") return operate::show_status(line);
+  if (line.verb == "watch") return operate::watch_services(line);
   const operate::api_client registry{line.properties};
   if (line.verb == "list") return operate::list_items(line, registry);
+  if (line.noun == "services") return operate::command_service(line, registry);
+  if (line.noun == "cluster") return operate::show_cluster(line, registry);
   if (line.noun == "servers") return operate::command_servers(line, registry);
   return line.noun == "nodes" ? operate::command_node(line, registry) : operate::forget_replica(line, registry);
 }

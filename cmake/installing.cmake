@@ -25,6 +25,8 @@ install(FILES packaging/muster-registry@.service packaging/muster-node@.service
 
 # The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
+# Only the program has the DNS server, so that users of the registry's libraries need no ldns.
+list(REMOVE_ITEM libraries muster_dns)
 # The folders for actors come first in the list, and runtime is the last of them. They are exported separately, so that
 # a program with actors does not need the registry's dependencies.
 list(FIND libraries muster_runtime last_for_actors)
@@ -37,7 +39,7 @@ foreach(targets muster-targets muster-registry-targets)
   install(EXPORT ${targets} NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 endforeach()
 install(DIRECTORY muster/ ${MUSTER_FORWARDING_DIR}/muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
-        FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE)
+        FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE PATTERN dns EXCLUDE)
 # For users' tests of their actors.
 install(FILES muster/actor/test_system.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/actor COMPONENT dev)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/slice/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/slice COMPONENT dev

@@ -2,7 +2,7 @@
 # bin/fuzz-<name>. Every build also has bin/replay-<name>, a test that runs each input of fuzz/corpus/<name>/ once.
 # The targets link the libraries that parse external input: those in the list `cores` below. Only the target "import"
 # needs Ice's run time.
-set(cores muster_api muster_transfer muster_locator muster_session muster_node_protocol muster_replication muster_config muster_placement muster_message muster_cluster muster_console_command muster_descriptor_xml)
+set(cores muster_consul muster_dns muster_transfer muster_locator muster_session muster_node_protocol muster_replication muster_config muster_placement muster_message muster_cluster muster_console_command muster_descriptor_xml)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)
 foreach(file IN LISTS targets)
   get_filename_component(name ${file} NAME)

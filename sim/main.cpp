@@ -140,11 +140,13 @@ int main(int argc, char** argv) {
   app.add_option("--failures", args.failures_max, "Stop after this many failures")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_option("--world", args.world_name,
-                 "replicas (of a registry), peers (of a cluster), nodes (of a grid), allocations (of sessions), "
-                 "placement (of singletons and entities), routing (to paths and topics), or all")
+  app.add_option(
+         "--world", args.world_name,
+         "replicas (of a registry), peers (of a cluster), nodes (of a grid), allocations (of sessions), "
+         "placement (of singletons and entities), routing (to paths and topics), services (and their checks), or all")
       ->capture_default_str()
-      ->transform(CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "all"}))
+      ->transform(
+          CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "services", "all"}))
       ->transform([](const std::string& name) { return name == "both" ? "all" : name; });  // "both" is a hidden alias
   auto* nightly_flag = app.add_flag("--nightly", args.nightly, "A long run: 200,000 seeds, each six times as long");
   nightly_flag->excludes(seed_option);

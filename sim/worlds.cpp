@@ -6,6 +6,7 @@
 #include "sim/placement/run.hpp"
 #include "sim/replicas/run.hpp"
 #include "sim/routing/run.hpp"
+#include "sim/services/run.hpp"
 
 namespace muster::sim {
 
@@ -39,7 +40,8 @@ const std::vector<world>& worlds() {
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
-      {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed}};
+      {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
+      {"services", "requests taken", services::sabotage_names(), &services::run_seed}};
   return all_worlds;
 }
 

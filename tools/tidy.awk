@@ -35,7 +35,7 @@ BEGIN {
     add_words("os ice runtime metrics plugins apps bench fuzz tests", lock_folders)
     add_words("ice plugins apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    add_words("descriptor catalog transfer locator session deployment observation registry api sim ice plugins apps bench fuzz tests message", slice_folders)
+    add_words("descriptor catalog transfer locator session deployment observation services registry api sim ice plugins apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
 

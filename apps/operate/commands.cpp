@@ -15,8 +15,6 @@ namespace {
 
 constexpr int status_with_problems = 3;
 
-std::string json_line(const json::value& value) { return json::serialize(value) + '\n'; }
-
 /// What `--watch` compares where it appends to its output: all but what changes by itself.
 json::value without_drift(json::value status) {
   for (auto& problem : status.at("problems").as_array()) problem.as_object().erase("age_s");

@@ -7,6 +7,7 @@
 
 #include <fmt/ranges.h>
 
+#include <boost/json/serialize.hpp>
 #include "apps/operate/terminal.hpp"
 
 namespace muster::apps::operate {
@@ -15,8 +16,8 @@ namespace {
 constexpr std::size_t status_rows_max = 10;
 
 colour colour_of(std::string_view state) {
-  if (state == "active" || state == "up") return colour::green;
-  if (state == "inactive") return colour::plain;
+  if (state == "active" || state == "up" || state == "passing") return colour::green;
+  if (state == "inactive" || state == "idle") return colour::plain;
   const bool is_bad = state == "down" || state == "silent" || state == "missing" || state == "unknown" ||
                       state == "activation-timed-out" || state.ends_with("failing");
   return is_bad ? colour::red : colour::yellow;
@@ -26,7 +27,12 @@ table_cell cell_of(const json::value& item, std::string_view column) {
   if (column == "state") return {state_text(item), colour_of(state_text(item))};
   if (column == "last failure") return {field(item.at("last_failure"), "cause")};
   if (column == "node" && !item.as_object().contains(column)) column = "name";
-  if (column == "replica") column = "name";
+  if (column == "replica" || column == "service" || column == "member") column = "name";
+  if (const auto* list = item.as_object().if_contains(column); list != nullptr && list->is_array()) {
+    std::string words;
+    for (const auto& word : list->get_array()) words.append(words.empty() ? "" : ",").append(word.as_string());
+    return {words};
+  }
   if (column != "uptime") return {field(item, column)};
   return {item.at("uptime_s").is_null() ? "" : age_text(item.at("uptime_s").as_int64())};
 }
@@ -61,6 +67,10 @@ std::string list_view(std::string_view noun, const json::array& items) {
   const std::map<std::string_view, std::vector<std::string>> columns{
       {"servers", {"id", "node", "state", "pid", "uptime", "restarts", "last failure"}},
       {"nodes", {"node", "state", "running", "servers", "load", "version", "host"}},
+      {"services", {"service", "state", "passing", "warning", "critical", "idle", "sources", "tags"}},
+      {"members", {"member", "state", "roles", "address"}},
+      {"keys", {"key", "type", "actors", "nodes"}},
+      {"singletons", {"key", "type", "nodes"}},
       {"replicas", {"replica", "role", "state", "term", "lag", "version", "host"}}};
   if (items.empty()) return fmt::format("No {}.\n", noun);
   table rows(1);
@@ -122,5 +132,7 @@ std::string detail_view(const json::value& item, const std::string& indent) {
   }
   return out;
 }
+
+std::string json_line(const json::value& value) { return json::serialize(value) + '\n'; }
 
 }  // namespace muster::apps::operate

@@ -8,7 +8,7 @@
 /// The answers of the routes as text for people.
 namespace muster::apps::operate {
 
-/// `noun` is "servers", "nodes" or "replicas".
+/// `noun` is the last word of the route, such as "servers".
 [[nodiscard]] std::string list_view(std::string_view noun, const json::array& items);
 /// Fits on one screen: it shortens long lists, and prefers what is wrong.
 [[nodiscard]] std::string status_view(const json::value& status);
@@ -16,5 +16,7 @@ namespace muster::apps::operate {
 [[nodiscard]] std::string detail_view(const json::value& item, const std::string& indent = {});
 /// Such as "active" or "inactive,disabled".
 [[nodiscard]] std::string state_text(const json::value& item);
+
+[[nodiscard]] std::string json_line(const json::value& value);
 
 }  // namespace muster::apps::operate

@@ -13,6 +13,18 @@ paths:
       summary: The routes of this replica
       x-right: read
       responses: {"200": {$ref: "#/components/responses/Routes"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/caller:
+    get:
+      operationId: getCaller
+      summary: Who asks, with which right, and which replica answers
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Caller"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/counters:
+    get:
+      operationId: getCounters
+      summary: This replica's locate requests since its start, and the grid's changes
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Counters"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/status:
     get:
       operationId: getStatus
@@ -257,6 +269,90 @@ paths:
         - $ref: "#/components/parameters/limit"
         - $ref: "#/components/parameters/type"
       responses: {"200": {$ref: "#/components/responses/Objects"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/services:
+    get:
+      operationId: listServices
+      summary: The services of all sources, by name
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/tag"
+      responses: {"200": {$ref: "#/components/responses/Services"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/services/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    get:
+      operationId: describeService
+      summary: A service with its instances
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Service"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/services/{name}/register:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: registerInstance
+      summary: Register an instance, or replace its registration; this also renews a TTL
+      x-right: register
+      parameters:
+        - $ref: "#/components/parameters/instanceId"
+        - $ref: "#/components/parameters/address"
+        - $ref: "#/components/parameters/port"
+        - $ref: "#/components/parameters/tag"
+        - $ref: "#/components/parameters/meta"
+        - $ref: "#/components/parameters/ttl"
+        - $ref: "#/components/parameters/http"
+        - $ref: "#/components/parameters/tcp"
+        - $ref: "#/components/parameters/interval"
+        - $ref: "#/components/parameters/remove-after"
+      responses: {"200": {$ref: "#/components/responses/Edit"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/instances/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    delete:
+      operationId: deregisterInstance
+      summary: Remove the registered instance with this id
+      x-right: register
+      responses: {"200": {$ref: "#/components/responses/Edit"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/instances/{name}/maintenance:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: setMaintenance
+      summary: Take a registered instance out of service, or put it back
+      x-right: register
+      parameters:
+        - $ref: "#/components/parameters/end"
+        - $ref: "#/components/parameters/reason"
+      responses: {"200": {$ref: "#/components/responses/Edit"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/prometheus:
+    get:
+      operationId: listTargets
+      summary: The instances, for Prometheus's http_sd
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/service"
+        - $ref: "#/components/parameters/tag"
+        - $ref: "#/components/parameters/passing"
+      responses: {"200": {$ref: "#/components/responses/Targets"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/cluster/members:
+    get:
+      operationId: listMembers
+      summary: The members of the joined cluster of actors
+      x-right: read
+      responses: {"200": {$ref: "#/components/responses/Members"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/cluster/keys:
+    get:
+      operationId: listKeys
+      summary: Its keys
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/limit"
+      responses: {"200": {$ref: "#/components/responses/Keys"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/cluster/singletons:
+    get:
+      operationId: listSingletons
+      summary: The keys of its running singletons
+      x-right: read
+      parameters:
+        - $ref: "#/components/parameters/after"
+        - $ref: "#/components/parameters/limit"
+      responses: {"200": {$ref: "#/components/responses/Keys"}, default: {$ref: "#/components/responses/Error"}}
 
 components:
   securitySchemes:
@@ -270,7 +366,7 @@ components:
        description: "Only events from this UTC time on, such as 2026-01-31T14:30"}
     cursor:
       {name: cursor, in: query, schema: {type: string},
-       description: "Go on where an earlier answer has ended"}
+       description: "Go on where an earlier answer has ended; for events, `recent` begins near the end"}
     delay:
       {name: delay, in: query, schema: {type: string},
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
@@ -316,6 +412,48 @@ components:
     type:
       {name: type, in: query, schema: {type: string},
        description: "Only objects of this type"}
+    service:
+      {name: service, in: query, schema: {type: array, items: {type: string}},
+       description: "Only these services"}
+    tag:
+      {name: tag, in: query, schema: {type: array, items: {type: string}},
+       description: "Tags that an instance has, all of them"}
+    passing:
+      {name: passing, in: query, schema: {type: boolean},
+       description: "Only passing instances"}
+    instanceId:
+      {name: id, in: query, schema: {type: string},
+       description: "Unique in the grid; by default the service's name"}
+    address:
+      {name: address, in: query, schema: {type: string},
+       description: "By default the caller's"}
+    port:
+      {name: port, in: query, required: true, schema: {type: integer},
+       description: "Where the instance answers"}
+    meta:
+      {name: meta, in: query, schema: {type: array, items: {type: string}},
+       description: "Each KEY=VALUE"}
+    ttl:
+      {name: ttl, in: query, schema: {type: string},
+       description: "It passes for so long, such as 30s"}
+    http:
+      {name: http, in: query, schema: {type: string},
+       description: "It passes while this URL gives a status of 2xx"}
+    tcp:
+      {name: tcp, in: query, schema: {type: string},
+       description: "It passes while this HOST:PORT accepts connections"}
+    interval:
+      {name: interval, in: query, schema: {type: string},
+       description: "Between the checks of http or tcp; by default 10s"}
+    remove-after:
+      {name: remove-after, in: query, schema: {type: string},
+       description: "Remove it when it has failed for so long"}
+    end:
+      {name: end, in: query, schema: {type: boolean},
+       description: "End the maintenance"}
+    reason:
+      {name: reason, in: query, schema: {type: string},
+       description: "Why it is out of service"}
 
   requestBodies:
     Application:
@@ -383,6 +521,30 @@ components:
     Status:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
+    Caller:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Caller"}}}
+    Counters:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Counters"}}}
+    Service:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Service"}}}
+    Services:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Service"}}}}
+    Edit:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Edit"}}}
+    Targets:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Target"}}}}
+    Members:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Member"}}}}
+    Keys:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Key"}}}}
 
   schemas:
     Error:
@@ -428,6 +590,8 @@ components:
         applications: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Application"}, {type: "null"}]}}
         servers: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Server"}, {type: "null"}]}}
         groups: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Group"}, {type: "null"}]}}
+        services: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Service"}, {type: "null"}]}}
+        members: {type: object, additionalProperties: {oneOf: [{$ref: "#/components/schemas/Member"}, {type: "null"}]}}
     EventPage:
       type: object
       required: [events, cursor, at_end, gap]
@@ -447,7 +611,7 @@ components:
         holds_lock: {type: boolean}
     Replica:
       type: object
-      required: [name, role, state, term, lag, version, host]
+      required: [name, role, state, term, lag, version, host, url]
       properties:
         name: {type: string}
         role: {type: string}
@@ -456,6 +620,7 @@ components:
         lag: {type: [integer, "null"]}
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
+        url: {type: [string, "null"]}
     Node:
       type: object
       required: [name, state, servers, running, load, version, host]
@@ -591,3 +756,97 @@ components:
         application: {type: [string, "null"]}
         adapter: {type: [string, "null"]}
         endpoints: {type: [string, "null"]}
+    Caller:
+      type: object
+      required: [name, right, instance, replica]
+      properties:
+        name: {type: string}
+        right: {enum: [read, register, admin]}
+        instance: {type: string}
+        replica: {type: string}
+    Counters:
+      type: object
+      required: [time, locates, changes]
+      properties:
+        time: {type: string, format: date-time}
+        locates: {type: integer}
+        changes: {type: integer}
+    Service:
+      type: object
+      required: [name, state, passing, warning, critical, idle, sources, tags, index]
+      properties:
+        name: {type: string}
+        state: {enum: [passing, degraded, failing, idle]}
+        passing: {type: integer}
+        warning: {type: integer}
+        critical: {type: integer}
+        idle: {type: integer}
+        sources: {type: array, items: {enum: [registered, ice, deployed, actors]}}
+        tags: {type: array, items: {type: string}}
+        index: {type: integer}
+        instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
+    Instance:
+      type: object
+      required: [id, source, address, port, health, idle, reason, since, node, server, tags, meta, checks, history]
+      properties:
+        id: {type: string}
+        source: {enum: [registered, ice, deployed, actors]}
+        address: {type: [string, "null"]}
+        port: {type: integer}
+        health: {enum: [passing, warning, critical]}
+        idle: {type: boolean}
+        reason: {type: [string, "null"]}
+        since: {type: string, format: date-time}
+        node: {type: [string, "null"]}
+        server: {type: [string, "null"]}
+        tags: {type: array, items: {type: string}}
+        meta: {type: object, additionalProperties: {type: string}}
+        checks: {type: array, items: {$ref: "#/components/schemas/Check"}}
+        history: {type: array, items: {$ref: "#/components/schemas/Transition"}}
+    Check:
+      type: object
+      required: [id, kind, target, interval, remove_after, health, notes, output]
+      properties:
+        id: {type: string}
+        kind: {enum: [ttl, http, tcp, maintenance]}
+        target: {type: [string, "null"]}
+        interval: {type: [string, "null"]}
+        remove_after: {type: [string, "null"]}
+        health: {enum: [passing, warning, critical]}
+        notes: {type: string}
+        output: {type: string}
+    Transition:
+      type: object
+      required: [time, health, reason]
+      properties:
+        time: {type: string, format: date-time}
+        health: {enum: [passing, warning, critical]}
+        reason: {type: [string, "null"]}
+    Edit:
+      type: object
+      required: [id, outcome]
+      properties:
+        id: {type: string}
+        outcome: {type: string}
+    Target:
+      type: object
+      required: [targets, labels]
+      properties:
+        targets: {type: array, items: {type: string}}
+        labels: {type: object, additionalProperties: {type: string}}
+    Member:
+      type: object
+      required: [name, state, address, roles]
+      properties:
+        name: {type: string}
+        state: {enum: [up, unreachable, joining, left]}
+        address: {type: string}
+        roles: {type: array, items: {type: string}}
+    Key:
+      type: object
+      required: [key, type, actors, nodes]
+      properties:
+        key: {type: string}
+        type: {type: string}
+        actors: {type: integer}
+        nodes: {type: array, items: {type: string}}

@@ -49,6 +49,7 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 # MUSTER_BUILD is the build directory that tests install from. MUSTER_CXX compiles programs that use the library.
 #
 # Only a release build without sanitizers runs the tests of packages, of ./dev run and of programs that use Muster.
+# The same goes for the console and the peers, whose requests other tests also make.
 # Packages are made only from such a build. ./dev run is a script, so one kind of build is enough to test it. Sanitizer
 # builds also leave out the tests of compiler errors, installed files, refused settings and IceStorm. In those builds,
 # the unit tests in muster/config still cover refused settings, and the other tests of nodes cover all code that the
@@ -56,7 +57,7 @@ target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
-    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject|released_programs)\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject|released_programs|console|peers_.*)\\.py$")
   endif()
   if(MUSTER_SANITIZE)
     list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|config|install|node_icestorm)\\.py$")
@@ -65,10 +66,10 @@ if(TARGET muster)
     get_filename_component(name ${script} NAME_WE)
     string(REGEX REPLACE "^test_" "" subject ${name})
     set(needs integration_programs)
-    if(subject STREQUAL "examples")
+    if(subject MATCHES "^(examples|service_sources|console|peers_clients)$")
       list(APPEND needs muster_examples)
     elseif(subject MATCHES "^(install|packages|released_programs)$")
-      set(needs muster muster_placement muster_routing)
+      set(needs muster muster_placement muster_routing muster_discovery)
     endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}
         PROPERTIES LABELS integration TIMEOUT 900 COST 100

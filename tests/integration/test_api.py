@@ -41,6 +41,11 @@ class ApiTest(OperatorTest):
                        "/servers/a", "/servers/a/logs", "/applications", "/applications/app", "/groups",
                        "/groups/group", "/adapters", "/objects"):
             self.assertTrue(api.get(target), target)
+        api.post("/services/web/register?port=80&ttl=1h&tag=a&meta=k=v")
+        api.post("/instances/web/maintenance?reason=why")
+        for target in ("/caller", "/counters", "/services?tag=a", "/services/web", "/services/group", "/prometheus"):
+            self.assertTrue(api.get(target), target)
+        api.call("DELETE", "/instances/web")
         self.assertEqual(api.post("/nodes/node1/resume")["state"], "up")
         self.assertEqual(api.post("/applications/validate", XML), {"name": "app", "warnings": []})
         self.assertTrue(api.post("/applications/diff", XML)["changes"])
@@ -51,7 +56,7 @@ class ApiTest(OperatorTest):
         self.assertEqual(len(api.call("DELETE", "/replicas/slave1")), 1)
         # Other tests call these.
         self.assertEqual({OPERATIONS[key]["operationId"] for key in OPERATIONS.keys() - api.answered},
-                         {"followGrid", "resumeRollout", "undoRollout"})
+                         {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

@@ -51,8 +51,8 @@ class Run(Program):
                 self.process.wait(PATIENCE_S)
         super().__exit__(*exception)
 
-    def wait_ready(self):
-        self.wait_line(r"^  3\. ")  # Once ready, ./dev prints three numbered suggestions of what to try.
+    def wait_ready(self, last=3):
+        self.wait_line(rf"^  {last}\. ")  # Once ready, ./dev prints numbered suggestions of what to try.
         return self
 
     def suggestion_numbers(self):
@@ -95,13 +95,14 @@ class RunTest(DevTest):
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
     def test_two_replicas_answer_until_ctrl_c_and_keep_their_data_for_the_next_run(self):
-        first_port = free_ports(2)
+        first_port = free_ports(32)
         locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}:tcp -h 127.0.0.1 -p {first_port + 1}"
         options = ("--data", self.data, "--port", str(first_port))
         with Run(*options) as run:
-            run.wait_ready()
+            run.wait_ready(4)
+            self.assertIn(f"http://127.0.0.1:{first_port + 20}/ui/", next(line for line in run.lines if line))
             self.assertEqual(run.locators(), [locator])
-            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4"])
             self.add_object(locator, "kept")
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
@@ -110,20 +111,21 @@ class RunTest(DevTest):
             self.assertFalse(is_listening(port))
             self.assertIn("event=stopped", self.read(name, "log").splitlines()[-1])
         with Run(*options) as run:
-            run.wait_ready()
+            run.wait_ready(4)
             for port in (first_port, first_port + 1):
                 self.assertIsNotNone(self.find_object(port, "kept"))
             self.assertEqual(run.press_ctrl_c(), 130)
 
     def test_the_suggested_commands_start_the_server_with_and_without_the_master(self):
-        first_port = free_ports(2)
+        first_port = free_ports(32)
         with Run("--data", self.data, "--port", str(first_port)) as run:
-            run.wait_ready()
+            run.wait_ready(4)
             self.add_object(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
             old_pid = re.fullmatch(greeting + r"ID .*\nhello-1 +node-1 +active +\1 .*\n", run.run_suggestion(1))[1]
             new_pid = re.fullmatch("hello-1: inactive\n" + greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
+            self.assertRegex(run.run_suggestion(3), r'"Port":(\d+).*1 1 \1 7f000001.addr.dc1.consul')
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
             self.assertIsNotNone(self.find_object(first_port + 1, "kept"))
@@ -131,11 +133,11 @@ class RunTest(DevTest):
         self.assertFalse(is_alive(int(new_pid)))
 
     def test_with_one_replica_the_suggestions_mention_no_slave(self):
-        first_port = free_ports(1)
+        first_port = free_ports(32)
         with Run("--replicas", "1", "--data", self.data, "--port", str(first_port)) as run:
-            run.wait_ready()
+            run.wait_ready(4)
             self.assertEqual(run.locators(), [f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}"])
-            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3"])
+            self.assertEqual(run.suggestion_numbers(), ["1", "2", "3", "4"])
             self.assertFalse([line for line in run.lines if "slave" in line or "kill" in line])
             self.assertEqual(run.press_ctrl_c(), 130)
         self.assertFalse(is_listening(first_port))

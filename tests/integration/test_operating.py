@@ -91,7 +91,7 @@ class ServerTest(OperatorTest):
                           cwd=self.grid.scratch) as terminal:
                 terminal.type(f"{setup} source <(muster completion {shell}); echo $((6 * 7))th\n")
                 terminal.read_until("42th")
-                terminal.type("muster ser\tdes\tal\t--js\t\n")
+                terminal.type("muster serve\tdes\tal\t--js\t\n")
                 terminal.read_until('[{"id":"alpha"')
 
 

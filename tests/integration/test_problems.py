@@ -46,17 +46,18 @@ class ProblemTest(OperatorTest):
     def test_a_server_that_is_killed_again_and_again_keeps_crashing(self):
         self.start_grid()
         self.deploy(server("a", activation="manual"))
+        stopped = "service_unavailable a.Hello"
         for _ in range(3):
-            self.assertEqual(self.problems(), {})
+            self.assertNotIn("server_crashing a", self.problems())
             self.admin.startServer("a")
             wait_until(lambda: self.column("uptime_s", "servers", "list")[0] >= 2, "it has started for good")
             os.kill(self.admin.getServerPid("a"), signal.SIGKILL)
             self.wait_state("a", IceGrid.ServerState.Inactive)
-        self.assertIn("SIGKILL", self.wait_problems("server_crashing a")["server_crashing a"])
+        self.assertIn("SIGKILL", self.wait_problems("server_crashing a", stopped)["server_crashing a"])
         self.admin.startServer("a")
         self.wait_registered("a")
         self.admin.stopServer("a")
-        self.wait_problems()
+        self.wait_problems(stopped)
 
     def test_a_failed_installation_shows(self):
         self.start_grid()

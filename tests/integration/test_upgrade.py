@@ -157,6 +157,19 @@ class RegistryTest(unittest.TestCase):
         names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
+    def test_services_wait_for_the_last_released_replica(self):
+        master, slave = self.start("Master", MUSTER), self.start("slave1", RELEASED)
+        wait_active_slaves(master, 1)
+        register = ("services", "register", "web", "--port", "80", "--locator", self.grid.locator)
+        self.assertIn("upgrade replica 'slave1'", muster(*register, status=1))
+        self.deploy(master)
+        self.assertEqual(self.content(slave), self.content(master))
+        slave.stop()
+        slave.program = MUSTER
+        slave.start()
+        wait_until(lambda: muster(*register), "the master knows the slave's version")
+        self.assertIn("web", muster("services", "list", "--replica", "slave1", "--locator", self.grid.locator))
+
     def test_a_current_master_opens_a_log_file_of_a_released_slave(self) -> None:
         master = self.start("Master", MUSTER)
         old = self.grid.add("old")

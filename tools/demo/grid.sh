@@ -1,5 +1,9 @@
 # The demonstration of "./dev run": a master, slaves and a node. ./dev sources this file.
 
+# The distances from a replica's port for Ice to those for HTTP and DNS.
+http_offset=20
+dns_offset=30
+
 # Each start rewrites a replica's configuration, so that it matches the options.
 write_replica_config() { # write_replica_config NAME PORT
   local name=$1 port=$2 folder=$data/$1
@@ -16,6 +20,9 @@ write_replica_config() { # write_replica_config NAME PORT
     echo "# Any user may administer: this grid listens on loopback only."
     echo "IceGrid.Registry.PermissionsVerifier=MusterGrid/NullPermissionsVerifier"
     echo "IceGrid.Registry.AdminPermissionsVerifier=MusterGrid/NullPermissionsVerifier"
+    echo "Muster.Registry.Http.Endpoint=127.0.0.1:$((port + http_offset))"
+    echo "Muster.Registry.Http.Anonymous=register"
+    echo "Muster.Registry.Dns.Endpoint=127.0.0.1:$((port + dns_offset))"
     echo "Ice.Default.Locator=$locator"
   } >"$folder/registry.conf"
 }
@@ -27,6 +34,7 @@ write_node_config() {
 Ice.Default.Locator=$locator
 IceGrid.Node.Name=node-1
 IceGrid.Node.Data=$data/node-1/data
+IceGrid.Node.Output=$data/node-1
 # The example runs as the user of ./dev run, even if that is root.
 IceGrid.Node.AllowRunningServersAsRoot=$((EUID == 0))
 TXT
@@ -71,17 +79,16 @@ start_program() { # start_program NAME VERB
   # Each program gets its own session, so Ctrl-C reaches only this script, which stops them in order.
   setsid "$muster" "$2" --Ice.Config="$data/$1/$2.conf" >>"${log_of[$1]}" 2>&1 </dev/null &
   pid_of[$1]=$!
-  follow_log "$1"
 }
 
 run_registry() { # run_registry REPLICAS PORT
-  local replicas=$1 port=$2 names=(master) ports=() name i
+  local replicas=$1 port=$2 names=(master) ports=() name i offset
   for ((i = 1; i < replicas; ++i)); do names+=("slave-$i"); done
   locator=MusterGrid/Locator
   for ((i = 0; i < replicas; ++i)); do
     ports+=($((port + i)))
     locator+=":tcp -h 127.0.0.1 -p $((port + i))"
-    need_free_port $((port + i))
+    for offset in 0 $http_offset $dns_offset; do need_free_port $((port + i + offset)); done
   done
 
   [ -n "${MUSTER_BIN:-}" ] || setup build run
@@ -102,13 +109,16 @@ run_registry() { # run_registry REPLICAS PORT
   start_program node-1 node
   wait_until_ready node-1 node_answers
   "$muster" app sync --Ice.Config="$data/client.conf" examples/grid/hello.xml "folder=$PWD/examples/grid" \
-    "user=$(id -un)" || die "cannot deploy examples/grid/hello.xml"
-  print_things_to_try "${names[@]}"
+    "user=$(id -un)" >/dev/null || die "cannot deploy examples/grid/hello.xml"
+  echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
+  for name in "${names[@]}" node-1; do follow_log "$name"; done
+  print_things_to_try "${ports[-1]}" "${names[@]}"
   follow_registry
 }
 
-print_things_to_try() { # print_things_to_try REPLICA...
-  local tool login client suggestion_2
+print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...
+  local tool login client suggestion_2 last_port=$1
+  shift
   printf -v tool %q "$muster"
   printf -v login -- '--Ice.Config=%q' "$data/client.conf"
   printf -v client '%q --Ice.Config=%q' "$PWD/examples/grid/client.py" "$data/client.conf"
@@ -127,12 +137,15 @@ The grid runs ($* node-1; data, configurations and logs: $data). Give this to yo
 
 Ice.Default.Locator=$locator
 
-Three things to try, in another terminal:
+Four things to try, in another terminal:
   1. Call the example. The node starts its server on demand:
        $client
        $tool servers list $login
   2. $suggestion_2
-  3. Press Ctrl-C here and start again with the same command: everything is still there.
+  3. Find the running server as a program in any language would:
+       curl -s 'http://127.0.0.1:$((last_port + http_offset))/v1/health/service/HelloGroup?passing'
+       dig @127.0.0.1 -p $((last_port + dns_offset)) +short HelloGroup.service.consul SRV
+  4. Press Ctrl-C here and start again with the same command: everything is still there.
 
 TXT
 }

@@ -1,4 +1,5 @@
 #include "muster/grid/api/access.hpp"
+#include "muster/base/ascii.hpp"
 
 #include <algorithm>
 #include <sstream>
@@ -8,12 +9,6 @@
 
 namespace muster::api {
 namespace {
-
-std::string in_lower_case(std::string_view text) {
-  std::string out{text};
-  for (char& c : out) c = c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
-  return out;
-}
 
 bool has_only(std::string_view text, std::string_view characters) {
   return text.find_first_not_of(characters) == std::string_view::npos;

@@ -19,6 +19,7 @@ struct call {
   backend replica;
   std::shared_ptr<const registry::published_state> state;  ///< at the request's arrival
   registry::requester caller{};
+  right granted{right::read};
   bool sees_secrets{false};  ///< properties, options, environments and logs
   std::string name{};        ///< the segment at the route's `*`
   parsed_target target{};
@@ -44,10 +45,14 @@ struct call {
 [[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
 [[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
+[[nodiscard]] json::object summarise_service(const services::service& service);
+[[nodiscard]] json::array members_of(const call& asked);
 /// Calls `use` on the replica's strand.
 void with_replicas(const call& asked, std::function<void(json::array)> use);
 
 // grid_routes.cpp
+void get_caller(const call& asked);
+void get_counters(const call& asked);
 void get_status(const call& asked);
 void list_problems(const call& asked);
 void list_replicas(const call& asked);
@@ -68,6 +73,19 @@ void list_groups(const call& asked);
 void describe_group(const call& asked);
 void list_adapters(const call& asked);
 void list_objects(const call& asked);
+// service_routes.cpp
+void list_services(const call& asked);
+void describe_service(const call& asked);
+void register_instance(const call& asked);
+void deregister_instance(const call& asked);
+void set_maintenance(const call& asked);
+void list_prometheus_targets(const call& asked);
+
+// cluster_routes.cpp
+void list_members(const call& asked);
+void list_keys(const call& asked);
+void list_singletons(const call& asked);
+
 // node_routes.cpp
 void list_nodes(const call& asked);
 void describe_node(const call& asked);

@@ -2,41 +2,11 @@
 
 #include <map>
 
-#include "muster/config/number_text.hpp"
 #include "muster/grid/api/call.hpp"
+#include "muster/grid/api/list_page.hpp"
 
 namespace muster::api {
 namespace {
-
-/// Keeps the first `limit` items whose ids sort behind `after`, and describes only those.
-class list_page {
- public:
-  explicit list_page(const call& asked)
-      : asked_{asked},
-        after_{asked.parameter("after")},
-        limit_{config::parse_integer(asked.parameter("limit", "10000")).value_or(0)} {}
-
-  void offer(std::string_view id, std::function<json::object()> describe) {
-    if (!has_valid_limit() || id <= after_ || (std::ssize(items_) == limit_ && id > items_.rbegin()->first)) return;
-    items_.emplace(id, std::move(describe));
-    if (std::ssize(items_) > limit_) items_.erase(std::prev(items_.end()));
-  }
-
-  void answer() const {
-    if (!has_valid_limit()) return asked_.refuse({errc::invalid_argument, "the limit must be 1 to 10000"});
-    json::array out;
-    for (const auto& [id, describe] : items_) out.emplace_back(describe());
-    asked_.answer(std::move(out));
-  }
-
- private:
-  [[nodiscard]] bool has_valid_limit() const noexcept { return limit_ >= 1 && limit_ <= 10'000; }
-
-  const call& asked_;
-  std::string_view after_;
-  std::int64_t limit_;
-  std::map<std::string, std::function<json::object()>> items_;
-};
 
 json::value endpoints_or_null(byte_view proxy) {
   const auto view = catalog::trusted_view(proxy);
@@ -70,7 +40,10 @@ json::object summarise_adapter(const call& asked, const descriptor::adapter_entr
 
 json::object summarise_group(const call& asked, const catalog::replica_group& group) {
   constexpr std::array<std::string_view, 4> policy_names{"random", "round-robin", "ordered", "adaptive"};
-  std::size_t available = group.members.size();
+  std::size_t available = 0;
+  for (const auto& member : group.members) {
+    if (asked.state->view.state.services().withdrawals.find(member.id()) == nullptr) ++available;
+  }
   for (const auto& member : group.deployed_members) {
     if (problems::obstacle_of(member.entry, asked.state->view.state, asked.state->nodes).empty()) ++available;
   }

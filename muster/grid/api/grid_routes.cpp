@@ -23,7 +23,8 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
                    {"term", nullptr},
                    {"lag", nullptr},
                    {"version", text_or_null(view.condition.version)},
-                   {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")}};
+                   {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
+                   {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
   if (shares_term) out["term"] = status.history.terms.current().number;
   if (is_master) out["lag"] = 0;
   if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);
@@ -71,6 +72,27 @@ json::array problems_of(const call& asked, std::string_view subject_type) {
         {"message", text(asked.sees_secrets ? problem->message : problems::without_secrets(problem->message))}});
   }
   return out;
+}
+
+void get_caller(const call& asked) {
+  asked.answer(json::object{{"name", text(asked.caller.user)},
+                            {"right", to_string(asked.granted)},
+                            {"instance", text(asked.replica.settings.instance_name)},
+                            {"replica", text(asked.replica.settings.replica_name)}});
+}
+
+void get_counters(const call& asked) {
+  std::uint64_t locates = 0;
+  const auto& by_kind = asked.replica.metrics.locates;
+  for (std::size_t kind = 0; kind < by_kind.size(); ++kind) {
+    const auto& by_outcome = by_kind[static_cast<metrics::locate_kind>(kind)];
+    for (std::size_t outcome = 0; outcome < by_outcome.size(); ++outcome) {
+      locates += by_outcome[static_cast<metrics::locate_outcome>(outcome)].value();
+    }
+  }
+  asked.answer(json::object{{"time", to_time_text(asked.replica.wall_clock_ms())},
+                            {"locates", locates},
+                            {"changes", asked.state->serial.value()}});
 }
 
 void get_status(const call& asked) {

@@ -11,8 +11,8 @@ namespace muster::api {
 namespace {
 
 constexpr duration refresh_interval = std::chrono::milliseconds{100};
-/// Keeps proxies from closing an idle stream, and finds the subscribers that have gone.
-constexpr duration heartbeat_interval = std::chrono::seconds{15};
+/// Keeps proxies from closing an idle stream, and lets each side notice that the other has gone.
+constexpr duration heartbeat_interval = std::chrono::seconds{3};
 
 live_feed::event_text make_event(std::string_view name, const json::object& content) {
   return std::make_shared<const std::string>(fmt::format("event: {}\ndata: {}\n\n", name, json::serialize(content)));
@@ -99,7 +99,8 @@ void live_feed::refresh(json::array replicas) {
 json::object live_feed::take_differences(json::array replicas) {
   if (!shown_) {
     shown_ = std::make_shared<const registry::published_state>();
-    for (const auto* name : {"problems", "replicas", "nodes", "applications", "servers", "groups"}) {
+    for (const auto* name :
+         {"problems", "replicas", "nodes", "applications", "servers", "groups", "services", "members"}) {
       picture_[name].emplace_object();
     }
   }
@@ -127,6 +128,12 @@ json::object live_feed::take_differences(json::array replicas) {
 
   std::set<std::string_view> groups;
   add_changed_ids(groups, before->view.state.replica_groups(), stored.replica_groups());
+  observation::for_each_changed(before->view.state.services().withdrawals, stored.services().withdrawals,
+                                [&](auto id, const auto*) {
+                                  if (const auto* adapter = stored.find_adapter(id)) {
+                                    groups.insert(adapter->replica_group());
+                                  }
+                                });
   if (has_new_applications || !servers.empty() ||
       !before->nodes.activity.nodes.is_same_as(shown_->nodes.activity.nodes)) {
     edit("nodes").replace_all(nodes_of(view), {"name"});
@@ -138,6 +145,10 @@ json::object live_feed::take_differences(json::array replicas) {
     const auto* group = stored.find_replica_group(id);
     edit("groups").set(text(id), group != nullptr ? json::value(summarise_group(view, *group)) : nullptr);
   }
+  if (before->cluster != shown_->cluster) edit("members").replace_all(members_of(view), {"name"});
+  observation::for_each_changed(before->services.by_name, shown_->services.by_name, [&](auto key, const auto* service) {
+    edit("services").set(key, service != nullptr ? json::value(summarise_service(service->value)) : nullptr);
+  });
   return differences;
 }
 

@@ -31,6 +31,7 @@ struct credentials {
   std::string authorization{};  ///< the header's value
   std::string address{};        ///< without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
+  bool is_proxied{false};
 };
 
 /// Carries a change from a slave to the master. It must not block.

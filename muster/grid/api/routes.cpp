@@ -14,12 +14,13 @@ struct route {
   std::string_view path;  ///< `*` stands for a name
   route_needs needs;
   void (*handler)(const call&);
-  std::array<std::string_view, 4> parameters{};
+  std::array<std::string_view, 10> parameters{};
 };
 
 constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
+constexpr route_needs for_registrants{right::register_services, route_kind::change};
 
 void list_routes(const call& asked);
 void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "only HTTP carries the stream"}); }
@@ -27,6 +28,8 @@ void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "o
 /// docs/grid/openapi.yaml describes them.
 constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1", for_readers, list_routes},
+    {"GET", "/api/v1/caller", for_readers, get_caller},
+    {"GET", "/api/v1/counters", for_readers, get_counters},
     {"GET", "/api/v1/status", for_readers, get_status},
     {"GET", "/api/v1/problems", for_readers, list_problems},
     {"GET", "/api/v1/stream", {right::read, route_kind::stream}, refuse_stream},
@@ -59,6 +62,19 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
     {"GET", "/api/v1/objects", for_readers, list_objects, {"after", "limit", "type"}},
+    {"GET", "/api/v1/services", for_readers, list_services, {"tag"}},
+    {"GET", "/api/v1/services/*", for_readers, describe_service},
+    {"POST",
+     "/api/v1/services/*/register",
+     for_registrants,
+     register_instance,
+     {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "interval", "remove-after"}},
+    {"DELETE", "/api/v1/instances/*", for_registrants, deregister_instance},
+    {"POST", "/api/v1/instances/*/maintenance", for_registrants, set_maintenance, {"end", "reason"}},
+    {"GET", "/api/v1/prometheus", for_readers, list_prometheus_targets, {"service", "tag", "passing"}},
+    {"GET", "/api/v1/cluster/members", for_readers, list_members},
+    {"GET", "/api/v1/cluster/keys", for_readers, list_keys, {"after", "limit"}},
+    {"GET", "/api/v1/cluster/singletons", for_readers, list_singletons, {"after", "limit"}},
 });
 
 constexpr std::size_t name_index = 3;
@@ -113,6 +129,7 @@ void handle(const backend& replica, const registry::requester& caller, right gra
   call current{.replica = replica,
                .state = replica.service.current(),
                .caller = caller,
+               .granted = granted,
                .sees_secrets = granted == right::admin,
                .body = asked.body,
                .done = std::move(done)};

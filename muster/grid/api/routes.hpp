@@ -28,8 +28,9 @@ struct backend {
   executor& strand;  ///< the door's, on which the routes run
   std::shared_ptr<registry::administration> administration;
   std::function<std::int64_t()> wall_clock_ms;
-  /// An empty cursor means the oldest event.
+  /// An empty cursor means the oldest event, and `recent` about the last thousand.
   std::function<result<event_page>(std::string_view cursor)> read_events;
+  const metrics::registry_metrics& metrics;
 };
 
 enum class route_kind : std::uint8_t {
@@ -43,6 +44,10 @@ struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
 };
+
+[[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
+  return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied};
+}
 
 /// A request without a route needs the defaults, and `handle` then says what is wrong with it.
 [[nodiscard]] route_needs needs_of(const request& asked);

@@ -20,6 +20,12 @@ std::string_view take_until(std::string_view& text, char separator) {
 
 }  // namespace
 
+std::vector<std::string> parsed_target::values_of(std::string_view key) const {
+  std::vector<std::string> out;
+  for (auto [next, last] = parameters.equal_range(key); next != last; ++next) out.push_back(next->second);
+  return out;
+}
+
 result<parsed_target> parse_target(std::string_view target) {
   if (target.size() > target_bytes_max) {
     return fail(errc::invalid_argument, "a path and its query may have at most {} bytes", target_bytes_max);

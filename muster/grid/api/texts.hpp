@@ -18,6 +18,9 @@ inline constexpr std::size_t target_bytes_max = 65'536;
 struct parsed_target {
   std::vector<std::string> segments;
   std::multimap<std::string, std::string, std::less<>> parameters;
+
+  /// Of a parameter that may be repeated.
+  [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;
 };
 
 /// Splits `/a/b?c=d&e=f`, and undoes the escapes. Fails with `invalid_argument`.

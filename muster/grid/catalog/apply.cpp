@@ -6,6 +6,7 @@
 #include <IceGrid/Descriptor.h>
 
 #include "muster/grid/catalog/apply_application.hpp"
+#include "muster/grid/catalog/apply_services.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
 
@@ -127,6 +128,10 @@ class applier {
     return store(build_rolled_application(current_, proposed.application, /*rolling=*/nullptr));
   }
 
+  result<void> operator()(const change_services& proposed) {
+    return apply_services(current_, proposed, origin_, serial_, rows_);
+  }
+
  private:
   [[nodiscard]] bool has_rollout(std::string_view name) const noexcept {
     const auto* found = current_.find_application(name);
@@ -155,10 +160,12 @@ class applier {
   }
   void put(const ref<adapter>& record) {
     rows_.push_back(row_of(*record));
+    end_withdrawal(current_, record->id(), rows_);
     editor_.put_adapter(record);
   }
   void erase(const adapter& record) {
     rows_.push_back(erasure_row(table::adapters, record.row_key()));
+    end_withdrawal(current_, record.id(), rows_);
     editor_.erase_adapter(record.id());
   }
   [[nodiscard]] result<void> store(const result<ref<application>>& application) {
@@ -189,6 +196,7 @@ struct no_op_visitor {
   bool operator()(const set_adapter& proposed) const noexcept {
     const auto* existing = current.find_adapter(proposed.id);
     return existing != nullptr && existing->replica_group() == proposed.replica_group &&
+           current.services().withdrawals.find(proposed.id) == nullptr &&
            std::ranges::equal(existing->proxy(), proposed.proxy.content());
   }
   bool operator()(const unset_adapter& proposed) const noexcept {
@@ -196,6 +204,7 @@ struct no_op_visitor {
     return current.find_adapter(proposed.id) == nullptr && current.find_deployed_adapter(proposed.id) == nullptr &&
            (group == nullptr || !group->is_deployed());
   }
+  bool operator()(const change_services& proposed) const { return repeats(current.services(), proposed.edit); }
   template <typename Other>
   bool operator()(const Other& /*proposed*/) const noexcept {
     return false;
@@ -218,6 +227,10 @@ struct dispute_visitor {
   }
   bool operator()(const unset_adapter& proposed) const { return affects_disputed_name(proposed.id); }
   bool operator()(const remove_adapter& proposed) const { return affects_disputed_name(proposed.id); }
+  bool operator()(const change_services& proposed) const {
+    const auto* judged = std::get_if<judge_adapter>(&proposed.edit);
+    return judged != nullptr && affects_disputed_name(judged->id);
+  }
   template <typename Other>
   bool operator()(const Other& /*proposed*/) const {
     return false;

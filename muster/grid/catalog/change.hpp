@@ -10,6 +10,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/descriptor/slice_types.hpp"
 
@@ -93,11 +94,12 @@ struct remove_rollout {
 };
 
 /// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
-using change =
-    std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter, add_application,
-                 sync_application, update_application, remove_application, set_rollout, remove_rollout>;
+using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
+                            add_application, sync_application, update_application, remove_application, set_rollout,
+                            remove_rollout, change_services>;
 
-/// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do.
+/// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do, or if the
+/// change can succeed only after one that needed such a version.
 [[nodiscard]] std::string_view version_needed_for(const change& change);
 
 /// Encodes a change for the log and for other replicas. The first byte is the version of the format, and the second

@@ -5,6 +5,7 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::catalog {
@@ -27,6 +28,7 @@ enum class kind : std::uint8_t {
   remove_application = 10,
   set_rollout = 11,
   remove_rollout = 12,
+  change_services = 13,
 };
 
 class change_writer {
@@ -89,6 +91,10 @@ class change_writer {
     begin(kind::remove_rollout);
     out_.string(proposed.application);
   }
+  void operator()(const change_services& proposed) {
+    begin(kind::change_services);
+    out_.blob(encode_edit(proposed));
+  }
 
  private:
   void begin(kind number) { out_.u8(static_cast<std::uint8_t>(number)); }
@@ -113,6 +119,7 @@ class change_reader {
   }
   [[nodiscard]] encoded_proxy proxy() { return value_or_default(encoded_proxy::read(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const rollout> rolling() { return value_or_default(decode_rollout(in_.blob())); }
+  [[nodiscard]] change_services services() { return value_or_default(decode_edit(in_.blob())); }
   [[nodiscard]] std::shared_ptr<const IceGrid::ApplicationDescriptor> application() {
     return std::make_shared<const IceGrid::ApplicationDescriptor>(
         value_or_default(descriptor::decode_application(in_.blob())));
@@ -156,6 +163,7 @@ class change_reader {
     case kind::remove_application: return remove_application{in.string()};
     case kind::set_rollout: return set_rollout{in.rolling()};
     case kind::remove_rollout: return remove_rollout{in.string()};
+    case kind::change_services: return in.services();
   }
   return std::nullopt;
 }
@@ -186,6 +194,12 @@ result<change> decode(byte_view input) {
 }
 
 std::string_view version_needed_for(const change& proposed) {
+  if (const auto* services = std::get_if<change_services>(&proposed)) {
+    // Health and removals go on even if an old replica turns up. It can join once the last instance is gone.
+    const auto* judged = std::get_if<judge_adapter>(&services->edit);
+    const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;
+    return withdraws || std::holds_alternative<register_instance>(services->edit) ? "0.2" : "";
+  }
   return std::holds_alternative<set_rollout>(proposed) || std::holds_alternative<remove_rollout>(proposed) ? "0.2" : "";
 }
 

@@ -55,6 +55,10 @@ struct describer {
   std::string operator()(const remove_rollout& proposed) const {
     return fmt::format("undo the rollout of application `{}'", proposed.application);
   }
+  std::string operator()(const change_services& proposed) const {
+    const auto [action, subject, detail] = summary_of(proposed.edit);
+    return fmt::format("{} `{}'{}{}", action, subject, detail.empty() ? "" : ": ", detail);
+  }
 };
 
 }  // namespace

@@ -138,21 +138,28 @@ encoded_proxy encoded_proxy::indirect(identity_view identity, std::string_view a
   return encoded_proxy{std::move(out)};
 }
 
-std::string endpoints_text(const proxy_view& proxy) {
+std::vector<ip_endpoint> ip_endpoints_of(const proxy_view& proxy) {
   constexpr std::array<std::string_view, 5> transports{"tcp", "ssl", "udp", "ws", "wss"};  // Ice numbers them from 1
-  std::string out;
+  std::vector<ip_endpoint> out(proxy.endpoint_count);
   ice_reader reader{proxy.endpoints};
-  for (std::size_t i = 0; i != proxy.endpoint_count; ++i) {
+  for (auto& [type, transport, host, port] : out) {
     ice_reader endpoint{read_endpoint(reader)};
-    const std::size_t type = endpoint.u16();
+    type = endpoint.u16();
     endpoint.take(encapsulation_header_bytes);
+    if (type == 0 || type > transports.size()) continue;
+    transport = transports[type - 1U];
+    host = endpoint.string();
+    port = static_cast<std::uint32_t>(endpoint.i32());
+  }
+  return out;
+}
+
+std::string endpoints_text(const proxy_view& proxy) {
+  std::string out;
+  for (const auto& [type, transport, host, port] : ip_endpoints_of(proxy)) {
     if (!out.empty()) out += ':';
-    if (type == 0 || type > transports.size()) {
-      out += fmt::format("an endpoint of type {}", type);
-      continue;
-    }
-    const auto host = endpoint.string();
-    out += fmt::format("{} -h {} -p {}", transports[type - 1], host, static_cast<std::uint32_t>(endpoint.i32()));
+    out += transport.empty() ? fmt::format("an endpoint of type {}", type)
+                             : fmt::format("{} -h {} -p {}", transport, host, port);
   }
   return out;
 }

@@ -5,6 +5,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
@@ -42,6 +43,17 @@ struct proxy_view {
 
 /// Reads one proxy. Fails with `corrupt` unless the input is exactly one proxy. Any input is safe. Allocates nothing.
 [[nodiscard]] result<proxy_view> parse(byte_view input);
+
+struct ip_endpoint {
+  std::uint16_t type{0};
+  std::string_view transport{};  ///< empty for an unknown type, and then there is no host or port
+  std::string_view host{};
+  std::uint32_t port{0};
+
+  [[nodiscard]] bool uses_tcp() const noexcept { return !transport.empty() && transport != "udp" && !host.empty(); }
+};
+
+[[nodiscard]] std::vector<ip_endpoint> ip_endpoints_of(const proxy_view& proxy);
 
 /// The endpoints as text: "tcp -h host -p 4061:ssl -h host -p 4062".
 [[nodiscard]] std::string endpoints_text(const proxy_view& proxy);

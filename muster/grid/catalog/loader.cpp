@@ -8,6 +8,7 @@
 
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
 
 namespace muster::catalog {
@@ -32,15 +33,29 @@ namespace {
   return {};
 }
 
+[[nodiscard]] result<void> add_instance_row(service_tables& loaded, std::uint64_t key, byte_view value) {
+  auto parsed = decode_registration(value);
+  if (!parsed) return fail(parsed.error());
+  if (loaded.find_instance(parsed->instance.id) != nullptr) {
+    return fail(errc::corrupt, "instance `{}' already exists", parsed->instance.id);
+  }
+  loaded.put({std::make_shared<const registration>(*std::move(parsed)), key});
+  return {};
+}
+
 }  // namespace
 
 result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
+  auto& services = state_editor{state_}.services();
   switch (target) {
     case table::objects: return add_object_row(state_, key, value);
     case table::adapters: return add_adapter_row(state_, key, value);
     case table::applications:
       return read_application_row(value).map([&](const auto& info) { applications_.emplace_back(key, info); });
     case table::rollouts: return decode_rollout(value).map([&](const auto& rolling) { rollouts_[key] = rolling; });
+    case table::instances: return add_instance_row(services, key, value);
+    case table::withdrawals:
+      return decode_withdrawal(value).map([&](const auto& found) { services.withdrawals.put(found.adapter, found); });
   }
   return fail(errc::incompatible, "this program does not know the table");
 }

@@ -9,10 +9,18 @@
 namespace muster::catalog {
 
 /// The tables of the database. The numbers are part of the format on disk and between replicas.
-enum class table : std::uint8_t { objects = 1, adapters = 2, applications = 3, rollouts = 4 };
+enum class table : std::uint8_t {
+  objects = 1,
+  adapters = 2,
+  applications = 3,
+  rollouts = 4,
+  instances = 5,
+  withdrawals = 6
+};
 /// Code that must cover all stored data loops over this list and switches without a default. So the compiler shows
 /// each place that a new table needs.
-inline constexpr std::array tables{table::objects, table::adapters, table::applications, table::rollouts};
+inline constexpr std::array tables{table::objects,  table::adapters,  table::applications,
+                                   table::rollouts, table::instances, table::withdrawals};
 
 /// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///

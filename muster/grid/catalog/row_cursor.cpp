@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/grid/catalog/row_codec.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
 
 namespace muster::catalog {
 
@@ -40,6 +41,12 @@ std::optional<row> row_cursor::next_in(table source) {
       for (; searches(rollout_); ++rollout_) {
         if (rollout_->rollout) found = rollout_row_of(*rollout_);
       }
+      break;
+    case table::instances:
+      for (; searches(instance_); ++instance_) found = row_of(instance_->value);
+      break;
+    case table::withdrawals:
+      for (; searches(withdrawal_); ++withdrawal_) found = row_of(withdrawal_->value);
       break;
   }
   return found;

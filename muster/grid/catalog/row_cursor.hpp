@@ -30,6 +30,8 @@ class row_cursor {
   adapter_map::iterator adapter_;
   application_map::iterator application_;
   application_map::iterator rollout_;
+  named_map<stored_registration>::iterator instance_{state_.services().instances.begin()};
+  named_map<withdrawal>::iterator withdrawal_{state_.services().withdrawals.begin()};
 };
 
 }  // namespace muster::catalog

@@ -4,6 +4,7 @@
 
 #include <IceGrid/Admin.h>
 
+#include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::catalog {
@@ -47,6 +48,11 @@ namespace {
   return left.application->text() == right.application->text() && left.entry == right.entry;
 }
 
+template <typename Value>
+[[nodiscard]] bool same(const named<Value>& left, const named<Value>& right) {
+  return row_of(left.value) == row_of(right.value);
+}
+
 template <typename Index>
 [[nodiscard]] bool same(const persistent_map<Index>& left, const persistent_map<Index>& right) {
   if (left.size() != right.size()) return false;
@@ -64,7 +70,9 @@ bool operator==(const state& left, const state& right) {
   return same(left.objects_, right.objects_) && same(left.types_, right.types_) &&
          same(left.allocatables_, right.allocatables_) && same(left.adapters_, right.adapters_) &&
          same(left.deployed_adapters_, right.deployed_adapters_) && same(left.groups_, right.groups_) &&
-         same(left.applications_, right.applications_) && same(left.servers_, right.servers_);
+         same(left.applications_, right.applications_) && same(left.servers_, right.servers_) &&
+         same(left.services_.instances, right.services_.instances) &&
+         same(left.services_.withdrawals, right.services_.withdrawals);
 }
 
 }  // namespace muster::catalog

@@ -11,6 +11,7 @@
 #include "muster/grid/catalog/object.hpp"
 #include "muster/grid/catalog/persistent_map.hpp"
 #include "muster/grid/catalog/replica_group.hpp"
+#include "muster/grid/catalog/service_tables.hpp"
 
 namespace muster::catalog {
 
@@ -85,6 +86,8 @@ class state {
   [[nodiscard]] const deployed_server* find_server(std::string_view id) const noexcept { return servers_.find(id); }
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
+  [[nodiscard]] const service_tables& services() const noexcept { return services_; }
+
   /// Null if no name is disputed. This version of Muster refuses a change that would cause a dispute. But an earlier
   /// version did not check the ids in templates, so the applications that it stored may clash.
   [[nodiscard]] const disputed_names* disputed() const noexcept { return disputed_.get(); }
@@ -103,6 +106,7 @@ class state {
   group_map groups_;
   application_map applications_;
   server_map servers_;
+  service_tables services_;
   std::shared_ptr<const disputed_names> disputed_;
 };
 

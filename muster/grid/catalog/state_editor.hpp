@@ -35,6 +35,8 @@ class state_editor {
   /// which entry gets each name.
   void put_applications(std::vector<ref<application>> applications);
 
+  [[nodiscard]] service_tables& services() const noexcept { return state_.services_; }
+
  private:
   void drop_from_type(const object& record);
   void drop_from_group(const adapter& record);

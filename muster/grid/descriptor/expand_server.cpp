@@ -8,6 +8,7 @@
 #include "muster/grid/descriptor/communicators.hpp"
 #include "muster/grid/descriptor/expand_adapters.hpp"
 #include "muster/grid/descriptor/health_check.hpp"
+#include "muster/grid/descriptor/service_properties.hpp"
 #include "muster/grid/descriptor/templates.hpp"
 #include "muster/grid/descriptor/values.hpp"
 
@@ -76,6 +77,7 @@ class server_expansion {
     scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
     check_endpoints(scope_, *out_.server);
     check_health_check(scope_, *out_.server);
+    if (const auto service = read_service_properties(*out_.server); !service) scope_.refuse(service.error().message);
     for (const auto& [service, set] : instance.servicePropertySets) {
       scope_.flatten(set, service_properties_[scope_.text(service, "service")]);
     }

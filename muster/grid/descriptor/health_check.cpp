@@ -77,4 +77,9 @@ result<std::optional<health_check>> read_health_check(
   return check;
 }
 
+std::optional<health_check> parse_check_target(std::string_view text) {
+  health_check check;
+  return read_target(text, check) ? std::optional{check} : std::nullopt;
+}
+
 }  // namespace muster::descriptor

@@ -34,4 +34,7 @@ struct health_check {
 [[nodiscard]] result<std::optional<health_check>> read_health_check(
     const std::function<std::string_view(const std::string& name)>& value_of);
 
+/// Reads only a value of `Muster.Check`. Returns nothing if it is malformed.
+[[nodiscard]] std::optional<health_check> parse_check_target(std::string_view text);
+
 }  // namespace muster::descriptor

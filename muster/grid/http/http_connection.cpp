@@ -1,11 +1,11 @@
 #include "muster/grid/http/http_connection.hpp"
 
 #include <algorithm>
-#include <cctype>
 #include <utility>
 
 #include <boost/json/serialize.hpp>
 
+#include "muster/base/ascii.hpp"
 #include "muster/base/utf8.hpp"
 
 namespace muster::os {
@@ -14,20 +14,10 @@ namespace {
 namespace http = boost::beast::http;
 
 constexpr std::size_t header_read_bytes = 1024;
-constexpr std::size_t body_read_bytes = std::size_t{64} << 10U;
+constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;  // Beast throws if it gets a trailer of 64 KiB
 constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
 constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
-
-std::string head_of(const http_response& response, bool keeps_open) {
-  const std::string reason{http::obsolete_reason(http::int_to_status(response.status))};
-  auto head = fmt::format(
-      "HTTP/1.1 {} {}\r\nServer: muster\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
-      "X-Content-Type-Options: nosniff\r\nConnection: {}\r\n",
-      response.status, reason, response.content_type, keeps_open ? "keep-alive" : "close");
-  for (const auto& [name, value] : response.headers) head += fmt::format("{}: {}\r\n", name, value);
-  return head;
-}
 
 }  // namespace
 
@@ -36,17 +26,31 @@ http_response http_error(unsigned status, errc code, std::string_view message) {
   return {status, "application/json", boost::json::serialize(body) + '\n'};
 }
 
-std::string to_wire(const http_response& response, bool keeps_open) {
-  return fmt::format("{}Content-Length: {}\r\n\r\n", head_of(response, keeps_open), response.body.size()) +
-         response.body;
+std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length) {
+  const std::string reason{http::obsolete_reason(http::int_to_status(response.status))};
+  auto head = fmt::format(
+      "HTTP/1.1 {} {}\r\nServer: muster\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
+      "X-Content-Type-Options: nosniff\r\nConnection: {}\r\n",
+      response.status, reason, response.content_type, keeps_open ? "keep-alive" : "close");
+  for (const auto& [name, value] : response.headers) head.append(name).append(": ").append(value).append("\r\n");
+  if (length) head.append("Content-Length: ").append(std::to_string(*length)).append("\r\n");
+  head += "\r\n";
+  return head;
 }
 
 http_connection::http_connection(http_socket::tcp::socket socket, pool& owner)
     : pool_{owner},
       socket_{std::move(socket), owner.tls ? &*owner.tls : nullptr},
-      timer_{socket_.plain().get_executor()} {}
+      timer_{socket_.plain().get_executor(), time_point::max()} {}
 
 void http_connection::start() {
+  namespace ip = boost::asio::ip;
+  boost::system::error_code failure;
+  auto address = socket_.plain().remote_endpoint(failure).address();
+  if (failure) return close();
+  if (address.is_v6() && address.to_v6().is_v4_mapped()) address = ip::make_address_v4(ip::v4_mapped, address.to_v6());
+  address_ = address.to_string();
+  is_from_loopback_ = address.is_loopback();
   pool_.open.insert(shared_from_this());
   // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
   close_after(pool_.options.request_timeout);
@@ -58,8 +62,8 @@ void http_connection::close() {
   phase_ = phase::closed;
   boost::system::error_code ignored;
   socket_.plain().close(ignored);
-  clear_timeout();
-  pool_.unsent_bytes -= std::exchange(response_bytes_, 0);
+  timer_.cancel();
+  release_body();
   pool_.open.erase(self);
 }
 
@@ -74,14 +78,29 @@ http_socket::transfer_done http_connection::then(std::function<void(std::size_t)
 }
 
 void http_connection::close_after(std::chrono::milliseconds timeout, std::size_t transfer_bytes) {
-  timer_.expires_after(timeout + std::chrono::seconds{transfer_bytes / bytes_per_second_min});
-  timer_.async_wait([self = shared_from_this()](boost::system::error_code) {
-    // The error code does not tell of a new deadline that was set after the old one had passed.
-    if (self->timer_.expiry() <= std::chrono::steady_clock::now()) self->close();
+  deadline_ = std::chrono::steady_clock::now() + timeout + std::chrono::seconds{transfer_bytes / bytes_per_second_min};
+  if (deadline_ < timer_.expiry()) await_deadline();
+}
+
+void http_connection::await_deadline() {
+  timer_.expires_at(deadline_);
+  timer_.async_wait([self = shared_from_this()](boost::system::error_code was_cancelled) {
+    if (was_cancelled || self->phase_ == phase::closed) return;
+    self->deadline_ <= std::chrono::steady_clock::now() ? self->close() : self->await_deadline();
   });
 }
 
-void http_connection::clear_timeout() { timer_.expires_at(std::chrono::steady_clock::time_point::max()); }
+void http_connection::watch_client() {
+  if (phase_ != phase::waiting) return;
+  socket_.plain().async_wait(
+      http_socket::tcp::socket::wait_read, [self = shared_from_this()](boost::system::error_code) {
+        if (self->phase_ != phase::waiting) return;
+        char next = 0;
+        const auto size = ::recv(self->socket_.plain().native_handle(), &next, 1, MSG_PEEK | MSG_DONTWAIT);
+        // A client of TLS announces its end with a record.
+        if (size < 0 ? errno != EAGAIN : size == 0 || self->pool_.tls) self->close();
+      });
+}
 
 // --- Requests ---
 
@@ -119,21 +138,14 @@ void http_connection::parse() {
 }
 
 void http_connection::hand_over_header() {
-  namespace ip = boost::asio::ip;
-  boost::system::error_code failure;
-  auto address = socket_.plain().remote_endpoint(failure).address();
-  if (failure) return close();
-  if (address.is_v6() && address.to_v6().is_v4_mapped()) address = ip::make_address_v4(ip::v4_mapped, address.to_v6());
   const auto& header = parser_->get();
   http_request request{.method = header.method() == http::verb::head ? "GET" : std::string{header.method_string()},
                        .target = std::string{header.target()},
                        .headers = {},
-                       .address = address.to_string(),
-                       .is_from_loopback = address.is_loopback()};
+                       .address = address_,
+                       .is_from_loopback = is_from_loopback_};
   for (const auto& field : header) {
-    std::string name{field.name_string()};
-    for (char& c : name) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-    auto& value = request.headers[name];
+    auto& value = request.headers[in_lower_case(field.name_string())];
     value.append(value.empty() ? "" : ", ").append(field.value().data(), field.value().size());
   }
   pool_.on_request(*this, std::move(request));
@@ -144,7 +156,7 @@ void http_connection::read_body(std::function<void(std::string)> use) {
   phase_ = phase::body;
   use_body_ = std::move(use);
   if (!parser_->is_done() && boost::beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
-    send(std::make_shared<const std::string>("HTTP/1.1 100 Continue\r\n\r\n"));
+    send({"HTTP/1.1 100 Continue\r\n\r\n"});
   }
   close_after(pool_.options.request_timeout, parser_->content_length().value_or(pool_.options.body_bytes_max));
   parse();
@@ -163,17 +175,26 @@ void http_connection::refuse(boost::system::error_code failure) {
 
 void http_connection::respond(http_response response) {
   if (phase_ >= phase::responding) return;
+  auto body = response.shared_body ? response.shared_body : std::make_shared<std::string>(std::move(response.body));
+  if (body->size() > small_response_bytes) {
+    if (pool_.unsent_bytes > pool_.options.unsent_bytes_max) {
+      return respond(
+          http_error(503, errc::limit_exceeded, "too many large answers wait for their readers; try again later"));
+    }
+    if (++pool_.senders_of_body[body.get()] == 1) pool_.unsent_bytes += body->size();
+    large_body_ = body;
+  }
   // After a body that was not read, the next request cannot be found.
   keeps_open_ = phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive();
   phase_ = phase::responding;
-  if (response.body.size() > small_response_bytes && pool_.unsent_bytes > pool_.options.unsent_bytes_max) {
-    response = http_error(503, errc::limit_exceeded, "too many large answers wait for their readers; try again later");
-  }
-  auto text = to_wire(response, keeps_open_);
-  if (parser_->get().method() == http::verb::head) text.resize(text.size() - response.body.size());
-  response_bytes_ = text.size();
-  pool_.unsent_bytes += response_bytes_;
-  send(std::make_shared<const std::string>(std::move(text)));
+  send({head_of(response, keeps_open_, body->size()), parser_->get().method() == http::verb::head ? nullptr : body});
+}
+
+void http_connection::release_body() {
+  const auto body = std::exchange(large_body_, nullptr);
+  if (!body || --pool_.senders_of_body[body.get()] != 0) return;
+  pool_.senders_of_body.erase(body.get());
+  pool_.unsent_bytes -= body->size();
 }
 
 void http_connection::send_event(std::shared_ptr<const std::string> event) {
@@ -183,26 +204,30 @@ void http_connection::send_event(std::shared_ptr<const std::string> event) {
     const bool is_head = parser_->get().method() == http::verb::head;
     phase_ = is_head ? phase::responding : phase::streaming;
     keeps_open_ = false;
-    send(std::make_shared<const std::string>(head_of(start, keeps_open_) + "\r\n"));
+    send({head_of(start, keeps_open_, /*length=*/std::nullopt)});
     if (is_head) return;
     drain(header_read_bytes);  // notices when the client leaves
-    return send(std::move(event));
+    return send({/*head=*/{}, std::move(event)});
   }
   if (phase_ != phase::streaming) return;
-  const bool lags = output_.size() > 2 && output_bytes_ - output_.front()->size() > pool_.options.backlog_bytes_max;
-  lags || output_.size() > backlog_events_max ? close() : send(std::move(event));
+  const bool lags = output_.size() > 2 && output_bytes_ - output_.front().size() > pool_.options.backlog_bytes_max;
+  lags || output_.size() > backlog_events_max ? close() : send({/*head=*/{}, std::move(event)});
 }
 
-void http_connection::send(std::shared_ptr<const std::string> text) {
-  output_bytes_ += text->size();
+void http_connection::send(piece text) {
+  output_bytes_ += text.size();
   output_.push_back(std::move(text));
   if (output_.size() == 1) write_from(0);
 }
 
 void http_connection::write_from(std::size_t offset) {
-  const auto& text = *output_.front();
+  const auto& text = output_.front();
   if (offset == 0) close_after(pool_.options.request_timeout, text.size());
-  socket_.write_some(boost::asio::buffer(text) + offset, then([this, offset, total = text.size()](std::size_t size) {
+  const auto body =
+      text.body ? boost::asio::const_buffer{text.body->data(), text.body->size()} : boost::asio::const_buffer{};
+  const std::array<boost::asio::const_buffer, 2> rest{boost::asio::buffer(text.head) + offset,
+                                                      body + (offset - std::min(offset, text.head.size()))};
+  socket_.write_some(rest, then([this, offset, total = text.size()](std::size_t size) {
                        if (offset + size < total) return write_from(offset + size);
                        output_bytes_ -= total;
                        output_.pop_front();
@@ -213,7 +238,7 @@ void http_connection::write_from(std::size_t offset) {
 void http_connection::on_all_written() {
   if (phase_ == phase::streaming) clear_timeout();
   if (phase_ != phase::responding) return;
-  pool_.unsent_bytes -= std::exchange(response_bytes_, 0);
+  release_body();
   close_after(keeps_open_ ? pool_.options.idle_timeout : pool_.options.request_timeout);
   if (keeps_open_) return read_request();
   phase_ = phase::draining;

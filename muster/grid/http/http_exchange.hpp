@@ -29,6 +29,7 @@ struct http_response {
   std::string content_type;
   std::string body;
   std::vector<std::pair<std::string, std::string>> headers{};
+  std::shared_ptr<const std::string> shared_body{};  ///< instead of `body`, if many responses have the same
 };
 
 /// One request whose header has arrived. Any thread may use it, also after the server has ended; no function blocks.
@@ -44,6 +45,9 @@ class http_exchange {
   /// A body is read only on demand, so a stranger's takes no memory. `use` runs on the server's thread. If the body is
   /// malformed or too large, the server answers instead.
   virtual void read_body(std::function<void(std::string)> use) = 0;
+  /// Call it before a long wait. The server then closes the connection as soon as the client does.
+  virtual void watch_client() = 0;
+  [[nodiscard]] virtual bool is_open() const noexcept = 0;
   virtual void respond(http_response response) = 0;
   /// Appends to a stream of server-sent events. Returns false once the client has gone or was dropped.
   virtual bool send_event(std::shared_ptr<const std::string> event) = 0;

@@ -51,6 +51,8 @@ class posted_exchange final : public http_exchange {
   void read_body(std::function<void(std::string)> use) override {
     post([use = std::move(use)](http_connection& connection) { connection.read_body(use); });
   }
+  void watch_client() override { post(&http_connection::watch_client); }
+  bool is_open() const noexcept override { return !connection_.expired(); }
   void respond(http_response response) override {
     if (has_responded_.exchange(true)) return;
     post([response = std::move(response)](http_connection& connection) mutable {
@@ -59,7 +61,7 @@ class posted_exchange final : public http_exchange {
   }
   bool send_event(std::shared_ptr<const std::string> event) override {
     post([event = std::move(event)](http_connection& connection) { connection.send_event(event); });
-    return !connection_.expired();
+    return is_open();
   }
 
  private:
@@ -194,8 +196,8 @@ class http_server::loop {
 
   /// Answers with 503. The response fits into a new socket's buffer, so sending it does not block.
   static void refuse_connection(tcp::socket& socket) {
-    const auto response =
-        to_wire(http_error(503, errc::limit_exceeded, "there are too many connections"), /*keeps_open=*/false);
+    const auto refusal = http_error(503, errc::limit_exceeded, "there are too many connections");
+    const auto response = head_of(refusal, /*keeps_open=*/false, refusal.body.size()) + refusal.body;
     error_code ignored;
     socket.non_blocking(true, ignored);
     (void)socket.send(asio::buffer(response.data(), response.size()), 0, ignored);

@@ -38,8 +38,9 @@ struct http_options {
   /// The time limit for reading the first header of a connection, for reading a body, and for writing a response or an
   /// event. The last three get one more second for each 256 KiB.
   std::chrono::milliseconds request_timeout{5'000};
-  /// The time limit for awaiting and reading each later request.
-  std::chrono::milliseconds idle_timeout{15'000};
+  /// The time limit for awaiting and reading each later request. It is above the 90 s of Go's clients, and no usual
+  /// interval of renewals, because a request that meets the closing of its connection fails.
+  std::chrono::milliseconds idle_timeout{110'000};
 };
 
 /// An HTTP/1.1 server with one thread of its own. Its errors are JSON objects with `error` and `code`.

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <functional>
 #include <memory>
@@ -33,7 +34,7 @@ class http_socket {
     tls_ ? tls_->async_read_some(buffer, std::move(done)) : socket_.async_read_some(buffer, std::move(done));
   }
 
-  void write_some(boost::asio::const_buffer buffer, transfer_done done) {
+  void write_some(const std::array<boost::asio::const_buffer, 2>& buffer, transfer_done done) {
     tls_ ? tls_->async_write_some(buffer, std::move(done)) : socket_.async_write_some(buffer, std::move(done));
   }
 

@@ -4,6 +4,7 @@
 #include <functional>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -13,9 +14,22 @@ namespace muster::os {
 struct port_check {
   std::string host;
   std::uint16_t port{0};
-  std::string path;     ///< if empty, a connection is enough; otherwise `GET` must give a status from 200 to 399
-  bool has_tls{false};  ///< the certificate is not verified: a check sends nothing secret, and asks only for life
+  std::string path;  ///< if empty, a connection is enough
+  bool has_tls{false};
   duration timeout{};
+  bool verifies_tls{false};            ///< with the system's authorities
+  std::string method{};                ///< empty: GET
+  std::vector<std::string> headers{};  ///< `Name: value`
+  std::string body{};
+  std::size_t wanted_body_bytes{0};
+  /// Judges each address of the host before it is called. Empty: all are allowed.
+  std::function<result<void>(const std::string& address)> may_call{};
+};
+
+struct port_answer {
+  unsigned status{0};  ///< 0 without a path
+  std::string location{};
+  std::string body{};  ///< its beginning
 };
 
 /// Checks whether programs answer at their ports. One thread runs all checks.
@@ -28,6 +42,8 @@ class port_checker {
   ~port_checker();
 
   /// Calls `done` on the checker's thread, within the timeout. Any thread may call it.
+  void ask(port_check check, std::function<void(const result<port_answer>&)> done);
+  /// Like `ask`, and fails unless a status is from 200 to 399.
   void run(port_check check, std::function<void(const result<void>&)> done);
 
  private:

@@ -69,17 +69,24 @@ struct dynamic_member {
   [[nodiscard]] std::string_view id() const noexcept { return adapter->id(); }
 };
 
-boost::container::small_vector<dynamic_member, 32> dynamic_members_of(const catalog::replica_group& group) {
+// Leaves out the members that the master has found dead, unless all are: the fault may then be the master's.
+boost::container::small_vector<dynamic_member, 32> dynamic_members_of(const view& current,
+                                                                      const catalog::replica_group& group) {
   boost::container::small_vector<dynamic_member, 32> members;
-  for (const auto& member : group.members) members.push_back({&member});
+  for (const auto& member : group.members) {
+    if (current.state.services().withdrawals.find(member.id()) == nullptr) members.push_back({&member});
+  }
+  if (members.empty()) {
+    for (const auto& member : group.members) members.push_back({&member});
+  }
   std::sort(members.begin(), members.end(),
             [](const auto& left, const auto& right) { return key_less(left.id(), right.id()); });
   return members;
 }
 
-locate_result merge_dynamic_members(const catalog::replica_group& group, encoding requested, bytes& buffer,
-                                    const member_preference& preference) {
-  auto members = dynamic_members_of(group);
+locate_result merge_dynamic_members(const view& current, const catalog::replica_group& group, encoding requested,
+                                    bytes& buffer, const member_preference& preference) {
+  auto members = dynamic_members_of(current, group);
   apply_preference(members, preference);
   endpoint_merger merger{buffer};
   for (const auto& member : members) {
@@ -103,7 +110,7 @@ locate_result merge_deployed_members(std::span<const proxy_view> members, bytes&
 locate_result find_group(const view& current, const catalog::replica_group& group, encoding requested,
                          round_robin_counters* counters, prng& random, bytes& buffer,
                          const member_preference& preference) {
-  if (is_dynamic(group)) return merge_dynamic_members(group, requested, buffer, preference);
+  if (is_dynamic(group)) return merge_dynamic_members(current, group, requested, buffer, preference);
   auto selected = select_members(group, current.activity, requested, counters, random, preference);
   auto answer = merge_deployed_members({selected.proxies.data(), selected.proxies.size()}, buffer);
   answer.to_activate = std::move(selected.to_activate);
@@ -172,7 +179,7 @@ std::vector<std::string> resolver::list_members(const view& current, std::string
   const auto& found = *current.state.find_replica_group(group);
   if (!is_dynamic(found)) return order_members(found, current.activity, requested, counters_, random);
   std::vector<std::string> ids;
-  for (const auto& member : dynamic_members_of(found)) ids.emplace_back(member.id());
+  for (const auto& member : dynamic_members_of(current, found)) ids.emplace_back(member.id());
   return ids;
 }
 

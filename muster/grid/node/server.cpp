@@ -280,6 +280,7 @@ node_protocol::server_status server::status() const {
     return snapshot;
   }
   snapshot.condition = condition_;
+  snapshot.condition.awaits_check = check_ && !checking_.has_passed;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
   snapshot.deactivation_timeout =

@@ -26,6 +26,7 @@ struct server_condition {
   std::string install_failure{};
   std::string check_failure{};  ///< empty while the server passes its `Muster.Check`, or has none
   bool is_withdrawn{false};     ///< see `withdraw_server`
+  bool awaits_check{false};     ///< the server has a `Muster.Check`, and this process has not passed it yet
 
   friend bool operator==(const server_condition&, const server_condition&) = default;
 };

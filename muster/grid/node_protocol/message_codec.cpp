@@ -2,59 +2,23 @@
 
 #include <bit>
 #include <cmath>
-#include <concepts>
 #include <limits>
-#include <type_traits>
 #include <utility>
 
-#include <boost/pfr/core.hpp>
-
-#include "muster/base/tagged_codec.hpp"
+#include "muster/base/record_codec.hpp"
 
 namespace muster::node_protocol {
 namespace {
 
-template <typename T>
-concept record = std::is_aggregate_v<T>;
-
-template <typename T>
-concept enumeration = std::is_enum_v<T>;
-
-class message_writer {
+class message_writer : public record_writer<message_writer> {
  public:
-  [[nodiscard]] bytes take() && { return std::move(out_).take(); }
+  using record_writer::put;
 
-  void put(bool value) { out_.u8(value ? 1 : 0); }
-  template <std::integral Integer>
-  void put(Integer value) {
-    out_.size(static_cast<std::make_unsigned_t<Integer>>(value));  // `size` writes any number as a varint
-  }
-  template <enumeration Enum>
-  void put(Enum value) {
-    out_.u8(static_cast<std::uint8_t>(value));
-  }
   void put(duration value) { put(value.count()); }
-  void put(const std::string& text) { out_.string(text); }
-  void put(const bytes& content) { out_.blob(content); }
   void put(const uuid& id) { out_.id(id); }
   void put(const catalog::encoded_proxy& proxy) { out_.blob(proxy.content()); }
   void put(const load_averages& load) {
     for (const float average : load) put(std::bit_cast<std::uint32_t>(average));
-  }
-  template <typename T>
-  void put(const std::optional<T>& value) {
-    put(value.has_value());
-    if (value) put(*value);
-  }
-  template <typename T>
-  void put(const std::vector<T>& items) {
-    out_.size(items.size());
-    for (const auto& item : items) put(item);
-  }
-  template <typename... T>
-  void put(const std::variant<T...>& choice) {
-    out_.u8(static_cast<std::uint8_t>(choice.index()));
-    std::visit([this](const auto& alternative) { this->put(alternative); }, choice);
   }
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const report& message) {
@@ -63,28 +27,13 @@ class message_writer {
     put(*message.node);
     for (const auto& server : message.servers) put<server_condition>(server.condition);
   }
-  template <record Record>
-  void put(const Record& value) {
-    boost::pfr::for_each_field(value, [this](const auto& member) { this->put(member); });
-  }
-
- private:
-  byte_writer out_;
 };
 
-class message_reader {
+class message_reader : public record_reader<message_reader> {
  public:
-  explicit message_reader(byte_view input) : in_{input} {}
+  using record_reader::get;
+  using record_reader::record_reader;
 
-  [[nodiscard]] result<void> finish() const { return in_.finish("a message between a node and a replica"); }
-
-  void get(bool& value) { value = get_bool(in_); }
-  template <std::integral Integer>
-  void get(Integer& value) {
-    const auto number = in_.size();  // `size` reads a varint
-    require(number <= std::numeric_limits<std::make_unsigned_t<Integer>>::max());
-    value = static_cast<Integer>(number);
-  }
   // The second argument of `get_enum` is the highest valid enumerator.
   void get(errc& code) { code = get_enum(in_, errc::unsupported); }
   void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
@@ -98,11 +47,6 @@ class message_reader {
     value = duration{count};
     // Limit the duration: the receiver adds several such durations to an instant, and the sum must not overflow.
     require(count >= 0 && value <= std::chrono::seconds{std::numeric_limits<std::int32_t>::max()});
-  }
-  void get(std::string& text) { text = in_.string(); }
-  void get(bytes& content) {
-    const auto view = in_.blob();
-    content.assign(view.begin(), view.end());
   }
   void get(uuid& id) { id = in_.id(); }
   void get(catalog::encoded_proxy& proxy) {
@@ -118,19 +62,6 @@ class message_reader {
       require(std::isfinite(average));  // Replicas sort nodes by their load, and a NaN would break the sort.
     }
   }
-  template <typename T>
-  void get(std::optional<T>& value) {
-    if (get_bool(in_)) get(value.emplace());
-  }
-  template <typename T>
-  void get(std::vector<T>& items) {
-    for (auto remaining = in_.count(); remaining != 0 && !in_.failed(); --remaining) get(items.emplace_back());
-  }
-  template <typename... T>
-  void get(std::variant<T...>& choice) {
-    require(
-        get_alternative(in_, in_.u8(), choice, [this](byte_reader&, auto& alternative) { this->get(alternative); }));
-  }
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(report& message) {
     get(message.servers);
@@ -138,17 +69,6 @@ class message_reader {
     get(message.node.emplace());
     for (auto& server : message.servers) get<server_condition>(server.condition);
   }
-  template <record Record>
-  void get(Record& value) {
-    boost::pfr::for_each_field(value, [this](auto& member) { this->get(member); });
-  }
-
- private:
-  void require(bool is_valid) {
-    if (!is_valid) in_.set_failed();
-  }
-
-  byte_reader in_;
 };
 
 template <typename Message>
@@ -163,7 +83,9 @@ result<Message> read_message(byte_view input) {
   message_reader in{input};
   Message message;
   in.get(message);
-  if (auto finished = in.finish(); !finished) return fail(std::move(finished).error());
+  if (auto finished = in.finish("a message between a node and a replica"); !finished) {
+    return fail(std::move(finished).error());
+  }
   return message;
 }
 

@@ -57,4 +57,12 @@ void for_each_difference(const catalog::persistent_map<Index>& before, const cat
   });
 }
 
+/// Calls `visit(id, record)` for each changed key. The record is null if it was removed.
+template <typename Map, typename Visit>
+void for_each_changed(const Map& before, const Map& after, const Visit& visit) {
+  for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
+    visit((record != nullptr ? record : old_record)->id(), record);
+  });
+}
+
 }  // namespace muster::observation

@@ -1,1 +1,1 @@
-muster_folder(problems TOGETHER DEPENDS grid/observation)
+muster_folder(problems TOGETHER DEPENDS grid/services)

@@ -43,6 +43,10 @@ findings examine_replica(const replica_view& replica) {
   if (replica.presence == replica_presence::missing) {
     add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");
   }
+  if (replica.pauses_removal) {
+    add(kind::removal_paused,
+        "removes no critical instance for now, because most have fallen silent at once; check the network");
+  }
   add_warnings(out, fmt::format("replica '{}'", replica.name), replica.condition);
   return out;
 }
@@ -132,6 +136,13 @@ findings examine_group(const catalog::replica_group& group, const catalog::state
   const auto cause = first == nullptr ? "it is empty"
                                       : fmt::format("server '{}' {}", first->server, obstacle_of(*first, stored, grid));
   return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
+}
+
+findings examine_service(const services::service& service) {
+  if (service.count(catalog::health::passing) + service.idle + service.may_fail != 0) return {};
+  const auto& example = service.instances.begin()->value;
+  return {{kind::service_unavailable, fmt::format("service '{}' has no passing instance ('{}': {})", service.name,
+                                                  example.id(), example.verdict.reason)}};
 }
 
 std::string_view without_secrets(std::string_view message) {

@@ -5,6 +5,7 @@
 
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/problems/problem.hpp"
+#include "muster/grid/services/view.hpp"
 
 /// What is wrong with one subject.
 namespace muster::problems {
@@ -18,6 +19,7 @@ struct replica_view {
   replica_presence presence{replica_presence::active};
   node_protocol::daemon_condition condition{};
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
+  bool pauses_removal{false};
   // A replica knows these only of itself.
   bool lacks_master{false};
   std::string trouble{};
@@ -29,6 +31,7 @@ struct replica_view {
 /// A node `is_needed` if servers are deployed on it. Any other may be absent.
 [[nodiscard]] findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
+[[nodiscard]] findings examine_service(const services::service& service);
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
                                      const deployment::grid_state& grid);
 

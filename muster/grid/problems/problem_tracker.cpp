@@ -7,17 +7,8 @@
 #include "muster/grid/observation/map_difference.hpp"
 
 namespace muster::problems {
-namespace {
 
-/// Calls `visit(id, record)` for each changed key. The record is null if it was removed.
-template <typename Map, typename Visit>
-void for_each_changed(const Map& before, const Map& after, const Visit& visit) {
-  observation::for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
-    visit((record != nullptr ? record : old_record)->id(), record);
-  });
-}
-
-}  // namespace
+using observation::for_each_changed;
 
 std::vector<event> problem_tracker::update(observed_state next, std::int64_t wall_clock_ms) {
   now_ms_ = wall_clock_ms;
@@ -51,6 +42,13 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
     const auto* group = state_.stored.find_replica_group(id);
     set_findings("group", id, group != nullptr ? examine_group(*group, state_.stored, grid) : findings{});
   }
+  observation::for_each_difference(
+      previous.services.by_name, state_.services.by_name, [&](const auto* before, const auto* after) {
+        if (before != nullptr && (after == nullptr || before->value.name != after->value.name)) {
+          this->set_findings("service", before->value.name, {});
+        }
+        if (after != nullptr) this->set_findings("service", after->value.name, examine_service(after->value));
+      });
   return std::exchange(events_, {});
 }
 

@@ -16,6 +16,7 @@ struct observed_state {
   catalog::state stored;
   deployment::grid_state grid;
   std::vector<replica_view> replicas;
+  services::view services{};
 };
 
 /// Keeps the list of problems. Sans-IO, and owned by one strand.

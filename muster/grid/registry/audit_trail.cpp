@@ -56,6 +56,10 @@ struct change_recorder {
   audit_record operator()(const catalog::remove_rollout& change) const {
     return {.action = "undo_rollout", .subject = change.application};
   }
+  audit_record operator()(const catalog::change_services& change) const {
+    auto [action, subject, detail] = summary_of(change.edit);
+    return {.action = action, .subject = std::move(subject), .detail = std::move(detail)};
+  }
 };
 
 }  // namespace

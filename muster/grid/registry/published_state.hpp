@@ -10,6 +10,8 @@
 #include "muster/grid/problems/problem.hpp"
 #include "muster/grid/registry/replica_endpoints.hpp"
 #include "muster/grid/replication/messages.hpp"
+#include "muster/grid/services/cluster_state.hpp"
+#include "muster/grid/services/view.hpp"
 
 namespace muster::registry {
 
@@ -50,6 +52,11 @@ struct published_state {
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
   problems::problem_map problems;
+  services::view services;
+  /// False for the seconds after the start in which nodes are still awaited. An answer would then make a proxy drop
+  /// healthy servers.
+  bool knows_services{false};
+  std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
 };
 
 }  // namespace muster::registry

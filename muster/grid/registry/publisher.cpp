@@ -9,12 +9,13 @@
 namespace muster::registry {
 
 publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
-                     event_log& log)
+                     event_log& log, std::function<std::int64_t()> wall_clock_ms)
     : instance_name_{std::move(instance_name)},
       name_{endpoints.published.name},
       own_endpoints_{std::move(endpoints)},
       driver_{driver},
       log_{log},
+      wall_clock_ms_{std::move(wall_clock_ms)},
       builtins_{std::make_shared<const locator::well_known>()},
       replicas_{std::make_shared<const replica_list>()} {}
 
@@ -54,6 +55,14 @@ void publisher::republish() {
   state->serial = replica.history().last;
   state->trouble = trouble_ = replica.trouble();
   state->problems = tracker_.current();
+  // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
+  if (state->is_serving) {
+    services_.update({state->view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){}},
+                     wall_clock_ms_());
+  }
+  state->services = services_.current();
+  state->knows_services = knows_services_;
+  state->cluster = cluster_;
   is_examined_ = false;
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
@@ -64,12 +73,22 @@ void publisher::republish_if_trouble_changed() {
   if (driver_.replica().trouble() != trouble_) republish();
 }
 
-void publisher::update_problems(std::int64_t wall_clock_ms) {
+void publisher::confirm_services() {
+  if (knows_services_ || !driver_.is_serving()) return;
+  for (const auto& node : nodes_.activity.nodes) {
+    if (node.presence == locator::node_presence::awaited) return;
+  }
+  knows_services_ = true;
+  republish();
+}
+
+void publisher::update_problems() {
   if (is_examined_) return;
   const auto state = current();
   // Nodes connect only to a replica that serves, so until then it cannot judge its applications.
-  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_, replica_views()};
-  for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms)) log_.write(entry);
+  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_, replica_views(),
+                                    state->services};
+  for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
   if (!state->problems.is_same_as(tracker_.current())) republish();
   is_examined_ = true;
 }
@@ -82,11 +101,13 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        .presence = state->phase == replication::phase::catching_up ? behind : active,
        .condition = own_endpoints_.condition,
        .driven_rollouts = own_endpoints_.driven_rollouts,
+       .pauses_removal = own_endpoints_.pauses_removal,
        .lacks_master = state->master_name.empty(),
        .trouble = trouble_}};
   for (const auto& replica : replicas_->replicas) {
     if (replica.published.name == name_) continue;
-    views.push_back({replica.published.name, active, replica.condition, replica.driven_rollouts});
+    views.push_back(
+        {replica.published.name, active, replica.condition, replica.driven_rollouts, replica.pauses_removal});
   }
   if (!state->accepts_changes) return views;
   for (const auto& known : driver_.replica().known_replicas()) {
@@ -106,6 +127,11 @@ void publisher::set_endpoints(replica_endpoints endpoints) {
 
 void publisher::set_nodes(const deployment::grid_state& nodes) {
   nodes_ = nodes;
+  republish();
+}
+
+void publisher::set_cluster(std::shared_ptr<const services::cluster_state> cluster) {
+  cluster_ = std::move(cluster);
   republish();
 }
 

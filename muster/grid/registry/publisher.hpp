@@ -11,6 +11,7 @@
 #include "muster/grid/registry/application_problems.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/services/view_builder.hpp"
 
 namespace muster::registry {
 
@@ -21,7 +22,9 @@ class publisher {
   using observer = std::function<void(const published_state&)>;
 
   /// `endpoints.published.name` is this replica's name.
-  publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log);
+  publisher(
+      std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log,
+      std::function<std::int64_t()> wall_clock_ms = [] { return 0; });
 
   /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
   void start(observer on_published);
@@ -41,8 +44,11 @@ class publisher {
   void set_endpoints(replica_endpoints endpoints);
   /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::grid_state& nodes);
+  void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
+  /// Sets `published_state::knows_services` for good, once no node is awaited.
+  void confirm_services();
   /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
-  void update_problems(std::int64_t wall_clock_ms);
+  void update_problems();
 
   [[nodiscard]] const replica_endpoints& own_endpoints() const noexcept { return own_endpoints_; }
   /// The active replicas and this one. A master adds the other slaves that it remembers.
@@ -57,6 +63,7 @@ class publisher {
   replica_endpoints own_endpoints_;
   const replication_driver& driver_;
   event_log& log_;
+  std::function<std::int64_t()> wall_clock_ms_;
   observer on_published_;
 
   /// Null until the replication core has reported its first replica set.
@@ -64,6 +71,9 @@ class publisher {
   std::shared_ptr<const locator::well_known> builtins_;  ///< the registry's own objects, such as its locator
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
+  std::shared_ptr<const services::cluster_state> cluster_;
+  services::view_builder services_{wall_clock_ms_()};
+  bool knows_services_{false};
   application_problems problems_;
   problems::problem_tracker tracker_;
   bool is_examined_{false};       ///< `tracker_` has seen the current state

@@ -28,6 +28,8 @@ bytes encode(const replica_endpoints& endpoints) {
     }
     out.u64(endpoints.driven_rollouts.size());
     for (const auto key : endpoints.driven_rollouts) out.u64(key);
+    out.u8(endpoints.pauses_removal ? 1 : 0);
+    out.string(endpoints.url);
   }
   return std::move(out).take();
 }
@@ -52,6 +54,8 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   auto& condition = endpoints.condition;  // a text that is not there reads as empty
   for (auto* text : {&condition.version, &condition.disk_warning, &condition.certificate_warning}) *text = in.string();
   for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());
+  endpoints.pauses_removal = in.u8() != 0;
+  endpoints.url = in.string();
   return endpoints;
 }
 

@@ -19,6 +19,8 @@ struct replica_endpoints {
   std::string host;                              ///< the machine's name, for `IceGrid::RegistryInfo`
   node_protocol::daemon_condition condition{};   ///< release 0.1.0 sends none
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications; sent with `condition`
+  bool pauses_removal{false};                    ///< see `services::monitor`; likewise
+  std::string url{};                             ///< of the HTTP server; likewise
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

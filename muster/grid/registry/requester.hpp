@@ -2,6 +2,7 @@
 
 #include <string>
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/session/session_table.hpp"
 
 namespace muster::registry {
@@ -11,6 +12,12 @@ struct requester {
   session::session_id id{};
   std::string user{};
   std::string address{};
+  bool is_proxied{false};  ///< `address` is that of an HTTP proxy
+
+  /// The IP address alone; empty if it is unknown.
+  [[nodiscard]] std::string host() const {
+    return id == session::session_id{} ? address : config::without_port(address);
+  }
 };
 
 }  // namespace muster::registry

@@ -33,7 +33,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       strand_{dependencies.strand},
       peers_{dependencies.peers},
       listener_{dependencies.listener},
-      wall_clock_ms_{dependencies.wall_clock_ms},
+      on_services_changed_{dependencies.on_services_changed},
       audit_{dependencies.strand, dependencies.audit},
       observers_{options.observer_queue_max,
                  {dependencies.strand, dependencies.log, dependencies.metrics,
@@ -43,14 +43,18 @@ service::service(const service_options& options, const ports& dependencies, std:
           {dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log, metrics_},
           options.replica_trace,
           seed},
-      publisher_{options.instance_name, with_name(options.own_endpoints, name_), driver_, dependencies.log},
+      publisher_{options.instance_name, with_name(options.own_endpoints, name_), driver_, dependencies.log,
+                 dependencies.wall_clock_ms},
       nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
              [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); }},
       registrar_{{name_, options.dynamic_registration},
                  {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
-          allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)} {}
+          allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)},
+      instances_{options.services,
+                 {dependencies.strand, publisher_, audit_, dependencies.prober,
+                  std::bind_front(&service::propose_here, this), dependencies.wall_clock_ms}} {}
 
 service::~service() = default;
 
@@ -106,6 +110,7 @@ void service::turn() {
   const auto now = strand_.now();
   driver_.tick(now);
   sessions_.tick(now);
+  instances_.tick(now);
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
@@ -114,15 +119,31 @@ void service::turn() {
   // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
-  publisher_.update_problems(wall_clock_ms_());
+  follow_services();
+  publisher_.update_problems();
   if (starts_serving) {
     has_started_serving_ = true;
     listener_.on_serving();
   }
   serve_observers();
   audit_.tick(now);
-  strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
-                            audit_.next_deadline(), allocations_->next_deadline()}));
+  strand_.wake_at(
+      std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
+                audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline()}));
+}
+
+void service::follow_services() {
+  publisher_.confirm_services();
+  instances_.follow_state();
+  if (instances_.monitor().pauses_removal() != publisher_.own_endpoints().pauses_removal) {
+    auto endpoints = publisher_.own_endpoints();
+    endpoints.pauses_removal = !endpoints.pauses_removal;
+    announce(endpoints);
+    strand_.post([] {});  // the next turn sends it
+  }
+  const auto state = current();
+  const auto index = state->knows_services ? state->services.index : 0;
+  if (std::exchange(announced_index_, index) != index) on_services_changed_();
 }
 
 void service::serve_observers() {
@@ -149,11 +170,14 @@ void service::handle_event(const replication::event& core_event) {
 
 void service::propose(catalog::change change, change_done done) {
   auto shared_done = std::make_shared<change_done>(std::move(done));
-  auto posted = strand_.try_post([this, change = std::move(change), shared_done]() mutable {
-    if (const auto checked = check_all_understand(change); !checked) return (*shared_done)(fail(checked.error()));
-    driver_.propose(change, std::move(*shared_done));
-  });
+  auto posted = strand_.try_post(
+      [this, change = std::move(change), shared_done]() mutable { propose_here(change, std::move(*shared_done)); });
   if (!posted) (*shared_done)(fail(std::move(posted).error()));
+}
+
+void service::propose_here(const catalog::change& change, change_done done) {
+  if (const auto checked = check_all_understand(change); !checked) return done(fail(checked.error()));
+  driver_.propose(change, std::move(done));
 }
 
 result<void> service::check_all_understand(const catalog::change& change) const {
@@ -199,10 +223,23 @@ void service::describe(std::function<void(replication::status)> done) {
 
 void service::set_endpoints(replica_endpoints endpoints) {
   strand_.post([this, endpoints = std::move(endpoints)]() mutable {
-    endpoints.condition = publisher_.own_endpoints().condition;
-    endpoints.driven_rollouts = publisher_.own_endpoints().driven_rollouts;
+    auto own = publisher_.own_endpoints();
+    own.published = std::move(endpoints.published);
+    own.host = std::move(endpoints.host);
+    announce(own);
+  });
+}
+
+void service::set_url(std::string url) {
+  strand_.post([this, url = std::move(url)] {
+    auto endpoints = publisher_.own_endpoints();
+    endpoints.url = url;
     announce(endpoints);
   });
+}
+
+void service::set_cluster(std::shared_ptr<const services::cluster_state> cluster) {
+  strand_.post([this, cluster = std::move(cluster)] { publisher_.set_cluster(cluster); });
 }
 
 void service::set_condition(node_protocol::daemon_condition condition) {

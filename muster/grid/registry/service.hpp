@@ -10,6 +10,7 @@
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/instance_registry.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/observer_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
@@ -33,6 +34,7 @@ struct service_options {
   deployment::options nodes{};             ///< `service::make` sets its `replica_name` to `replication.name`
   int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
   std::size_t observer_queue_max{50'000};  ///< limits each observer's queue (see `observation::feed`)
+  config::service_settings services{};
 };
 
 /// Tells the process that runs the service when to admit clients and when to exit. The functions are called on the
@@ -66,7 +68,10 @@ class service {
     metrics::registry_metrics& metrics;
     registry::listener& listener;
     audit_sink audit{};                                             ///< empty: no audit trail
-    std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};  ///< stamps the problems
+    std::function<std::int64_t()> wall_clock_ms{[] { return 0; }};  ///< stamps problems and health
+    registry::prober* prober{nullptr};
+    /// Called on the strand when `published_state::services` has changed, or is there for the first time.
+    std::function<void()> on_services_changed{[] {}};
   };
 
   using change_done = replication_driver::change_done;
@@ -103,6 +108,7 @@ class service {
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
+  [[nodiscard]] instance_registry& instances() noexcept { return instances_; }
   /// Routes administrators' requests to call a replica's admin facet or to read one of its files.
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
   [[nodiscard]] observer_registry& observers() noexcept { return observers_; }
@@ -116,8 +122,11 @@ class service {
   void set_endpoints(replica_endpoints endpoints);
   /// Likewise for this replica's condition, which `set_endpoints` leaves as it is.
   void set_condition(node_protocol::daemon_condition condition);
+  /// Likewise for the URL of its HTTP server.
+  void set_url(std::string url);
   /// Likewise for the rollouts that this master drives. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys);
+  void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Passes `publisher::replica_views` and the status of the same moment to `done`.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
   /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
@@ -150,6 +159,8 @@ class service {
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
   [[nodiscard]] result<void> check_all_understand(const catalog::change& change) const;
+  void propose_here(const catalog::change& change, change_done done);
+  void follow_services();
   void publish_batch();
   void announce(const replica_endpoints& endpoints);
   void handle_event(const replication::event& core_event);
@@ -158,7 +169,7 @@ class service {
   executor& strand_;
   transport& peers_;
   listener& listener_;
-  std::function<std::int64_t()> wall_clock_ms_;
+  std::function<void()> on_services_changed_;
 
   audit_trail audit_;
   observer_registry observers_;
@@ -170,6 +181,8 @@ class service {
   registrar registrar_;
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
+  instance_registry instances_;
+  std::uint64_t announced_index_{0};  ///< of the services
 
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called
   bool is_stopped_{false};

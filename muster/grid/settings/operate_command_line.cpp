@@ -32,12 +32,23 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
     {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
+    {"services", "list", "List the services of all sources, with the health of their instances.", "--tag http"},
+    {"services", "describe", "Show a service's instances, with their checks and their history.", "web"},
+    {"services", "watch", "Show all services, or the instances of one, and then each change.", "web"},
+    {"services", "register", "Register an instance; with --ttl, repeat the command to renew it.",
+     "web --id web-1 --port 8080 --tcp localhost:8080"},
+    {"services", "deregister", "Remove a registered instance.", "web-1"},
+    {"services", "maintenance", "Take a registered instance out of service, or put it back.",
+     "web-1 --reason 'new disk'"},
+    {"cluster", "members", "List the members of the cluster of actors that the registry has joined.", "--json"},
+    {"cluster", "keys", "List its keys, with the nodes of their actors.", "--json"},
+    {"cluster", "singletons", "List where its singletons run.", "--json"},
 });
 
 std::string overview_of(std::string_view noun) {
   std::string text = fmt::format("Usage: muster {} VERB [ARGUMENTS]\n\n", noun);
   for (const auto& row : operate_rows) {
-    if (row.noun == noun) text += fmt::format("  {:<11}{}\n", row.verb, row.summary);
+    if (row.noun == noun) text += fmt::format("  {:<13}{}\n", row.verb, row.summary);
   }
   return fmt::format("{}\nmuster {} VERB --help explains a verb, with an example.\n", text, noun);
 }
@@ -45,7 +56,7 @@ std::string overview_of(std::string_view noun) {
 /// Adds an option that becomes the route's parameter with the option's long name.
 CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, const std::string& option,
                            const char* type_name, const char* description) {
-  const auto set = [&to, key = option.substr(option.rfind('-') + 1)](const std::string& value) {
+  const auto set = [&to, key = option.substr(option.find("--") + 2)](const std::string& value) {
     to.emplace_back(key, value);
   };
   return parser.add_option_function<std::string>(option, set, description)->type_name(type_name);
@@ -70,13 +81,50 @@ void add_server_options(CLI::App& parser, operate_command_line& line, std::vecto
   add_parameter(parser, line.parameters, "--file", "FILE", "stdout, stderr or a <log> (default: the first two).");
 }
 
+/// Like `add_parameter`, for an option that may be repeated.
+void add_parameters(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* type_name,
+                    const char* description) {
+  add_parameter(parser, to, option, type_name, description)->trigger_on_parse();
+}
+
+void add_service_options(CLI::App& parser, operate_command_line& line) {
+  auto& to = line.parameters;
+  if (line.verb == "list") {
+    return add_parameters(parser, line.selection, "--tag", "TAG", "Only services with this tag.");
+  }
+  const bool names_instance = line.verb == "deregister" || line.verb == "maintenance";
+  parser
+      .add_option(names_instance ? "ID" : "NAME", line.name,
+                  names_instance ? "The instance's id." : "The service's name.")
+      ->type_name("")
+      ->required(line.verb != "watch");
+  if (line.verb == "maintenance") {
+    add_parameter(parser, to, "--reason", "TEXT", "Why it is out of service.");
+    parser.add_flag_callback(
+        "--end", [&to] { to.emplace_back("end", "true"); }, "End the maintenance.");
+  }
+  if (line.verb != "register") return;
+  add_parameter(parser, to, "--port", "PORT", "Where the instance answers.")->required();
+  add_parameter(parser, to, "--address", "HOST", "Its address (default: that of this machine).");
+  add_parameter(parser, to, "--id", "ID", "Unique in the grid (default: the name).");
+  add_parameters(parser, to, "--tag", "TAG", "A tag; may be repeated.");
+  add_parameters(parser, to, "--meta", "KEY=VALUE", "Metadata; may be repeated.");
+  add_parameter(parser, to, "--ttl", "TIME", "It passes for so long.");
+  add_parameter(parser, to, "--http", "URL", "It passes while this gives a status of 2xx.");
+  add_parameter(parser, to, "--tcp", "HOST:PORT", "It passes while this accepts connections.");
+  add_parameter(parser, to, "--interval", "TIME", "Between the checks of --http or --tcp (default 10s).");
+  add_parameter(parser, to, "--remove-after", "TIME", "Remove it when it has failed for so long.");
+}
+
 void add_operate_options(CLI::App& parser, operate_command_line& line, std::vector<std::string>& words) {
   parser.set_help_flag("-h,--help", "Show this text.");
   if (line.noun == "status") {
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
   } else if (line.noun == "servers") {
     add_server_options(parser, line, words);
-  } else if (line.verb != "list") {
+  } else if (line.noun == "services") {
+    add_service_options(parser, line);
+  } else if (line.verb != "list" && line.noun != "cluster") {
     parser.add_option("NAME", line.name, "Its name.")->type_name("")->required();
   }
   if (line.verb == "drain") {

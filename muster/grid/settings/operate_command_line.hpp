@@ -10,7 +10,7 @@
 
 namespace muster::config {
 
-/// The parsed command line of `muster status`, `servers`, `nodes` or `replicas`.
+/// The parsed command line of `muster status`, `servers`, `nodes`, `replicas`, `services` or `cluster`.
 struct operate_command_line {
   using pairs = std::vector<std::pair<std::string, std::string>>;
 
@@ -18,8 +18,8 @@ struct operate_command_line {
   std::string noun{};
   std::string verb{};     ///< empty for `status`
   std::string program{};  ///< for messages
-  std::string name{};     ///< of a node or a replica
-  pairs selection{};      ///< the parameters of the route that lists servers
+  std::string name{};     ///< of a node, a replica, a service or an instance
+  pairs selection{};      ///< the parameters of the route that lists the items
   pairs parameters{};     ///< those of the verb's route
   pairs properties{};
   bool writes_json{};

@@ -189,22 +189,54 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.ChangesWaitingMax", integer, "8192", 1, 65'536, supported,
      "Maximum number of changes that may wait for their commit. Further changes are refused immediately.", ""},
 
+    // Services.
+    {"Muster.Registry.Services.CheckNetworks", text, "caller", 0, 0, supported,
+     "The addresses that the master may call for HTTP and TCP checks: networks such as 10.0.0.0/8, separated by "
+     "commas. The word caller stands for the address that has registered the check.",
+     ""},
+    {"Muster.Registry.Services.RemoveAfterMin", seconds, "60", 0, seconds_per_day, supported,
+     "A shorter DeregisterCriticalServiceAfter is raised to this time, as in Consul.", ""},
+    {"Muster.Registry.Services.Datacenter", text, "dc1", 0, 0, supported,
+     "The name of this grid for Consul's clients and in DNS.", ""},
+    {"Muster.Registry.AdapterCheck.Interval", seconds, "0", 0, seconds_per_day, supported,
+     "So often the master connects to each dynamically registered adapter. After three failures it withdraws the "
+     "adapter from its group. With 0 it does not check.",
+     ""},
+    {"Muster.Registry.AdapterCheck.RemoveAfter", seconds, "3600", 0, int_max, supported,
+     "The master removes an adapter that has been withdrawn for this time. With 0 it never does.", ""},
+    {"Muster.Registry.Dns.Endpoint", host_port, "", 0, 0, supported,
+     "Address of the DNS server, for UDP and TCP. A port without a host means 127.0.0.1. If unset, there is no DNS "
+     "server.",
+     ""},
+    {"Muster.Registry.Dns.Domain", text, "consul", 0, 0, supported,
+     "A domain that the DNS server answers besides consul.", ""},
+    {"Muster.Registry.Dns.Networks", text, "private", 0, 0, supported,
+     "The networks that the DNS server answers, separated by commas. The word private stands for loopback and the "
+     "private networks.",
+     ""},
+    {"Muster.Registry.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may keep an answer.",
+     ""},
+
     // Monitoring and logs.
     {"Muster.Registry.Http.Endpoint", host_port, "", 0, 0, supported,
-     "Address of the HTTP server for /metrics (Prometheus), /health and /api/v1/. A port without a host means "
-     "127.0.0.1. If unset, there is no HTTP server.",
+     "Address of the HTTP server for /metrics (Prometheus), /health, /ui/, /api/v1/ and Consul's /v1/. A port without "
+     "a host means 127.0.0.1. If unset, there is no HTTP server.",
      ""},
     {"Muster.Registry.Http.Tokens", path, "", 0, 0, supported,
      "File with the hashes of the bearer tokens for /api/v1/, as muster token writes it. Changes take effect without a "
      "restart.",
      ""},
     {"Muster.Registry.Http.Anonymous", text, "none", 0, 0, supported,
-     "The right of a request to /api/v1/ without a login or a token: none, read or register.", ""},
+     "The right of a request over HTTP without a login or a token: none, read or register.", ""},
     {"Muster.Registry.Http.Tls", boolean, "0", 0, int_max, supported,
      "The HTTP server speaks only TLS, with the certificate of IceSSL.CertFile.", ""},
     {"Muster.Registry.Http.Hosts", text, "", 0, 0, supported,
      "Host names under which clients call /api/v1/, separated by commas. Addresses, localhost, the machine's name and "
      "the endpoint's host are always allowed.",
+     ""},
+    {"Muster.Registry.Http.Url", text, "", 0, 0, supported,
+     "The URL under which browsers reach this replica, for the links in the other replicas' consoles. The default "
+     "follows from the endpoint.",
      ""},
     {"Muster.Log.Level", level, "info", 0, 0, supported,
      "Lowest level that is logged: error, warning, info, debug or trace. Ice.LogFile, Ice.UseSyslog and "

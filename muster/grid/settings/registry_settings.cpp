@@ -127,6 +127,8 @@ std::optional<http_settings> read_http(value_reader& reader) {
   std::ranges::replace(names, ',', ' ');
   std::istringstream words{names};
   for (std::string name; words >> name;) http.host_names.push_back(name.substr(0, name.find(':')));
+  http.url = reader.text("Muster.Registry.Http.Url");
+  http.url.resize(http.url.find_last_not_of('/') + 1);
   return http;
 }
 
@@ -204,10 +206,18 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.access = {reader.text("Muster.Registry.Http.Tokens"), reader.text("Muster.Registry.Http.Anonymous")};
   settings.log = read_log(reader);
   settings.start = start;
+  const auto services = read_service_settings(reader);
+  if (!services) return fail(services.error());
+  settings.services = *services;
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
   if (const auto& right = settings.access.anonymous_right; right != "none" && right != "read" && right != "register") {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Anonymous={}: expected none, read or register", right);
+  }
+  if (const auto url = reader.raw("Muster.Registry.Http.Url");
+      !url.empty() && !url.starts_with("http://") && !url.starts_with("https://")) {
+    return fail(errc::invalid_argument, "Muster.Registry.Http.Url={}: expected a URL such as https://grid.example",
+                url);
   }
   if (settings.http && settings.http->uses_tls && !reader.is_set("IceSSL.CertFile")) {
     return fail(errc::invalid_argument,

@@ -11,6 +11,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
+#include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::config {
 
@@ -120,6 +121,7 @@ struct http_settings {
   std::uint16_t port{};
   bool uses_tls{};
   std::vector<std::string> host_names{};  ///< further names under which clients call /api/
+  std::string url{};                      ///< under which browsers reach this server, if not at its endpoint
   friend bool operator==(const http_settings&, const http_settings&) = default;
 };
 
@@ -179,6 +181,7 @@ struct registry_settings {
   access_settings access;
   log_settings log;
   start_options start;
+  service_settings services{};
 
   [[nodiscard]] bool is_master() const { return replica_name == master_replica_name; }
   friend bool operator==(const registry_settings&, const registry_settings&) = default;

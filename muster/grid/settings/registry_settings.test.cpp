@@ -123,6 +123,8 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 /// An allowed value that is not the default.
 std::string non_default_value(const property_spec& spec) {
   if (spec.name == "Muster.Registry.Http.Anonymous") return "read";
+  if (spec.name == "Muster.Registry.Http.Url") return "http://other";
+  if (spec.name.ends_with("Networks")) return "10.1.0.0/16";
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
     case value_kind::endpoints:

@@ -24,6 +24,8 @@ Usage: muster VERB [ARGUMENTS]
   servers         list, start, stop and restart servers; read their logs
   nodes           list, drain and resume nodes
   replicas        list replicas; forget one that is retired
+  services        list, watch, register and deregister services
+  cluster         list the members, keys and singletons of the joined cluster
   app             check, deploy, compare and show applications
   events          show who changed what, and when
   token           make a bearer token for the HTTP interface
@@ -407,7 +409,8 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "token") return parse_token(rest);
   if (verb_name == "ping") return parse_ping(rest);
   return fail(errc::invalid_argument,
-              "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, app, events, "
+              "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, services, "
+              "cluster, app, events, "
               "token, receptionist, db, ping and completion; see muster --help",
               verb_name);
 }

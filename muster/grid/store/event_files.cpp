@@ -131,6 +131,18 @@ void event_file_reader::seek(std::uint64_t file_number, std::uint64_t offset) {
   file_.seekg(static_cast<std::streamoff>(offset));
 }
 
+void event_file_reader::seek_from_end(std::uint64_t byte_count) {
+  const auto numbers = event_file_numbers(directory_);
+  if (!numbers) return;
+  for (auto number = numbers->rbegin(); number != numbers->rend(); ++number) {
+    std::error_code failure;
+    const auto size = std::filesystem::file_size(directory_ / event_file_name(*number), failure);
+    if (failure) return;
+    if (size >= byte_count) return seek(*number, size - byte_count);
+    byte_count -= size;
+  }
+}
+
 void event_file_reader::use_file(std::uint64_t number, std::ifstream file) {
   const auto path = directory_ / event_file_name(number);
   file_number_ = number;

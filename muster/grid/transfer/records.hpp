@@ -4,6 +4,7 @@
 #include <tuple>
 #include <vector>
 
+#include <boost/pfr/core.hpp>
 #include "muster/grid/transfer/registry_data.hpp"
 
 namespace muster::transfer {
@@ -19,8 +20,14 @@ auto members_of(const Record& record) -> decltype(record.ice_tuple()) {
 inline auto members_of(const object_data& record) { return std::tie(record.proxy, record.type); }
 inline auto members_of(const adapter_data& record) { return std::tie(record.id, record.replica_group, record.proxy); }
 inline auto members_of(const registry_data& record) {
-  return std::tie(record.applications, record.objects, record.adapters);
+  return std::tie(record.applications, record.objects, record.adapters, record.services);
 }
+inline auto members_of(const service_instance& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::registration& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::service_check& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::check_definition& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::check_origin& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::check_result& record) { return boost::pfr::structure_tie(record); }
 
 using name_list = std::vector<std::string_view>;
 
@@ -79,7 +86,38 @@ inline name_list names_of(const IceGrid::LoadBalancingPolicy&) { return {"nRepli
 inline name_list names_of(const IceGrid::AdaptiveLoadBalancingPolicy&) { return {"nReplicas", "loadSample"}; }
 inline name_list names_of(const object_data&) { return {"proxy", "type"}; }
 inline name_list names_of(const adapter_data&) { return {"id", "replicaGroupId", "proxy"}; }
-inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters"}; }
+inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters", "services"}; }
+
+inline name_list names_of(const service_instance&) { return {"name", "port", "address", "id", "tags", "meta"}; }
+inline name_list names_of(const catalog::registration&) {
+  return {"instance", "caller", "passingWeight", "warningWeight", "enableTagOverride", "checks", "since"};
+}
+inline name_list names_of(const catalog::service_check&) { return {"definition", "last"}; }
+inline name_list names_of(const catalog::check_definition&) {
+  return {"id",
+          "name",
+          "notes",
+          "kind",
+          "intervalMs",
+          "removeAfterMs",
+          "target",
+          "timeoutMs",
+          "successesBeforePassing",
+          "failuresBeforeWarning",
+          "failuresBeforeCritical",
+          "origin",
+          "method",
+          "headers",
+          "body",
+          "verifyTls",
+          "followRedirects"};
+}
+inline name_list names_of(const catalog::check_origin&) { return {"address", "machine"}; }
+inline name_list names_of(const catalog::check_result&) { return {"status", "output", "initial"}; }
+
+// An enumerator is written as its name.
+inline const auto& names_of(catalog::health) { return catalog::health_names; }
+inline const auto& names_of(catalog::check_kind) { return catalog::check_kind_names; }
 
 /// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. For a
 /// class `C`, `visit` receives a null `C*`.

@@ -58,6 +58,10 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
     case catalog::table::applications:
       for (const auto& application : state.applications()) out.applications.push_back(*application.info);
       break;
+    case catalog::table::instances:
+      for (const auto& instance : state.services().instances) out.services.push_back(*instance.value.content);
+      break;
+    case catalog::table::withdrawals:  // the master checks the adapters again
     // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
     case catalog::table::rollouts: break;
   }
@@ -71,6 +75,8 @@ registry_data to_registry_data(const catalog::state& state, const proxy_text_cod
   std::ranges::sort(out.applications, {}, [](const IceGrid::ApplicationInfo& info) { return info.descriptor.name; });
   std::ranges::sort(out.objects, {}, &object_data::proxy);
   std::ranges::sort(out.adapters, {}, &adapter_data::id);
+  std::ranges::sort(
+      out.services, {}, [](const auto& service) -> const auto& { return service.instance.id; });
   return out;
 }
 
@@ -102,6 +108,14 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
     const auto added =
         proxy ? add_entry(catalog::set_adapter{adapter.id, adapter.replica_group, *proxy}, out) : fail(proxy.error());
     if (!added) out.skipped.push_back(fmt::format("adapter '{}': {}", adapter.id, added.error().message));
+  }
+  for (const catalog::registration& service : data.services) {
+    const auto& id = service.instance.id;
+    const bool is_new = out.state.services().find_instance(id) == nullptr;
+    const auto added =
+        is_new ? add_entry(catalog::change_services{service.since_ms, catalog::register_instance{service}}, out)
+               : fail(errc::already_exists, "it appears twice");
+    if (!added) out.skipped.push_back(fmt::format("instance '{}': {}", id, added.error().message));
   }
   return out;
 }

@@ -8,6 +8,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/state.hpp"
 
@@ -30,6 +31,7 @@ struct registry_data {
   std::vector<IceGrid::ApplicationInfo> applications;
   std::vector<object_data> objects;
   std::vector<adapter_data> adapters;
+  std::vector<catalog::registration> services{};
 };
 
 /// Converts proxies to and from text. The caller provides these functions, because they need the Ice runtime. `read`
@@ -39,7 +41,7 @@ struct proxy_text_codec {
   std::function<result<catalog::encoded_proxy>(const std::string&)> read;
 };
 
-/// Sorts the three lists of the result, so that equal states give equal results.
+/// Sorts the lists of the result, so that equal states give equal results.
 [[nodiscard]] registry_data to_registry_data(const catalog::state& state, const proxy_text_codec& codec);
 
 /// Builds a catalog with these applications, including invalid ones. The keys of their database rows are 1, 2, and so

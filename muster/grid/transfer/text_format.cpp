@@ -42,6 +42,8 @@ class json_writer {
   static json::value write(const Value& value) {
     if constexpr (std::integral<Value>) {
       return value;
+    } else if constexpr (std::is_enum_v<Value>) {
+      return json::string(to_string(value));
     } else {
       return write_record(value, json::object());
     }
@@ -134,6 +136,11 @@ class json_reader {
         return refuse(path, fmt::format("expected a {}-bit whole number", 8 * sizeof(Value)));
       }
       to = static_cast<Value>(from.get_int64());
+    } else if constexpr (std::is_enum_v<Value>) {
+      const auto& names = names_of(to);
+      const auto* found = std::ranges::find(names, from.is_string() ? std::string_view{from.get_string()} : "");
+      if (found == names.end()) return refuse(path, fmt::format("expected one of {}", fmt::join(names, ", ")));
+      to = static_cast<Value>(found - names.begin());
     } else {
       read_record(from, to, path, /*extra=*/{});
     }

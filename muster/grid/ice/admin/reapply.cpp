@@ -33,6 +33,12 @@ class change_applier {
 
   /// Applies the change. Returns the proxy that it replaced or removed, as text; empty if there was none.
   result<std::string> apply(const catalog::change& change) const {
+    const auto* services = std::get_if<catalog::change_services>(&change);
+    if (services != nullptr && !std::holds_alternative<catalog::report_check>(services->edit) &&
+        !std::holds_alternative<catalog::judge_adapter>(services->edit)) {
+      return fail(errc::unsupported,
+                  "a change of services depends on its caller's address, so that caller must repeat it");
+    }
     try {
       std::string old_proxy = replaced_proxy(change);
       std::visit(
@@ -50,7 +56,9 @@ class change_applier {
               [&](const catalog::update_application& entry) { admin_->updateApplication(*entry.update); },
               [&](const catalog::remove_application& entry) { admin_->removeApplication(entry.name); },
               // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
-              [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {}},
+              [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {},
+              // The new master finds out about health by itself.
+              [](const catalog::change_services&) {}},
           change);
       return old_proxy;
     } catch (const IceGrid::DeploymentException& exception) {

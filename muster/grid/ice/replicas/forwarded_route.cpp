@@ -1,9 +1,11 @@
 // The slave's side and the master's side of `Muster::Replica::callRoute`.
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/remote_address.hpp"
 
 namespace muster::ice {
 
@@ -25,9 +27,9 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
       return done(api::to_response({errc::not_master, "this replica reaches no master, so nothing can be changed"}));
     }
     try {
-      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(sender.authorization, sender.address, sender.is_local,
-                                                                asked.method, asked.target, asked.body, on_reply,
-                                                                on_failure);
+      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(
+          sender.authorization, sender.address, sender.is_local, asked.method, asked.target, asked.body, on_reply,
+          on_failure, /*sent=*/nullptr, sender.is_proxied ? Ice::Context{{"proxied", "1"}} : Ice::Context{});
     } catch (const Ice::LocalException&) {
       on_failure(std::current_exception());
     }
@@ -44,7 +46,18 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
   const auto transport = transport_.lock();
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
   if (!link) return done(api::to_response({errc::unavailable, "the master is shutting down"}));
-  const api::credentials sender{std::move(authorization), std::move(address), is_local};
+  api::credentials sender{std::move(authorization), std::move(address), is_local};
+  sender.is_proxied = current.ctx.contains("proxied");
+  // A caller on the slave's loopback is on the slave's machine, which may not be this one.
+  const auto is_loopback = [](std::string_view text) {
+    const auto parsed = config::parse_ip_address(text);
+    return parsed && parsed->is_loopback();
+  };
+  if (is_loopback(sender.address)) {
+    if (const auto slave = config::without_port(remote_address(current.con)); !is_loopback(slave)) {
+      sender.address = slave;
+    }
+  }
   const api::request asked{std::move(method), std::move(target), std::move(body)};
   transport->service().with_replica(
       [transport, sender, asked, done, from = link->id()](const replication::replica& replica) {

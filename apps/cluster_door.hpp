@@ -1,0 +1,31 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include "muster/config/property_map.hpp"
+#include "muster/grid/gateway/gateway.hpp"
+
+namespace muster::apps {
+
+/// A replica's membership in a cluster of actors. It leaves the cluster when it is destroyed.
+class cluster_door {
+ public:
+  /// Returns null if there is no property `cluster.*`.
+  [[nodiscard]] static result<std::unique_ptr<cluster_door>> join(const config::property_map& properties,
+                                                                  const std::string& replica_name, event_log& log);
+
+  explicit cluster_door(const actor_system_options& options) : system_{"muster", options} {}
+
+  [[nodiscard]] gateway::view_sink start_gateway(gateway::state_sink publish) {
+    return gateway::start(system_, node_, *keys_, std::move(publish));
+  }
+
+ private:
+  actor_system system_;
+  std::shared_ptr<cluster::node> node_;
+  std::optional<receptionist::handle> keys_;
+};
+
+}  // namespace muster::apps

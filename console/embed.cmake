@@ -1,0 +1,10 @@
+# cmake -DFOLDER=... -DOUTPUT=... -P embed.cmake: writes a function that returns each file of the folder.
+file(GLOB names RELATIVE ${FOLDER} ${FOLDER}/*)
+set(code "#include <string_view>\nnamespace muster::apps {\nstd::string_view console_file(std::string_view name) {\n")
+foreach(name IN LISTS names)
+  file(READ ${FOLDER}/${name} digits HEX)
+  file(SIZE ${FOLDER}/${name} size)
+  string(REGEX REPLACE "(..)" "\\\\x\\1" escaped "${digits}")
+  string(APPEND code "  if (name == \"${name}\") return {\"${escaped}\", ${size}};\n")
+endforeach()
+file(WRITE ${OUTPUT} "${code}  return {};\n}\n}\n")

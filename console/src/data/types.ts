@@ -1,0 +1,187 @@
+// The parts of docs/grid/openapi.yaml that the console reads.
+
+export type Right = "read" | "register" | "admin";
+export interface Caller {
+  name: string;
+  right: Right;
+  instance: string;
+  replica: string;
+}
+export interface Problem {
+  kind: string;
+  subject: string;
+  subject_type: string;
+  since: string;
+  message: string;
+}
+export interface Replica {
+  name: string;
+  role: string;
+  state: string;
+  term: number | null;
+  lag: number | null;
+  version: string | null;
+  host: string | null;
+  url: string | null;
+}
+export interface Counters {
+  time: string;
+  locates: number;
+  changes: number;
+}
+
+export interface GridNode {
+  name: string;
+  state: string;
+  servers: number;
+  running: number | null;
+  load: number | null;
+  version: string | null;
+  host: string | null;
+}
+export interface NodeDetail {
+  address?: string;
+  system?: string;
+  processors?: number;
+  data_directory?: string;
+}
+
+export interface Failure {
+  time: string;
+  cause: string;
+  output: string;
+}
+export interface Server {
+  id: string;
+  node: string;
+  application: string;
+  state: string;
+  enabled: boolean | null;
+  withdrawn: boolean;
+  pid: number | null;
+  started_at: string | null;
+  restarts: number | null;
+  last_failure: Failure | null;
+  check_failure: string | null;
+}
+export interface Adapter {
+  id: string;
+  group: string | null;
+  endpoints: string | null;
+}
+export interface ServerDetail extends Server {
+  activation?: string;
+  exe?: string;
+  options?: string[];
+  environment?: string[];
+  properties?: Record<string, string>;
+  logs?: string[];
+  adapters?: Adapter[];
+}
+export interface LogPiece {
+  text: string;
+  cursor: string;
+  at_end: boolean;
+}
+
+export interface Rollout {
+  switched: number;
+  total: number;
+  failure: string | null;
+}
+export interface Application {
+  name: string;
+  revision: number;
+  updated: string;
+  updated_by: string;
+  servers: number;
+  rollout: Rollout | null;
+}
+export interface Group {
+  id: string;
+  application: string | null;
+}
+export interface Change {
+  name: string;
+  warnings: string[];
+  outcome: string;
+  servers: Record<"added" | "removed" | "changed" | "restarted", string[]>;
+  changes: { path: string[]; before: unknown; after: unknown }[];
+}
+
+export interface Service {
+  name: string;
+  state: string;
+  passing: number;
+  warning: number;
+  critical: number;
+  idle: number;
+  sources: string[];
+  tags: string[];
+  index: number;
+}
+export interface Check {
+  id: string;
+  kind: string;
+  target: string | null;
+  interval: string | null;
+  remove_after: string | null;
+  health: string;
+  notes: string;
+  output: string;
+}
+export interface Instance {
+  id: string;
+  source: string;
+  address: string | null;
+  port: number;
+  health: string;
+  idle: boolean;
+  reason: string | null;
+  since: string;
+  node: string | null;
+  server: string | null;
+  tags: string[];
+  meta: Record<string, string>;
+  checks: Check[];
+  history: { time: string; health: string; reason: string | null }[];
+}
+
+export interface Member {
+  name: string;
+  state: string;
+  address: string;
+  roles: string[];
+}
+export interface Key {
+  key: string;
+  type: string;
+  actors: number;
+  nodes: string[];
+}
+
+export interface GridEvent {
+  time: string;
+  event: string;
+  subject?: string;
+  user?: string;
+  address?: string;
+  detail?: string;
+  outcome?: string;
+}
+export interface EventPage {
+  events: GridEvent[];
+  cursor: string;
+  at_end: boolean;
+}
+
+export interface Picture {
+  problems: Map<string, Problem>;
+  replicas: Map<string, Replica>;
+  nodes: Map<string, GridNode>;
+  applications: Map<string, Application>;
+  servers: Map<string, Server>;
+  groups: Map<string, Group>;
+  services: Map<string, Service>;
+  members: Map<string, Member>;
+}

@@ -1,0 +1,131 @@
+import type { ReactElement } from "react";
+import { path, post, remove } from "../data/client";
+import { useGrid, useRight, useServerState } from "../data/grid";
+import { href } from "../data/location";
+import type { Application } from "../data/types";
+import { Action } from "../parts/action";
+import { Card, Empty, Failure, Link, Missing, Page } from "../parts/layout";
+import { Problems } from "../parts/problems";
+import { Shares, tally } from "../parts/state";
+import { type Column, Table } from "../parts/table";
+import { Ago, count } from "../parts/text";
+import { Tiles } from "../parts/tiles";
+import { ServerTable } from "./servers";
+
+const columns: Column<Application & { states: string[] }>[] = [
+  { title: "Application", value: ({ name }) => name, cell: ({ name }) => <Link page="applications" name={name} /> },
+  {
+    title: "Servers",
+    width: "40%",
+    value: ({ servers }) => servers,
+    cell: ({ states }) => <Shares counts={tally(states)} />,
+  },
+  { title: "Revision", value: ({ revision }) => revision },
+  { title: "Updated", value: ({ updated }) => updated, cell: ({ updated }) => <Ago time={updated} /> },
+  { title: "By", value: (one) => one.updated_by },
+];
+
+const DeployLink = (): ReactElement | null =>
+  useRight("admin") ? (
+    <a className="button primary" href={href("deploy")}>
+      Deploy a file
+    </a>
+  ) : null;
+
+/** The progress of the application's rolling update, while there is one. */
+export function RolloutCard({ name }: { name: string }): ReactElement | null {
+  const { applications, problems, servers } = useGrid();
+  const rollout = applications.get(name)?.rollout;
+  if (!rollout) return null;
+  const actions = problems.has(`rollout_interrupted/application/${name}`) && (
+    <span className="row">
+      <Action
+        verb="Resume"
+        subject={`the update of ${name}`}
+        warning="The remaining servers restart one at a time."
+        run={() => post(path`applications/${name}/resume`)}
+      />
+      <Action
+        verb="Undo"
+        subject={`the update of ${name}`}
+        warning={`This restarts ${count(rollout.switched, "server")} with the earlier descriptor.`}
+        run={() => post(path`applications/${name}/undo`)}
+      />
+    </span>
+  );
+  return (
+    <Card title={`Rolling update of ${name}`} aside={actions}>
+      <div className="form">
+        <label>
+          {rollout.switched} of {count(rollout.total, "server")} switched
+          <progress value={rollout.switched} max={rollout.total} />
+        </label>
+        <Failure sentence={rollout.failure ? `Going back: ${rollout.failure}` : undefined} />
+        <Tiles
+          servers={[...servers.values()].filter((one) => one.application === name)}
+          more={href("applications", name)}
+        />
+      </div>
+    </Card>
+  );
+}
+
+export function Applications(): ReactElement {
+  const { applications, servers } = useGrid();
+  const stateOf = useServerState();
+  const rows = new Map([...applications].map(([name, one]) => [name, { ...one, states: [] as string[] }]));
+  for (const server of servers.values()) rows.get(server.application)?.states.push(stateOf(server));
+  const empty = (
+    <Empty title="No applications yet" example="muster app sync shop.xml">
+      An application is an XML file in IceGrid’s format. An administrator deploys it here, or with:
+    </Empty>
+  );
+  return (
+    <Page title="Applications" about="What is deployed." actions={<DeployLink />}>
+      <Problems types={["application"]} />
+      {[...applications.keys()].map((name) => (
+        <RolloutCard key={name} name={name} />
+      ))}
+      <Card>
+        <Table noun="applications" rows={[...rows.values()]} columns={columns} empty={empty} />
+      </Card>
+    </Page>
+  );
+}
+
+export function ApplicationPage({ name }: { name: string }): ReactElement {
+  const application = useGrid().applications.get(name);
+  if (!application) return <Missing page="applications" name={name} />;
+  const removeIt = async (): Promise<void> => {
+    await remove(path`applications/${name}`);
+    location.hash = href("applications");
+  };
+  const actions = (
+    <>
+      <Action
+        verb="Remove"
+        subject={name}
+        look="danger"
+        warning={`This stops ${count(application.servers, "server")} and deletes the servers’ data on the nodes. It cannot be undone.`}
+        run={removeIt}
+      />
+      <DeployLink />
+    </>
+  );
+  return (
+    <Page
+      title={name}
+      parent={["applications"]}
+      actions={actions}
+      about={
+        <>
+          Revision {application.revision}, deployed <Ago time={application.updated} /> by {application.updated_by}
+        </>
+      }
+    >
+      <Problems types={["application"]} subject={name} />
+      <RolloutCard name={name} />
+      <ServerTable application={name} />
+    </Page>
+  );
+}

@@ -1,0 +1,68 @@
+import type { ReactElement } from "react";
+import { useGrid, useValues } from "../data/grid";
+import { useAnswer } from "../data/polling";
+import type { Key, Member } from "../data/types";
+import { Card, Empty, Failure, Page } from "../parts/layout";
+import { type Column, Table } from "../parts/table";
+import { Tags } from "../parts/text";
+
+const keysMax = 2000;
+
+const memberColumns: Column<Member>[] = [
+  { title: "Member", value: ({ name }) => name },
+  { title: "Roles", value: ({ roles }) => roles.join(" "), cell: ({ roles }) => <Tags tags={roles} /> },
+  { title: "Address", value: ({ address }) => address, cell: ({ address }) => <code>{address}</code> },
+];
+
+const keyColumns: Column<Key>[] = [
+  { title: "Key", value: ({ key }) => key },
+  { title: "Actors", width: "9.5rem", value: ({ actors }) => actors },
+  { title: "Runs on", value: ({ nodes }) => nodes.join(" "), cell: ({ nodes }) => <Tags tags={nodes.slice(0, 10)} /> },
+  { title: "Messages", value: ({ type }) => type, cell: ({ type }) => <code>{type}</code> },
+];
+
+function Keys({ title }: { title: "Keys" | "Singletons" }): ReactElement {
+  const noun = title.toLowerCase();
+  const { answer, failure } = useAnswer<Key[]>(`cluster/${noun}?limit=${keysMax}`);
+  return (
+    <Card title={title} aside={answer?.length === keysMax && `The first ${keysMax}; muster cluster ${noun} lists all`}>
+      {answer ? (
+        <Table noun={noun} rows={answer} columns={keyColumns} isBare={answer.length < 10} />
+      ) : (
+        <Failure sentence={failure} />
+      )}
+    </Card>
+  );
+}
+
+export function Cluster(): ReactElement {
+  const members = useValues(useGrid().members);
+  const empty = (
+    <Empty
+      title="This replica has joined no cluster"
+      example={"cluster.name=shop\ncluster.listen=tcp -h 10.0.0.1 -p 4070\ncluster.seeds=tcp -h 10.0.0.2 -p 4070"}
+    >
+      Give the replicas these properties, and C++ actors can offer and follow services:
+    </Empty>
+  );
+  return (
+    <Page title="Cluster" about="The programs with actors, as this replica sees them.">
+      <Card title="Members">
+        <Table
+          noun="members"
+          rows={members}
+          columns={memberColumns}
+          stateOf={(one) => one.state}
+          isBare={members.length < 10}
+          empty={empty}
+        />
+      </Card>
+      {members.length > 0 && (
+        <>
+          <Keys title="Singletons" />
+          <Keys title="Keys" />
+        </>
+      )}
+    </Page>
+  );
+}

@@ -1,0 +1,68 @@
+// What the replica says of a file before it is deployed.
+import type { ReactElement, ReactNode } from "react";
+import type { Change } from "../data/types";
+import type { XmlFiles } from "../data/xml_files";
+import { Card, Facts } from "../parts/layout";
+import { count, Tags } from "../parts/text";
+
+const shownMax = 200;
+
+/** The lines around the `FILE:LINE:` with which an error begins. */
+export function Excerpt({ files, sentence }: { files: XmlFiles; sentence: string }): ReactElement | null {
+  const [name = "", text = ""] = Object.entries(files).find(([file]) => sentence.startsWith(`${file}:`)) ?? [];
+  const faulty = parseInt(sentence.slice(name.length + 1));
+  if (!name || !faulty) return null;
+  const first = Math.max(faulty - 4, 1);
+  return (
+    <Card title={name}>
+      <ol className="excerpt code" start={first}>
+        {text
+          .split(/\r\n|\r|\n/)
+          .slice(first - 1, faulty + 4)
+          .map((line, i) => (
+            <li key={i} className={first + i === faulty ? "bad" : undefined} aria-current={first + i === faulty}>
+              {line.slice(0, 1000)}
+            </li>
+          ))}
+      </ol>
+    </Card>
+  );
+}
+
+const textOf = (value: unknown): string => (typeof value === "string" ? value : JSON.stringify(value, null, 2));
+
+export function Difference({ change: { servers, changes } }: { change: Change }): ReactElement {
+  const list = (ids: string[]): ReactNode =>
+    ids.length > 0 && (
+      <>
+        <Tags tags={ids.slice(0, shownMax)} />
+        {ids.length > shownMax && `and ${ids.length - shownMax} more`}
+      </>
+    );
+  return (
+    <>
+      <Facts
+        facts={{
+          "New servers": list(servers.added),
+          "Removed servers": list(servers.removed),
+          "Changed servers": list(servers.changed),
+          "Need a restart": list(servers.restarted),
+        }}
+      />
+      <ul className="items changes">
+        {changes.slice(0, shownMax).map(({ path, before, after }, i) => (
+          <li key={i}>
+            <div>
+              <p className="muted">{path.join(" › ")}</p>
+              {before !== null && <del className="code bad">{textOf(before)}</del>}
+              {after !== null && <ins className="code good">{textOf(after)}</ins>}
+            </div>
+          </li>
+        ))}
+        {changes.length > shownMax && (
+          <li>And {count(changes.length - shownMax, "more change")}, which muster app diff shows.</li>
+        )}
+      </ul>
+    </>
+  );
+}

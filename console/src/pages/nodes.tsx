@@ -1,0 +1,92 @@
+import type { ReactElement } from "react";
+import { path, post } from "../data/client";
+import { useGrid, useValues } from "../data/grid";
+import { useAnswer } from "../data/polling";
+import type { GridNode, NodeDetail } from "../data/types";
+import { Action } from "../parts/action";
+import { Card, Empty, Facts, Link, Missing, Page } from "../parts/layout";
+import { Problems } from "../parts/problems";
+import { type Column, Table } from "../parts/table";
+import { count } from "../parts/text";
+import { ServerTable } from "./servers";
+
+const columns: Column<GridNode>[] = [
+  { title: "Node", value: ({ name }) => name, cell: ({ name }) => <Link page="nodes" name={name} /> },
+  { title: "Running", value: ({ running, servers }) => `${running ?? "?"} of ${servers}` },
+  { title: "Load", value: ({ load }) => load?.toFixed(2) },
+  { title: "Host", value: ({ host }) => host },
+  { title: "Version", value: ({ version }) => version },
+];
+
+export const NoNodes = (): ReactElement => (
+  <Empty
+    title="No nodes yet"
+    example={`muster node --IceGrid.Node.Name=node-1 --IceGrid.Node.Data=data \\\n  --Ice.Default.Locator='${useGrid().caller.instance}/Locator:tcp -h HOST -p PORT'`}
+  >
+    A node starts and watches the servers of its machine. Run one on each machine:
+  </Empty>
+);
+
+export const Nodes = (): ReactElement => (
+  <Page title="Nodes" about="The machines that run servers.">
+    <Card>
+      <Table
+        noun="nodes"
+        rows={useValues(useGrid().nodes)}
+        columns={columns}
+        stateOf={(node) => node.state}
+        empty={<NoNodes />}
+      />
+    </Card>
+  </Page>
+);
+
+function KnownNode({ node: { name, state, running, host, load, version } }: { node: GridNode }): ReactElement {
+  const { answer: detail } = useAnswer<NodeDetail>(path`nodes/${name}`, state);
+  const action = state.startsWith("drain") ? (
+    <Action key="resume" verb="Resume" subject={name} run={() => post(path`nodes/${name}/resume`)} />
+  ) : (
+    <Action
+      verb="Drain"
+      subject={name}
+      look="danger"
+      warning={`This hides the node’s servers from clients, and then stops ${count(running ?? 0, "running server")}. None starts until you resume the node.`}
+      run={({ delay = "", force = "false" }) => post(path`nodes/${name}/drain?delay=${delay}&force=${force}`)}
+    >
+      <label>
+        Time for clients to finish
+        <input name="delay" defaultValue="5s" />
+      </label>
+      <label className="row">
+        <input type="checkbox" name="force" value="true" />
+        Even if a replica group is left without a member
+      </label>
+    </Action>
+  );
+  return (
+    <Page title={name} parent={["nodes"]} state={state} actions={action}>
+      <Problems types={["node"]} subject={name} />
+      {host && (
+        <Card title="Machine">
+          <Facts
+            facts={{
+              Host: host,
+              Address: detail?.address,
+              System: detail?.system,
+              Processors: detail?.processors,
+              Load: load?.toFixed(2),
+              Data: detail?.data_directory,
+              Version: version,
+            }}
+          />
+        </Card>
+      )}
+      <ServerTable node={name} />
+    </Page>
+  );
+}
+
+export function NodePage({ name }: { name: string }): ReactElement {
+  const node = useGrid().nodes.get(name);
+  return node ? <KnownNode node={node} /> : <Missing page="nodes" name={name} />;
+}

@@ -1,0 +1,113 @@
+import { type ReactElement, useMemo } from "react";
+import { path, post } from "../data/client";
+import { useGrid, useRight, useServerState } from "../data/grid";
+import { useAnswer } from "../data/polling";
+import type { Server, ServerDetail } from "../data/types";
+import { Action } from "../parts/action";
+import { Card, Empty, Facts, Failure, Link, Missing, Page } from "../parts/layout";
+import { Problems } from "../parts/problems";
+import { State } from "../parts/state";
+import { Ago } from "../parts/text";
+import { Log } from "./log";
+
+function ServerActions({ server: { id, node, state, enabled } }: { server: Server }): ReactElement {
+  const action = (verb: string, warning?: string): ReactElement => (
+    <Action verb={verb} subject={id} warning={warning} run={() => post(path`servers/${id}/${verb.toLowerCase()}`)} />
+  );
+  return (
+    <>
+      {state === "inactive" && action("Start")}
+      {state !== "inactive" &&
+        action(
+          "Stop",
+          `This ends its process on ${node}. It may start again on demand or by itself, unless you disable it first.`,
+        )}
+      {action(
+        "Restart",
+        `This withdraws the server from its groups, ends its process on ${node}, and starts a new one.`,
+      )}
+      {enabled === false && action("Enable")}
+      {enabled !== false &&
+        action(
+          "Disable",
+          "Clients will not find this server, and it will not start again until you enable it. A running process stays.",
+        )}
+    </>
+  );
+}
+
+function KnownServer({ server }: { server: Server }): ReactElement {
+  const application = useGrid().applications.get(server.application);
+  const revision = useMemo(() => [server, application], [server, application]);
+  const { answer: detail, failure } = useAnswer<ServerDetail>(path`servers/${server.id}`, revision);
+  const { last_failure: lastFailure } = detail ?? server;
+  const stateOf = useServerState();
+  const isAdmin = useRight("admin");
+  return (
+    <Page title={server.id} parent={["servers"]} state={stateOf(server)} actions={<ServerActions server={server} />}>
+      <Problems types={["server"]} subject={server.id} />
+      <Failure sentence={failure} />
+      <div className="pair">
+        <Card title="Process">
+          <Facts
+            facts={{
+              State: server.pid ? `${server.state}, process ${server.pid}` : server.state,
+              Node: <Link page="nodes" name={server.node} />,
+              Application: <Link page="applications" name={server.application} />,
+              Activation: detail?.activation,
+              Started: server.started_at && <Ago time={server.started_at} />,
+              Restarts: server.restarts,
+              Command: detail?.exe && <code>{[detail.exe, ...(detail.options ?? [])].join(" ")}</code>,
+              Environment: !!detail?.environment?.length && <code>{detail.environment.join(" ")}</code>,
+            }}
+          />
+        </Card>
+        <Card title="Adapters">
+          <ul className="items">
+            {detail?.adapters?.map(({ id, group, endpoints }) => (
+              <li key={id}>
+                <State state={endpoints ? "active" : "inactive"} />
+                <div>
+                  <p>
+                    {group && `${id} in `}
+                    <Link page="services" name={group ?? id} />
+                  </p>
+                  <code className="muted">{endpoints}</code>
+                </div>
+              </li>
+            ))}
+          </ul>
+          {detail?.adapters?.length === 0 && <Empty title="This server has no Ice adapters" />}
+        </Card>
+      </div>
+      {lastFailure && (
+        <Card title="Last failure">
+          <ul className="items">
+            <li>
+              <div>
+                {lastFailure.cause}
+                {lastFailure.output && <pre>{lastFailure.output}</pre>}
+              </div>
+              <Ago time={lastFailure.time} />
+            </li>
+          </ul>
+        </Card>
+      )}
+      {isAdmin ? (
+        <Log server={server.id} files={["stderr", "stdout", ...(detail?.logs ?? [])]} />
+      ) : (
+        <p className="muted">An administrator’s login also shows the log and the properties.</p>
+      )}
+      {detail?.properties && (
+        <Card title="Properties">
+          <Facts facts={detail.properties} isCode />
+        </Card>
+      )}
+    </Page>
+  );
+}
+
+export function ServerPage({ name }: { name: string }): ReactElement {
+  const server = useGrid().servers.get(name);
+  return server ? <KnownServer server={server} /> : <Missing page="servers" name={name} />;
+}

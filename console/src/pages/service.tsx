@@ -1,0 +1,173 @@
+import { type ReactElement, useMemo } from "react";
+import { path, post, remove } from "../data/client";
+import { serviceKey, useGrid } from "../data/grid";
+import { href, useParameter } from "../data/location";
+import { useAnswer } from "../data/polling";
+import type { Check, Instance, Service } from "../data/types";
+import { Action } from "../parts/action";
+import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
+import { Problems } from "../parts/problems";
+import { State } from "../parts/state";
+import { type Column, Table } from "../parts/table";
+import { Ago, capitalised, Moment, Tags } from "../parts/text";
+
+const isInMaintenance = (one: Instance): boolean => one.checks.some(({ kind }) => kind === "maintenance");
+const stateOf = (one: Instance): string => (isInMaintenance(one) ? "maintenance" : one.idle ? "idle" : one.health);
+const addressOf = ({ address, port }: Instance): string | null =>
+  address && `${address.includes(":") ? `[${address}]` : address}:${port}`;
+/** Two sources, or two nodes of a cluster, may use the same id. */
+const keyOf = ({ source, node, id }: Instance): string => `${source === "actors" ? node : source}/${id}`;
+
+const columnsOf = (service: string): Column<Instance>[] => [
+  {
+    title: "Instance",
+    value: ({ id }) => id,
+    cell: (one) => <a href={href("services", service, { instance: keyOf(one) })}>{one.id}</a>,
+  },
+  { title: "Address", value: addressOf, cell: (one) => <code>{addressOf(one)}</code> },
+  { title: "Source", width: "7rem", value: ({ source }) => source },
+  {
+    title: "Since",
+    width: "7.5rem",
+    value: ({ since }) => since,
+    cell: ({ since }) => <Ago time={since} />,
+  },
+  { title: "Reason", width: "30%", value: ({ reason }) => reason },
+];
+
+function InstanceActions({ instance, service }: { instance: Instance; service: string }): ReactElement {
+  const { id } = instance;
+  const deregister = async (): Promise<void> => {
+    await remove(path`instances/${id}`);
+    location.hash = href("services", service);
+  };
+  return (
+    <>
+      {isInMaintenance(instance) ? (
+        <Action
+          key="end"
+          verb="End maintenance"
+          subject={`of ${id}`}
+          needs="register"
+          run={() => post(path`instances/${id}/maintenance?end=true`)}
+        />
+      ) : (
+        <Action
+          verb="Begin maintenance"
+          subject={`of ${id}`}
+          needs="register"
+          warning={`Clients of ${service} will not find this instance until you end the maintenance.`}
+          run={({ reason = "" }) => post(path`instances/${id}/maintenance?reason=${reason}`)}
+        >
+          <label>
+            Reason
+            <input name="reason" maxLength={500} />
+          </label>
+        </Action>
+      )}
+      <Action
+        verb="Deregister"
+        subject={id}
+        needs="register"
+        look="danger"
+        warning={`This removes the instance at ${addressOf(instance)} from ${service}, with its checks. Its program keeps running, and is listed again only if it registers again.`}
+        run={deregister}
+      />
+    </>
+  );
+}
+
+const CheckItem = ({ check }: { check: Check }): ReactElement => (
+  <li>
+    <State state={check.health} />
+    <div>
+      <strong>{check.id}</strong>
+      <p className="muted">
+        {[
+          check.target && `${check.target} every ${check.interval}`,
+          check.kind === "ttl" && `TTL of ${check.interval}`,
+          check.remove_after && `removal after ${check.remove_after}`,
+          check.notes,
+        ]
+          .filter(Boolean)
+          .join(" · ")}
+      </p>
+      {check.output && <pre>{check.output}</pre>}
+    </div>
+  </li>
+);
+
+function InstancePage({ instance, service }: { instance: Instance; service: string }): ReactElement {
+  const { source, server, node, tags, meta, checks, history } = instance;
+  return (
+    <Page
+      title={instance.id}
+      parent={["services", service]}
+      state={stateOf(instance)}
+      about={capitalised(instance.reason ?? "")}
+      actions={source === "registered" && <InstanceActions instance={instance} service={service} />}
+    >
+      <div className="pair">
+        <Card title="Instance">
+          <Facts
+            facts={{
+              Address: instance.address && <code>{addressOf(instance)}</code>,
+              Source: source,
+              Server: server && <Link page="servers" name={server} />,
+              Node: node && server ? <Link page="nodes" name={node} /> : node,
+              Since: <Ago time={instance.since} />,
+              Tags: tags.length > 0 && <Tags tags={tags} />,
+              Metadata: Object.keys(meta).length > 0 && (
+                <Tags tags={Object.entries(meta).map((pair) => pair.join(" = "))} />
+              ),
+            }}
+          />
+        </Card>
+        <Card title="History">
+          <ol className="items">
+            {[...history].reverse().map(({ time, health, reason }, i) => (
+              <li key={i}>
+                <State state={health} />
+                <div>{reason}</div>
+                <Moment time={time} />
+              </li>
+            ))}
+          </ol>
+        </Card>
+      </div>
+      {checks.length > 0 && (
+        <Card title="Checks">
+          <ul className="items">
+            {checks.map((check) => (
+              <CheckItem key={check.id} check={check} />
+            ))}
+          </ul>
+        </Card>
+      )}
+    </Page>
+  );
+}
+
+function KnownService({ service: { name, index, state, tags } }: { service: Service }): ReactElement {
+  const { answer, failure } = useAnswer<{ instances: Instance[] }>(path`services/${name}`, index);
+  const [wanted] = useParameter("instance");
+  const columns = useMemo(() => columnsOf(name), [name]);
+  const instance = answer?.instances.find((one) => keyOf(one) === wanted);
+  if (instance) return <InstancePage key={wanted} instance={instance} service={name} />;
+  return (
+    <Page title={name} parent={["services"]} state={state} about={<Tags tags={tags.slice(0, 30)} />}>
+      <Problems types={["group", "service"]} subject={name} />
+      <Failure sentence={failure ?? (answer && wanted && `The instance ${wanted} is gone.`)} />
+      {answer && (
+        <Card>
+          <Table noun="instances" rows={answer.instances} columns={columns} stateOf={stateOf} />
+        </Card>
+      )}
+    </Page>
+  );
+}
+
+export function ServicePage({ name }: { name: string }): ReactElement {
+  const service = useGrid().services.get(serviceKey(name));
+  return service ? <KnownService service={service} /> : <Missing page="services" name={name} />;
+}

@@ -1,0 +1,59 @@
+import { type ReactElement, useEffect, useState } from "react";
+
+const collator = new Intl.Collator("en", { numeric: true });
+export const byName = (left: string, right: string): number => collator.compare(left, right);
+export const count = (amount: number, noun: string): string =>
+  `${amount.toLocaleString("en")} ${noun}${amount === 1 ? "" : "s"}`;
+export const capitalised = (text: string): string => text.charAt(0).toUpperCase() + text.slice(1);
+export const spoken = (identifier: string): string => capitalised(identifier.replaceAll("_", " "));
+
+/** Whether each word of the query is somewhere in the text. */
+export const matches = (text: string, query: string): boolean =>
+  query
+    .toLowerCase()
+    .split(" ")
+    .every((word) => text.toLowerCase().includes(word));
+
+function ageOf(time: string): string {
+  const seconds = Math.max(0, (Date.now() - Date.parse(time)) / 1000);
+  const [size, unit] =
+    seconds < 60 ? [1, "s"] : seconds < 3600 ? [60, "min"] : seconds < 172_800 ? [3600, "h"] : [86_400, "d"];
+  return `${Math.floor(seconds / size)} ${unit}`;
+}
+
+export function Ago({ time }: { time: string }): ReactElement {
+  const [, redraw] = useState("");
+  useEffect(() => {
+    const timer = setInterval(() => redraw(ageOf(time)), 1000);
+    return () => clearInterval(timer);
+  }, [time]);
+  return (
+    <time dateTime={time} title={new Date(time).toLocaleString()}>
+      {ageOf(time)} ago
+    </time>
+  );
+}
+
+const moments = new Intl.DateTimeFormat(undefined, {
+  month: "short",
+  day: "numeric",
+  hour: "2-digit",
+  minute: "2-digit",
+  second: "2-digit",
+  hourCycle: "h23",
+});
+export const Moment = ({ time }: { time: string }): ReactElement => (
+  <time dateTime={time} title={time}>
+    {moments.format(new Date(time))}
+  </time>
+);
+
+export const Tags = ({ tags }: { tags: string[] }): ReactElement => (
+  <>
+    {tags.map((tag, i) => (
+      <span className="tag" key={i}>
+        {tag}
+      </span>
+    ))}
+  </>
+);

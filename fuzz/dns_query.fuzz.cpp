@@ -1,0 +1,24 @@
+// A DNS query. Its name is also the address of an instance, because addresses become names in answers.
+
+#include "muster/base/invariant.hpp"
+#include "muster/grid/dns/responder.hpp"
+#include "muster/grid/services/view_builder.hpp"
+
+// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
+extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+  using namespace muster;
+  const byte_view query{data, size};
+  const auto name = size >= dns::header_bytes ? dns::read_question(query).name : "";
+  services::view_inputs inputs;
+  for (const std::string& address : {name, std::string{"10.0.0.1"}, std::string{"fd00::1"}}) {
+    inputs.offers.put(address, {{"web", 80, address, address, {"blue"}}, "node"});
+  }
+  services::view_builder builder{0};
+  builder.update(inputs, /*wall_clock_ms=*/0);
+  dns::responder zone{{.dns = {.domain = "example", .networks = {config::ip_network{}}}}, /*seed=*/1};
+  const auto reply = zone.answer(query, /*sender=*/{}, dns::carrier::udp, &builder.current());
+  MUSTER_INVARIANT(reply.size() <= dns::datagram_bytes_max, "a reply fits into its datagram");
+  MUSTER_INVARIANT(zone.answer(reply, /*sender=*/{}, dns::carrier::udp, &builder.current()).empty(),
+                   "a reply gets none");
+  return 0;
+}

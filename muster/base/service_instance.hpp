@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/result.hpp"
+
+namespace muster {
+
+/// One place at which a service answers. The order of the members is part of stored rows and of messages.
+struct service_instance {
+  std::string name{};  ///< of the service; upper and lower case mean the same
+  std::uint16_t port{0};
+  std::string address{};  ///< an IP address or a host name
+  std::string id{};
+  std::vector<std::string> tags{};
+  std::map<std::string, std::string> meta{};
+
+  friend bool operator==(const service_instance&, const service_instance&) = default;
+};
+
+inline constexpr std::size_t service_name_bytes_max = 255;
+
+/// An upper bound for the instance's size in a message.
+[[nodiscard]] std::size_t encoded_bytes_of(const service_instance& instance) noexcept;
+
+/// Fails with `invalid_argument` unless `text` is one line of UTF-8 within the limit. `subject` begins the message.
+[[nodiscard]] result<void> check_line(std::string_view subject, std::string_view text, std::size_t bytes_max);
+
+/// Checks the limits of docs/grid/guide-services.md. The id and the address may be empty.
+[[nodiscard]] result<void> check_limits(const service_instance& instance);
+
+}  // namespace muster

@@ -1,0 +1,1 @@
+muster_folder(discovery TOGETHER DEPENDS receptionist)

@@ -1,0 +1,140 @@
+#include "muster/discovery/agent.hpp"
+
+#include <chrono>
+#include "muster/base/ascii.hpp"
+
+namespace muster::discovery {
+namespace {
+
+constexpr duration repeat_interval = std::chrono::seconds{2};
+
+void report_limit(const agent::context& self, const std::string& service, const std::string& message) {
+  self.write(event{severity::error, "discovery_limit_reached"}.with("service", service).with("message", message));
+}
+
+}  // namespace
+
+void agent::on_start(context& self) {
+  keys_.tell(receptionist::subscribe{gateway_key(), self.self()});
+  self.every(repeat_interval, agent_call{agent_call::verb::repeat});
+}
+
+void agent::receive(context& self, agent_message input) {
+  std::visit([&](auto& content) { this->handle(self, content); }, input);
+  if (!std::holds_alternative<listing_part>(input)) self.call_when_drained();
+}
+
+void agent::on_terminated(context& self, const terminated& notice) {
+  drop_offers(notice.ref, /*name=*/{});
+  drop_subscriptions(notice.ref, /*name=*/{});
+  self.call_when_drained();
+}
+
+void agent::on_drained(context& self) {
+  any_ref usable;
+  for (auto& gateway : gateways_) {
+    agent_state state{self.self(), offers_version_};
+    if (std::exchange(gateway.sent_version, offers_version_) != offers_version_) {
+      state.offers.emplace();
+      for (const auto& [owner, instance] : offers_) state.offers->push_back(instance);
+    }
+    if (gateway.ref == source_) {
+      for (const auto& [name, service] : followed_) state.followed.emplace(name, service.index);
+    }
+    if (gateway.ref.try_tell(std::move(state)) && (!usable || gateway.ref == source_)) usable = gateway.ref;
+  }
+  if (usable && usable != source_) turn_to(usable);  // a gateway stays listed if only this node cannot reach it
+}
+
+void agent::turn_to(const any_ref& gateway) {
+  source_ = gateway;
+  for (auto& [name, service] : followed_) service.index = 0;
+}
+
+void agent::handle(context& self, agent_call& call) {
+  switch (call.what) {
+    case agent_call::verb::offer: return add_offer(self, call);
+    case agent_call::verb::withdraw: return drop_offers(call.user, in_lower_case(call.instance.name));
+    case agent_call::verb::subscribe: return add_subscription(self, call);
+    case agent_call::verb::unsubscribe: return drop_subscriptions(call.user, in_lower_case(call.instance.name));
+    case agent_call::verb::repeat: return;
+  }
+}
+
+void agent::add_offer(context& self, agent_call& call) {
+  const auto is_replaced = [&](const auto& known) {
+    return known.first == call.user && known.second.name == call.instance.name && known.second.id == call.instance.id &&
+           (!call.instance.id.empty() || known.second.port == call.instance.port);
+  };
+  auto total = encoded_bytes_of(call.instance);
+  for (const auto& known : offers_) total += is_replaced(known) ? 0 : encoded_bytes_of(known.second);
+  if (total > offered_bytes_max) {
+    return report_limit(self, call.instance.name,
+                        fmt::format("a program's offers may have at most {} bytes", offered_bytes_max));
+  }
+  std::erase_if(offers_, is_replaced);
+  offers_.emplace_back(call.user, std::move(call.instance));
+  ++offers_version_;
+  self.watch(call.user);
+}
+
+void agent::add_subscription(context& self, const agent_call& call) {
+  const auto& name = call.instance.name;
+  if (followed_.size() >= followed_max && !followed_.contains(in_lower_case(name))) {
+    return report_limit(self, name, fmt::format("a program may follow at most {} services", followed_max));
+  }
+  auto& service = followed_[in_lower_case(name)];
+  std::erase_if(service.subscriptions, [&](const subscription& known) { return known.subscriber.ref() == call.user; });
+  service.subscriptions.push_back({name, conflated_ref{call.subscriber}});
+  if (service.shown) service.subscriptions.back().subscriber.tell({name, *service.shown});
+  self.watch(call.user);
+}
+
+void agent::drop_offers(const any_ref& owner, std::string_view name) {
+  offers_version_ += std::erase_if(offers_, [&](const auto& known) {
+    return known.first == owner && (name.empty() || in_lower_case(known.second.name) == name);
+  });
+}
+
+void agent::drop_subscriptions(const any_ref& subscriber, std::string_view name) {
+  for (auto& [key, service] : followed_) {
+    if (!name.empty() && key != name) continue;
+    std::erase_if(service.subscriptions,
+                  [&](const subscription& known) { return known.subscriber.ref() == subscriber; });
+  }
+  std::erase_if(followed_, [](const auto& entry) { return entry.second.subscriptions.empty(); });
+}
+
+void agent::handle(context& self, const listing<agent_state>& found) {
+  gateways_.clear();
+  for (const auto& ref : found.refs) gateways_.push_back({ref});
+  if (gateways_.empty() || std::find(found.refs.begin(), found.refs.end(), source_) != found.refs.end()) return;
+  // The programs spread over the replicas.
+  turn_to(gateways_[std::hash<std::string>{}(self.self().address().node.name) % gateways_.size()].ref);
+}
+
+void agent::handle(context&, const offers_wanted& request) {
+  for (auto& gateway : gateways_) {
+    if (gateway.ref == request.gateway) gateway.sent_version = 0;
+  }
+}
+
+void agent::handle(context&, listing_part& part) {
+  const auto found = followed_.find(part.name);
+  if (found == followed_.end() || part.gateway != source_) return;
+  auto& service = found->second;
+  auto& whole = service.arriving;
+  if (part.offset == 0) {
+    whole = std::move(part);
+  } else if (part.index == whole.index && part.offset == whole.instances.size()) {
+    whole.instances.insert(whole.instances.end(), part.instances.begin(), part.instances.end());
+  } else {
+    return;  // a part is lost, and the next `agent_state` asks again
+  }
+  if (whole.instances.size() != whole.total) return;
+  service.index = whole.index;
+  if (std::exchange(service.shown, std::exchange(whole.instances, {})) == service.shown) return;
+  for (const auto& [name, subscriber] : service.subscriptions) subscriber.tell({name, *service.shown});
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <variant>
+#include <vector>
+#include "muster/actor/conflated_ref.hpp"
+#include "muster/discovery/discovery.hpp"
+#include "muster/discovery/messages.hpp"
+
+namespace muster::discovery {
+
+/// A call of the `handle`.
+struct agent_call {
+  static constexpr bool skips_dead_letter = true;
+  enum class verb : std::uint8_t { offer, withdraw, subscribe, unsubscribe, repeat };
+  verb what{};
+  any_ref user{};
+  service_instance instance{};  ///< only `offer` needs more than the name
+  actor_ref<service_listing> subscriber{};
+};
+
+using agent_message = std::variant<agent_call, listing<agent_state>, offers_wanted, listing_part>;
+
+/// Tells every gateway what this program offers, and asks one of them for the services that it follows.
+class agent final : public actor<agent_message> {
+ public:
+  explicit agent(receptionist::handle keys) : keys_{std::move(keys)} {}
+
+  void on_start(context& self) override;
+  void receive(context& self, agent_message input) override;
+  void on_terminated(context& self, const terminated& notice) override;
+  void on_drained(context& self) override;
+
+ private:
+  struct subscription {
+    std::string name;
+    conflated_ref<service_listing> subscriber;
+  };
+  struct followed_service {
+    std::vector<subscription> subscriptions;
+    std::optional<std::vector<service_instance>> shown;
+    std::uint64_t index{0};  ///< at `source_`
+    listing_part arriving;
+  };
+
+  void handle(context& self, agent_call& call);
+  void handle(context& self, const listing<agent_state>& found);
+  void handle(context& self, const offers_wanted& request);
+  void handle(context& self, listing_part& part);
+  void turn_to(const any_ref& gateway);
+  void add_offer(context& self, agent_call& call);
+  void add_subscription(context& self, const agent_call& call);
+  /// An empty name means all.
+  void drop_offers(const any_ref& owner, std::string_view name);
+  void drop_subscriptions(const any_ref& subscriber, std::string_view name);
+
+  receptionist::handle keys_;
+  std::vector<std::pair<any_ref, service_instance>> offers_;
+  std::uint64_t offers_version_{0};
+  std::map<std::string, followed_service> followed_;
+  struct gateway_link {
+    actor_ref<agent_state> ref;
+    std::uint64_t sent_version{0};
+  };
+  std::vector<gateway_link> gateways_;
+  any_ref source_;  ///< the gateway that sends listings
+};
+
+}  // namespace muster::discovery

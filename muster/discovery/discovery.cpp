@@ -1,0 +1,47 @@
+#include "muster/discovery/discovery.hpp"
+
+#include "muster/discovery/agent.hpp"
+
+namespace muster::discovery {
+namespace {
+
+void send(const any_ref& to, agent_call call) {
+  const auto& target = actor_kernel::refs::target(to);
+  actor_kernel::refs::typed<agent_call>(target, actor_kernel::acceptor_of<agent_call>(*target)).tell(std::move(call));
+}
+
+}  // namespace
+
+result<void> handle::try_offer(const any_ref& owner, service_instance instance) const {
+  if (!owner || instance.port == 0) return fail(errc::invalid_argument, "an offer needs an owner and a port");
+  if (auto valid = check_limits(instance); !valid) return valid;
+  send(agent_, {agent_call::verb::offer, owner, std::move(instance)});
+  return {};
+}
+
+void handle::offer(const any_ref& owner, service_instance instance) const {
+  if (const auto offered = try_offer(owner, std::move(instance)); !offered) throw refused{offered.error()};
+}
+
+void handle::withdraw(const any_ref& owner, std::string_view name) const {
+  send(agent_, {agent_call::verb::withdraw, owner, {std::string{name}}});
+}
+
+void handle::subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const {
+  const service_instance wanted{std::string{name}};
+  if (const auto valid = check_limits(wanted); !valid) throw refused{valid.error()};
+  send(agent_, {agent_call::verb::subscribe, subscriber, wanted, subscriber});
+}
+
+void handle::unsubscribe(std::string_view name, const any_ref& subscriber) const {
+  send(agent_, {agent_call::verb::unsubscribe, subscriber, {std::string{name}}});
+}
+
+handle start(actor_system& system, const receptionist::handle& keys) {
+  const auto spawned = system.try_spawn_system<agent>({.name = "cluster/discovery", .is_brief = true}, keys);
+  const any_ref running = spawned ? any_ref{*spawned} : system.find("/system/cluster/discovery");
+  if (!running) throw refused{spawned.error()};
+  return handle{running};
+}
+
+}  // namespace muster::discovery

@@ -1,0 +1,49 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+#include "muster/actor/actor_system.hpp"
+#include "muster/base/service_instance.hpp"
+#include "muster/receptionist/receptionist.hpp"
+
+/// Offers ports to the grid's services, and follows any of them, through the replicas that have joined this cluster.
+/// See docs/actors/guide-services.md.
+namespace muster::discovery {
+
+/// The passing instances of a service, of all sources, sorted by id.
+struct service_listing {
+  static constexpr bool is_subscription_update = true;  ///< makes no dead letter if the subscriber has just stopped
+
+  std::string name;  ///< as given to `subscribe`
+  std::vector<service_instance> instances;
+};
+
+/// A small value that any thread may copy and use. No call blocks.
+class handle {
+ public:
+  explicit handle(any_ref agent) : agent_{std::move(agent)} {}
+
+  /// Lists `instance` for as long as `owner` lives. Its default address is this node's, and its default id is
+  /// `NODE:PORT`. It replaces the owner's offer of the same name and id. Fails with `invalid_argument`.
+  [[nodiscard]] result<void> try_offer(const any_ref& owner, service_instance instance) const;
+  /// Like `try_offer`, but throws `refused`.
+  void offer(const any_ref& owner, service_instance instance) const;
+  /// Ends the owner's offers for a service early.
+  void withdraw(const any_ref& owner, std::string_view name) const;
+
+  /// Sends a listing as soon as a replica answers, and after each change, until `subscriber` stops. A slow subscriber
+  /// gets only the newest. While no replica is reachable, the last listing stands. Throws `refused` for a bad name.
+  void subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const;
+  void unsubscribe(std::string_view name, const any_ref& subscriber) const;
+
+ private:
+  any_ref agent_;
+};
+
+/// Starts the system's agent at /system/cluster/discovery, or returns the handle of the running one. Throws `refused`
+/// if the system is stopping.
+handle start(actor_system& system, const receptionist::handle& keys);
+
+}  // namespace muster::discovery

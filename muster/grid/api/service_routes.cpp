@@ -1,0 +1,226 @@
+// The routes about services and their instances.
+
+#include <algorithm>
+#include <boost/json/value_from.hpp>
+#include <chrono>
+#include <utility>
+#include <vector>
+#include "muster/base/duration_text.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/grid/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+using catalog::health;
+
+json::object describe_check(const catalog::service_check& check) {
+  const auto& [definition, last] = check;
+  const auto time_or_null = [](std::int64_t ms) {
+    return text_or_null(ms != 0 ? to_duration_text(std::chrono::milliseconds{ms}) : "");
+  };
+  return {
+      {"id", definition.id},
+      {"kind", to_string(definition.kind)},
+      {"target", text_or_null(definition.target.substr(0, definition.target.find('?')))},  // a query may hold a secret
+      {"interval", time_or_null(definition.interval_ms)},
+      {"remove_after", time_or_null(definition.remove_after_ms)},
+      {"health", to_string(last.status)},
+      {"notes", definition.notes},
+      {"output", last.output}};
+}
+
+json::object describe_instance(const services::instance& one) {
+  json::array checks;
+  for (const auto& check : one.record->checks) checks.emplace_back(describe_check(check));
+  json::array history;
+  for (const auto& step : one.history) {
+    history.emplace_back(json::object{{"time", to_time_text(step.time_ms)},
+                                      {"health", to_string(step.status)},
+                                      {"reason", text_or_null(step.reason)}});
+  }
+  return {{"id", one.id()},
+          {"source", to_string(one.source)},
+          {"address", text_or_null(one.address())},
+          {"port", one.port()},
+          {"health", to_string(one.verdict.status)},
+          {"idle", one.verdict.is_idle},
+          {"reason", text_or_null(one.verdict.reason)},
+          {"since", to_time_text(one.history.back().time_ms)},
+          {"node", text_or_null(one.node)},
+          {"server", text_or_null(one.server)},
+          {"tags", json::value_from(one.record->instance.tags)},
+          {"meta", json::value_from(one.record->instance.meta)},
+          {"checks", std::move(checks)},
+          {"history", std::move(history)}};
+}
+
+json::object prometheus_target(const services::service& service, const services::instance& one) {
+  const auto& described = one.record->instance;
+  json::object labels{{"__meta_muster_service", service.name},
+                      {"__meta_muster_id", one.id()},
+                      {"__meta_muster_source", to_string(one.source)},
+                      {"__meta_muster_health", to_string(one.verdict.status)},
+                      {"__meta_muster_node", text(one.node)},
+                      {"__meta_muster_tags", fmt::format(",{},", fmt::join(described.tags, ","))}};
+  for (const auto& [key, value] : described.meta) {
+    auto label = "__meta_muster_metadata_" + key;
+    std::ranges::replace(label, '-', '_');
+    labels[label] = value;
+  }
+  return {{"targets", json::array(1, json::value(catalog::authority_of(one.address(), one.port())))},
+          {"labels", std::move(labels)}};
+}
+
+result<std::int64_t> read_time_ms(const call& asked, std::string_view key, std::string_view otherwise) {
+  const auto time = parse_delay(asked.parameter(key, otherwise));
+  if (!time) return fail(errc::invalid_argument, "'{}' must be a time of up to 24h, such as 30s", key);
+  return *time / std::chrono::milliseconds{1};
+}
+
+result<void> read_check(const call& asked, catalog::registration& record) {
+  using enum catalog::check_kind;
+  for (const auto kind : {ttl, http, tcp}) {
+    if (!asked.target.parameters.contains(to_string(kind))) continue;
+    if (!record.checks.empty()) return fail(errc::invalid_argument, "give only one of 'ttl', 'http' and 'tcp'");
+    const auto interval = read_time_ms(asked, kind == ttl ? "ttl" : "interval", "10s");
+    const auto remove_after = interval ? read_time_ms(asked, "remove-after", "0") : interval;
+    if (!remove_after) return fail(remove_after.error());
+    record.checks.push_back({{.id = "service:" + record.instance.id,
+                              .name = std::string{to_string(kind)},
+                              .kind = kind,
+                              .interval_ms = *interval,
+                              .remove_after_ms = *remove_after,
+                              .target = std::string{kind == ttl ? "" : asked.parameter(to_string(kind))}}});
+  }
+  if (record.checks.empty() && !(asked.parameter("interval").empty() && asked.parameter("remove-after").empty())) {
+    return fail(errc::invalid_argument, "'interval' and 'remove-after' need a check: 'ttl', 'http' or 'tcp'");
+  }
+  return {};
+}
+
+result<catalog::registration> read_registration(const call& asked) {
+  const auto port = config::parse_integer(asked.parameter("port")).value_or(-1);
+  if (!std::in_range<std::uint16_t>(port)) return fail(errc::invalid_argument, "the port must be from 0 to 65535");
+  catalog::registration record{{.name = asked.name,
+                                .port = static_cast<std::uint16_t>(port),
+                                .address = std::string{asked.parameter("address")},
+                                .id = std::string{asked.parameter("id", asked.name)},
+                                .tags = asked.target.values_of("tag")}};
+  for (const auto& pair : asked.target.values_of("meta")) {
+    const auto equals = pair.find('=');
+    if (equals == pair.npos) return fail(errc::invalid_argument, "metadata has the form KEY=VALUE");
+    record.instance.meta[pair.substr(0, equals)] = pair.substr(equals + 1);
+  }
+  if (const auto read = read_check(asked, record); !read) return fail(read.error());
+  return record;
+}
+
+registry::instance_registry::edit_done confirm(const call& asked, const std::string& id, std::string_view outcome) {
+  return [asked, id, outcome](const result<void>& edited) {
+    edited ? asked.answer(json::object{{"id", text(id)}, {"outcome", outcome}}) : asked.refuse(edited.error());
+  };
+}
+
+void edit_instance(const call& asked, catalog::service_edit edit, std::string_view outcome) {
+  const auto& stored = asked.state->view.state;
+  const bool is_deployed =
+      stored.find_deployed_adapter(asked.name) != nullptr || stored.find_server(asked.name) != nullptr;
+  if (is_deployed && stored.services().find_instance(asked.name) == nullptr) {
+    return asked.refuse(
+        {errc::conflict, fmt::format("'{}' is deployed, not registered; disable its server instead", asked.name)});
+  }
+  asked.replica.service.instances().edit(asked.caller, std::move(edit), confirm(asked, asked.name, outcome));
+}
+
+}  // namespace
+
+json::object summarise_service(const services::service& service) {
+  json::array sources;
+  for (std::size_t i = 0; i < service.by_source.size(); ++i) {
+    if (service.by_source.at(i) != 0) sources.emplace_back(services::source_names.at(i));
+  }
+  const auto passing = service.count(health::passing);
+  const auto critical = service.count(health::critical) - service.idle;
+  const auto* state = passing != 0 ? "passing" : "idle";
+  if (critical + service.count(health::warning) != 0) state = passing + service.idle != 0 ? "degraded" : "failing";
+  return {{"name", service.name},
+          {"state", state},
+          {"passing", passing},
+          {"warning", service.count(health::warning)},
+          {"critical", critical},
+          {"idle", service.idle},
+          {"sources", std::move(sources)},
+          {"tags", json::value_from(service.sorted_tags())},
+          {"index", service.index}};
+}
+
+void list_services(const call& asked) {
+  const auto tags = asked.target.values_of("tag");
+  json::array out;
+  for (const auto* service : asked.state->services.sorted()) {
+    auto next = service->instances.begin();
+    while (next != std::default_sentinel && !next->value.has_tags(tags)) ++next;
+    if (next != std::default_sentinel) out.emplace_back(summarise_service(*service));
+  }
+  asked.answer(std::move(out));
+}
+
+void describe_service(const call& asked) {
+  const auto* service = asked.state->services.find(asked.name);
+  if (service == nullptr) return asked.refuse({errc::not_found, fmt::format("there is no service '{}'", asked.name)});
+  auto out = summarise_service(*service);
+  auto& instances = out["instances"].emplace_array();
+  for (const auto* one : service->sorted()) instances.emplace_back(describe_instance(*one));
+  asked.answer(std::move(out));
+}
+
+void register_instance(const call& asked) {
+  const auto record = read_registration(asked);
+  if (!record) return asked.refuse(record.error());
+  auto& instances = asked.replica.service.instances();
+  auto done = confirm(asked, record->instance.id, "registered");
+  if (asked.target.parameters.contains("ttl")) {
+    // The call is a sign of life, so a script renews by repeating it.
+    done = [&instances, caller = asked.caller, check = record->checks.front().definition.id,
+            done](const result<void>& registered) {
+      registered ? instances.edit(caller, catalog::report_check{check}, done) : done(registered);
+    };
+  }
+  instances.edit(asked.caller, catalog::register_instance{*record, /*replaces_checks=*/true}, done);
+}
+
+void deregister_instance(const call& asked) {
+  edit_instance(asked, catalog::deregister_instance{asked.name}, "deregistered");
+}
+
+void set_maintenance(const call& asked) {
+  const auto ends = asked.flag("end");
+  if (!ends) return asked.refuse(ends.error());
+  catalog::set_maintenance edit{asked.name};
+  if (!*ends) edit.reason = asked.parameter("reason");
+  edit_instance(asked, edit, *ends ? "in service" : "in maintenance");
+}
+
+void list_prometheus_targets(const call& asked) {
+  const auto only_passing = asked.flag("passing");
+  if (!only_passing) return asked.refuse(only_passing.error());
+  if (!asked.state->knows_services) return asked.refuse({errc::unavailable, "this replica still awaits its nodes"});
+  const auto& view = asked.state->services;
+  const auto names = asked.target.values_of("service");
+  const auto tags = asked.target.values_of("tag");
+  auto selected = names.empty() ? view.sorted() : std::vector<const services::service*>{};
+  for (const auto& name : names) {
+    const auto* service = view.find(name);
+    if (service != nullptr && std::ranges::count(selected, service) == 0) selected.push_back(service);
+  }
+  json::array out;
+  for (const auto* service : selected) {
+    for (const auto* one : service->callable(*only_passing ? health::passing : health::critical)) {
+      if (one->port() != 0 && one->has_tags(tags)) out.emplace_back(prometheus_target(*service, *one));
+    }
+  }
+  asked.answer(std::move(out));
+}
+
+}  // namespace muster::api

@@ -1,0 +1,157 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+#include "muster/base/bytes.hpp"
+#include "muster/base/service_instance.hpp"
+
+/// Instances of services that programs have registered. The order of all members and alternatives here is the stored
+/// format. Times are those of the master's wall clock, and only shown to people.
+namespace muster::catalog {
+
+/// From best to worst.
+enum class health : std::uint8_t { passing, warning, critical };
+inline constexpr auto health_names = std::to_array<std::string_view>({"passing", "warning", "critical"});
+[[nodiscard]] constexpr std::string_view to_string(health value) {
+  return health_names.at(static_cast<std::size_t>(value));
+}
+[[nodiscard]] std::optional<health> parse_health(std::string_view name);
+
+/// A check of the kind `maintenance` is always critical.
+enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance };
+inline constexpr auto check_kind_names = std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance"});
+[[nodiscard]] constexpr std::string_view to_string(check_kind value) {
+  return check_kind_names.at(static_cast<std::size_t>(value));
+}
+
+/// From where a check was registered. That decides which addresses the master calls for it.
+struct check_origin {
+  std::string address{};  ///< empty if a proxy hides it
+  std::string machine{};  ///< the master's host name, if the caller ran on that machine
+
+  friend bool operator==(const check_origin&, const check_origin&) = default;
+};
+
+struct check_definition {
+  std::string id{};  ///< unique in the grid
+  std::string name{};
+  std::string notes{};
+  check_kind kind{check_kind::ttl};
+  std::int64_t interval_ms{0};      ///< or the TTL
+  std::int64_t remove_after_ms{0};  ///< 0: a critical instance stays
+
+  // For the checks that the master runs.
+  std::string target{};        ///< a URL, or `HOST:PORT`
+  std::int64_t timeout_ms{0};  ///< 0: the default
+  std::uint16_t successes_before_passing{0};
+  std::uint16_t failures_before_warning{0};
+  std::uint16_t failures_before_critical{0};
+  check_origin origin{};
+  std::string method{};
+  std::vector<std::string> headers{};  ///< `Name: value`; they may hold secrets
+  std::string body{};
+  bool verifies_tls{true};
+  bool follows_redirects{true};
+
+  friend bool operator==(const check_definition&, const check_definition&) = default;
+};
+
+struct check_result {
+  health status{health::critical};
+  std::string output{};   ///< from when the status began
+  bool is_initial{true};  ///< the check has neither run, nor been renewed, nor expired
+
+  friend bool operator==(const check_result&, const check_result&) = default;
+};
+
+struct service_check {
+  check_definition definition{};
+  check_result last{};
+
+  friend bool operator==(const service_check&, const service_check&) = default;
+};
+
+struct registration {
+  service_instance instance{};  ///< its id is unique in the grid; an empty address means `caller`
+  std::string caller{};
+  std::uint16_t passing_weight{1};
+  std::uint16_t warning_weight{1};
+  bool allows_tag_override{false};  ///< Consul's clients read it back; it has no effect
+  std::vector<service_check> checks{};
+  std::int64_t since_ms{0};  ///< when the health last changed
+
+  [[nodiscard]] const std::string& address() const noexcept {
+    return instance.address.empty() ? caller : instance.address;
+  }
+  [[nodiscard]] const service_check* find_check(std::string_view id) const noexcept;
+  /// Null if there is no check.
+  [[nodiscard]] const service_check* worst_check() const noexcept;
+  [[nodiscard]] health status() const noexcept { return checks.empty() ? health::passing : worst_check()->last.status; }
+
+  friend bool operator==(const registration&, const registration&) = default;
+};
+
+// --- Edits ---
+
+/// Checks with known ids keep their results.
+struct register_instance {
+  registration wanted{};
+  bool replaces_checks{false};  ///< otherwise the instance's other checks stay
+};
+struct deregister_instance {
+  std::string id{};
+  std::string reason{};
+};
+struct put_check {
+  std::string instance{};
+  service_check check{};
+};
+struct remove_check {
+  std::string id{};
+};
+struct report_check {
+  std::string id{};
+  health status{health::passing};
+  std::string output{};
+};
+struct set_maintenance {
+  std::string instance{};
+  std::optional<std::string> reason{};  ///< without one, the maintenance ends
+};
+
+/// A `dead` adapter is withdrawn from its group's answers, and one that is `gone` is removed.
+enum class adapter_verdict : std::uint8_t { alive, dead, gone };
+/// The master's check of a dynamic adapter. It is refused if the adapter has registered again meanwhile.
+struct judge_adapter {
+  std::string id{};
+  bytes proxy{};
+  adapter_verdict verdict{};
+  std::string reason{};
+};
+
+using service_edit = std::variant<register_instance, deregister_instance, put_check, remove_check, report_check,
+                                  set_maintenance, judge_adapter>;
+
+struct change_services {
+  std::int64_t time_ms{0};
+  service_edit edit{};
+};
+
+/// An edit for people, and for the event log.
+struct edit_summary {
+  std::string_view action;  ///< a literal
+  std::string subject;
+  std::string detail{};
+};
+[[nodiscard]] edit_summary summary_of(const service_edit& edit);
+
+/// `HOST:PORT`, with brackets around an IPv6 address.
+[[nodiscard]] std::string authority_of(std::string_view host, std::uint16_t port);
+
+}  // namespace muster::catalog

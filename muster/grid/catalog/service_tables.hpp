@@ -1,0 +1,39 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include "muster/grid/catalog/named_map.hpp"
+
+namespace muster::catalog {
+
+struct registration;
+
+struct stored_registration {
+  std::shared_ptr<const registration> content;
+  std::uint64_t row_key{0};
+};
+
+/// A dynamic adapter that the master cannot reach. Its row has the key of the adapter's row.
+struct withdrawal {
+  std::string adapter{};
+  std::string reason{};
+  std::uint64_t row_key{0};
+};
+
+/// The part of a `state` that `change_services` changes.
+struct service_tables {
+  named_map<stored_registration> instances;
+  named_map<std::string> instance_of_check;
+  named_map<withdrawal> withdrawals;  ///< each of an existing adapter
+
+  /// These return null if there is none.
+  [[nodiscard]] const registration* find_instance(std::string_view id) const noexcept;
+  [[nodiscard]] const registration* find_owner_of_check(std::string_view check_id) const noexcept;
+
+  void put(const stored_registration& record);
+  void erase(std::string_view id);
+};
+
+}  // namespace muster::catalog

@@ -1,0 +1,1 @@
+muster_folder(consul TOGETHER DEPENDS grid/api)

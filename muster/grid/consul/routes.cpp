@@ -1,0 +1,211 @@
+#include "muster/grid/consul/routes.hpp"
+
+#include <algorithm>
+#include <array>
+#include <boost/json/parse.hpp>
+#include <charconv>
+#include <chrono>
+#include <optional>
+#include <utility>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/consul/answers.hpp"
+#include "muster/grid/consul/bodies.hpp"
+
+namespace muster::consul {
+namespace {
+
+using catalog::health;
+using edit_result = result<catalog::service_edit>;
+
+struct arguments {
+  api::parsed_target target;
+  std::string name{};
+
+  [[nodiscard]] std::string_view value(std::string_view key) const {
+    const auto found = target.parameters.find(key);
+    return found != target.parameters.end() ? found->second : std::string_view{};
+  }
+  /// A parameter without a value is true.
+  [[nodiscard]] result<bool> flag(std::string_view key) const {
+    const auto text = in_lower_case(value(key));
+    if (!target.parameters.contains(key) || text == "false" || text == "f" || text == "0") return false;
+    if (text.empty() || text == "true" || text == "t" || text == "1") return true;
+    return fail(errc::invalid_argument, "the parameter '{}' must be true or false", key);
+  }
+};
+
+edit_result register_service(const arguments& given, std::string_view body) {
+  const auto replaces = given.flag("replace-existing-checks");
+  auto record = replaces ? read_service_body(body) : fail(replaces.error());
+  if (!record) return fail(record.error());
+  return catalog::register_instance{*std::move(record), *replaces};
+}
+
+edit_result maintain_service(const arguments& given, std::string_view) {
+  const auto enables = given.flag("enable");
+  if (!enables || given.value("enable").empty()) {
+    return fail(errc::invalid_argument, "give enable=true or enable=false");
+  }
+  return catalog::set_maintenance{given.name,
+                                  *enables ? std::optional<std::string>{given.value("reason")} : std::nullopt};
+}
+
+template <health Status>
+edit_result renew_check(const arguments& given, std::string_view) {
+  return catalog::report_check{given.name, Status, catalog::to_check_output(given.value("note"))};
+}
+
+edit_result deregister_service(const arguments& given, std::string_view) {
+  return catalog::deregister_instance{given.name};
+}
+edit_result register_check(const arguments&, std::string_view body) { return read_check_body(body); }
+edit_result deregister_check(const arguments& given, std::string_view) { return catalog::remove_check{given.name}; }
+edit_result update_check(const arguments& given, std::string_view body) { return read_update_body(given.name, body); }
+
+struct route_row {
+  std::string_view path;  ///< a name follows a last slash
+  std::array<std::string_view, 3> parameters{};
+  edit_result (*edit)(const arguments&, std::string_view body){nullptr};
+  result<std::string> (*write)(const reading&){nullptr};
+  index_scope scope{index_scope::none};
+};
+
+constexpr route_row read_row(std::string_view path, decltype(route_row::write) write,
+                             index_scope scope = index_scope::none, std::array<std::string_view, 3> parameters = {}) {
+  return {path, parameters, /*edit=*/nullptr, write, scope};
+}
+
+/// The first match counts.
+constexpr auto route_rows = std::to_array<route_row>({
+    {"agent/service/register", {"replace-existing-checks"}, register_service},
+    {"agent/service/deregister/", {}, deregister_service},
+    {"agent/service/maintenance/", {"enable", "reason"}, maintain_service},
+    {"agent/check/register", {}, register_check},
+    {"agent/check/deregister/", {}, deregister_check},
+    {"agent/check/pass/", {"note"}, renew_check<health::passing>},
+    {"agent/check/warn/", {"note"}, renew_check<health::warning>},
+    {"agent/check/fail/", {"note"}, renew_check<health::critical>},
+    {"agent/check/update/", {}, update_check},
+    read_row("agent/self", agent_self),
+    read_row("agent/services", agent_services, index_scope::all),
+    read_row("agent/service/", agent_service),
+    read_row("agent/checks", agent_checks, index_scope::all),
+    read_row("catalog/datacenters", catalog_datacenters),
+    read_row("catalog/services", catalog_services, index_scope::catalog, {"node-meta"}),
+    read_row("catalog/service/", catalog_service, index_scope::service, {"node-meta", "tag"}),
+    read_row("catalog/nodes", catalog_nodes, index_scope::catalog, {"node-meta"}),
+    read_row("catalog/node/", catalog_node, index_scope::all),
+    read_row("health/service/", health_service, index_scope::service, {"node-meta", "tag", "passing"}),
+    read_row("health/checks/", health_checks, index_scope::service, {"node-meta"}),
+    read_row("health/node/", health_node, index_scope::all),
+    read_row("health/state/", health_state, index_scope::all, {"node-meta"}),
+    read_row("status/leader", status_leader),
+    read_row("status/peers", status_peers),
+});
+
+result<void> check_parameters(const route_row& row, const arguments& given) {
+  constexpr auto common = std::to_array<std::string_view>(
+      {"dc", "token", "index", "wait", "stale", "consistent", "cached", "pretty", "near"});
+  if (row.path.ends_with('/') && given.name.empty()) {
+    return fail(errc::invalid_argument, "a name must follow /v1/{}", row.path);
+  }
+  for (const auto& [key, value] : given.target.parameters) {
+    const bool is_neutral = key.empty() || (key == "filter" && value.empty()) ||
+                            ((key == "ns" || key == "partition") && (value.empty() || value == "default"));
+    if (is_neutral || std::ranges::count(common, key) + std::ranges::count(row.parameters, key) != 0) continue;
+    return fail(errc::invalid_argument, "Muster does not support the parameter '{}' for /v1/{}", key, row.path);
+  }
+  return {};
+}
+
+result<query> read_query(const route_row& row, const arguments& given) {
+  constexpr duration wait_default = std::chrono::minutes{5};
+  constexpr duration wait_max = std::chrono::minutes{10};
+  const auto& parameters = given.target.parameters;
+  const auto passing = given.flag("passing");
+  if (!passing) return fail(passing.error());
+  query out{row.path,
+            row.write,
+            row.scope,
+            {given.name, given.target.values_of("tag"), *passing, !given.value("node-meta").empty()}};
+  std::erase(out.wanted.tags, "");
+  if (const auto index = given.value("index");
+      std::from_chars(index.begin(), index.end(), out.known_index).ptr != index.end()) {
+    return fail(errc::invalid_argument, "the index must be the number in an earlier X-Consul-Index");
+  }
+  const auto wait = given.value("wait").empty() ? wait_default : parse_go_duration(given.value("wait"));
+  if (!wait) return fail(errc::invalid_argument, "the parameter 'wait' must be a time such as 30s or 5m");
+  out.wait = *wait == duration{} ? wait_default : std::min(*wait, wait_max);
+  out.needs_master = parameters.contains("consistent");
+  if (out.needs_master && parameters.contains("stale")) {
+    return fail(errc::invalid_argument, "'stale' and 'consistent' exclude each other");
+  }
+  return out;
+}
+
+}  // namespace
+
+tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter) {
+  const auto refuse = [](std::string message, unsigned status) {
+    return tl::unexpected{api::to_response({errc::invalid_argument, std::move(message)}, status)};
+  };
+  auto target = api::parse_target(std::string_view{asked.target}.substr(path_prefix.size() - 1));
+  if (!target) return refuse(target.error().message, 400);
+  const auto path = fmt::format("{}", fmt::join(target->segments, "/"));
+  const auto* row = std::ranges::find_if(route_rows, [&, with_slash = path + '/'](const route_row& candidate) {
+    return candidate.path.ends_with('/') ? with_slash.starts_with(candidate.path) : path == candidate.path;
+  });
+  if (row == route_rows.end()) {
+    return refuse(
+        "Muster serves only Consul's service discovery: it has no key-value store, sessions, mesh, ACLs or operations "
+        "on nodes",
+        501);
+  }
+  const auto* method = row->edit != nullptr ? "PUT" : "GET";
+  if (asked.method != method) return refuse(fmt::format("this path takes only {}", method), 405);
+  arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size()))};
+  if (const auto valid = check_parameters(*row, given); !valid) return refuse(valid.error().message, 400);
+  if (const auto wanted = given.value("dc"); !wanted.empty() && in_lower_case(wanted) != datacenter) {
+    return refuse(fmt::format("the only datacenter is '{}'; Muster.Registry.Services.Datacenter names it", datacenter),
+                  500);
+  }
+  routed_request out{.token = std::string{given.value("token")}};
+  if (row->edit != nullptr) {
+    out.right = api::right::register_services;
+    out.edit_from = std::bind_front(row->edit, std::move(given));
+    return out;
+  }
+  auto read = read_query(*row, given);
+  if (!read) return refuse(read.error().message, 400);
+  out.read = *std::move(read);
+  if (path.starts_with("status/")) out.right = api::right::none;  // clients send no token for these
+  return out;
+}
+
+std::function<void(const result<void>&)> answer_with(api::responder done, const catalog::service_edit& edit) {
+  // A program that stops may have expired already, or may repeat a request whose answer was lost.
+  const bool removes =
+      std::holds_alternative<catalog::deregister_instance>(edit) || std::holds_alternative<catalog::remove_check>(edit);
+  return [done = std::move(done), removes](const result<void>& outcome) {
+    done(outcome || (removes && outcome.error().code == errc::not_found) ? api::response{}
+                                                                         : refusal_of(outcome.error()));
+  };
+}
+
+api::response refusal_of(const error& cause) {
+  // Clients try again after 503, which is right while an old replica is in the way.
+  return api::to_response(cause, cause.code == errc::unsupported ? 501 : cause.code == errc::incompatible ? 503 : 0);
+}
+
+api::response as_plain_text(api::response answer) {
+  if (answer.status == 200) return answer;
+  boost::json::error_code ignored;
+  const auto body = boost::json::parse(answer.body, ignored);
+  const auto* sentence = body.find_pointer("/error", ignored);
+  if (sentence != nullptr && sentence->is_string()) answer.body = std::string{sentence->get_string()} + '\n';
+  if (answer.status == 401) answer.status = 403;
+  return answer;
+}
+
+}  // namespace muster::consul

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include "muster/grid/api/access.hpp"
+#include "muster/grid/api/messages.hpp"
+#include "muster/grid/api/texts.hpp"
+#include "muster/grid/consul/query.hpp"
+
+/// The part of Consul's HTTP interface that is service discovery (docs/grid/consul.md).
+namespace muster::consul {
+
+inline constexpr std::string_view path_prefix = "/v1/";
+
+/// A request whose path and parameters are understood.
+struct routed_request {
+  api::right right{api::right::read};
+  std::string token{};  ///< from the query
+  query read{};
+  /// Empty for a read.
+  std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
+};
+
+/// The error is the answer to send.
+[[nodiscard]] tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter);
+
+/// Makes the callback for the outcome of an edit.
+[[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,
+                                                                   const catalog::service_edit& edit);
+[[nodiscard]] api::response refusal_of(const error& cause);
+/// Turns an error into Consul's form, which is plain text.
+[[nodiscard]] api::response as_plain_text(api::response answer);
+
+}  // namespace muster::consul

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "muster/base/service_instance.hpp"
+#include "muster/grid/descriptor/slice_types.hpp"
+
+namespace muster::descriptor {
+
+[[nodiscard]] bool has_service_properties(const IceGrid::ServerDescriptor& server);
+
+/// Reads a server's properties `Muster.Service.*`. The name is empty if they give only tags and metadata.
+[[nodiscard]] result<service_instance> read_service_properties(const IceGrid::ServerDescriptor& server);
+
+}  // namespace muster::descriptor

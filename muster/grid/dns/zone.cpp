@@ -1,0 +1,63 @@
+#include "muster/grid/dns/zone.hpp"
+
+#include <fmt/format.h>
+#include <algorithm>
+#include <optional>
+#include "muster/base/ascii.hpp"
+
+namespace muster::dns {
+namespace {
+
+/// Removes the last labels if they are `suffix`.
+bool take_suffix(std::string_view& name, std::string_view suffix) {
+  if (!name.ends_with(suffix) || (name != suffix && name[name.size() - suffix.size() - 1] != '.')) return false;
+  name.remove_suffix(std::min(name.size(), suffix.size() + 1));
+  return true;
+}
+
+std::optional<config::ip_address> read_hexadecimal(std::string_view digits) {
+  if (digits.size() != 8 && digits.size() != 32) return std::nullopt;
+  std::string text = digits.size() == 8 ? ":::ffff" : "";
+  for (; !digits.empty(); digits.remove_prefix(4)) text.append(":").append(digits.substr(0, 4));
+  return config::parse_ip_address(text.substr(1));
+}
+
+}  // namespace
+
+zone_name interpret(std::string_view name, const config::service_settings& settings) {
+  using enum zone_name::kind;
+  const auto lowered = in_lower_case(name);
+  std::string_view rest = lowered;
+  const std::string domain = take_suffix(rest, settings.dns.domain) ? settings.dns.domain
+                             : take_suffix(rest, "consul")          ? "consul"
+                                                                    : "";
+  if (domain.empty()) return {};
+  if (rest.empty()) return {apex, domain};
+  take_suffix(rest, settings.datacenter);
+  if (rest.empty() || rest == "service" || rest == "addr" || rest == "_tcp.service") return {branch, domain};
+  if (take_suffix(rest, "service")) return {service, domain, std::string{rest}};
+  const auto parsed = take_suffix(rest, "addr") ? read_hexadecimal(rest) : std::nullopt;
+  return {.meaning = parsed ? address : missing, .domain = domain, .address = parsed.value_or(config::ip_address{})};
+}
+
+service_choice choose_service(std::string_view prefix, const services::view& view) {
+  if (const auto split = prefix.rfind("._"); prefix.starts_with('_') && split != prefix.npos) {
+    const std::string tag{prefix.substr(split + 2)};  // RFC 2782 has the protocol here
+    return {view.find(prefix.substr(1, split - 1)), tag == "tcp" ? std::vector<std::string>{} : std::vector{tag}};
+  }
+  if (const auto* whole = view.find(prefix)) return {whole};
+  for (auto dot = prefix.find('.'); dot != prefix.npos; dot = prefix.find('.', dot + 1)) {
+    if (const auto* found = view.find(prefix.substr(dot + 1))) return {found, {std::string{prefix.substr(0, dot)}}};
+  }
+  return {};
+}
+
+std::string name_of(const config::ip_address& address, std::string_view datacenter, std::string_view domain) {
+  return fmt::format("{:02x}.addr.{}.{}", fmt::join(short_form(address), ""), datacenter, domain);
+}
+
+byte_view short_form(const config::ip_address& address) {
+  return byte_view{address.octets}.last(address.is_version_4() ? 4 : 16);
+}
+
+}  // namespace muster::dns

@@ -1,0 +1,1 @@
+muster_folder(gateway TOGETHER DEPENDS discovery grid/services)

@@ -1,0 +1,105 @@
+#include "muster/grid/registry/instance_registry.hpp"
+
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+
+namespace muster::registry {
+namespace {
+
+/// A caller on the master's loopback stands for the master's machine, which others reach as they reach the master.
+std::string public_address_of(const requester& caller, const replica_endpoints& master) {
+  auto host = caller.host();
+  if (host != "127.0.0.1" && host != "::1") return host.substr(0, host.find('%'));
+  for (const auto& endpoint : ip_endpoints_of(master.published.client.view())) {
+    const auto address = config::parse_ip_address(endpoint.host);
+    if (!address || !address->is_loopback()) return address ? to_text(*address) : std::string{endpoint.host};
+  }
+  return host;
+}
+
+}  // namespace
+
+void instance_registry::edit(const requester& caller, catalog::service_edit wanted, const edit_done& done) {
+  const auto posted = ports_.strand.try_post([this, caller, wanted = std::move(wanted), done]() mutable {
+    if (const auto admitted = admit(caller, wanted); !admitted) return done(admitted);
+    auto proposed = monitor_.handle_request(std::move(wanted), ports_.strand.now());
+    proposed ? propose(caller, *std::move(proposed), done) : done({});
+  });
+  if (!posted) done(posted);
+}
+
+result<void> instance_registry::admit(const requester& caller, catalog::service_edit& wanted) const {
+  if (auto* added = std::get_if<catalog::put_check>(&wanted)) return admit(caller, added->check.definition);
+  if (const auto* report = std::get_if<catalog::report_check>(&wanted)) {
+    const auto state = ports_.publisher.current();
+    const auto* owner = state->view.state.services().find_owner_of_check(report->id);
+    if (owner != nullptr && owner->find_check(report->id)->definition.kind == catalog::check_kind::ttl) return {};
+    // Several clients register again when they read exactly these words.
+    return fail(errc::not_found, R"(CheckID "{}" does not have associated TTL)", report->id);
+  }
+  auto* registered = std::get_if<catalog::register_instance>(&wanted);
+  if (registered == nullptr) return {};
+  auto& record = registered->wanted;
+  if (caller.is_proxied && record.instance.address.empty()) {
+    return fail(errc::invalid_argument, "a proxy hides the caller's address, so the instance must give its own");
+  }
+  record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
+  if (auto valid = check_rules(record); !valid) return valid;
+  for (auto& check : record.checks) {
+    if (auto admitted = admit(caller, check.definition); !admitted) return admitted;
+  }
+  return {};
+}
+
+result<void> instance_registry::admit(const requester& caller, catalog::check_definition& check) const {
+  const auto target = target_of(check);
+  if (!target) return {};
+  if (ports_.prober == nullptr) return fail(errc::unsupported, "this replica runs no checks; use a TTL");
+  const auto own = ports_.prober->own_machine();
+  check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);
+  // A host name is judged at each run, by the addresses that it has then.
+  const auto address = config::parse_ip_address(target->host);
+  if (!check.origin.machine.empty()) {
+    // The next master may be elsewhere, and must still recognise the caller's machine.
+    check.origin.address =
+        address && own->has(*address) ? target->host : public_address_of(caller, ports_.publisher.own_endpoints());
+  }
+  return address ? services::may_call(*address, check.origin, *own, settings_) : result<void>{};
+}
+
+void instance_registry::propose(const requester& caller, services::proposal proposed, edit_done done) {
+  const catalog::change change = catalog::change_services{ports_.wall_clock_ms(), proposed.edit};
+  const bool is_news = !changes_nothing(ports_.publisher.current()->view.state, change);
+  ports_.propose(change, [this, is_news, record = audit_record_of(caller, change), proposed = std::move(proposed),
+                          done = std::move(done)](const result<replication::serial>& outcome) {
+    monitor_.handle_outcome(proposed, outcome.has_value(), ports_.strand.now());
+    if (is_news) ports_.audit.add(record, outcome);
+    if (done) done(outcome ? result<void>{} : fail(outcome.error()));
+  });
+}
+
+void instance_registry::tick(instant now) {
+  monitor_.handle_tick(now);
+  perform_effects();
+}
+
+void instance_registry::follow_state() {
+  const auto state = ports_.publisher.current();
+  monitor_.handle_state(state->view.state, state->accepts_changes, ports_.strand.now());
+}
+
+void instance_registry::perform_effects() {
+  auto effects = monitor_.poll_ready();
+  for (auto& proposed : effects.proposals) propose(/*caller=*/{}, std::move(proposed), /*done=*/{});
+  if (ports_.prober == nullptr) return;
+  for (const auto& wanted : effects.probes) {
+    ports_.prober->run(wanted, [this, &strand = ports_.strand, wanted](services::probe_outcome outcome) {
+      strand.post([this, wanted, outcome = std::move(outcome)] {
+        monitor_.handle_probe(wanted, outcome, ports_.strand.now());
+        perform_effects();
+      });
+    });
+  }
+}
+
+}  // namespace muster::registry

@@ -1,0 +1,65 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <utility>
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/services/call_policy.hpp"
+#include "muster/grid/services/monitor.hpp"
+
+namespace muster::registry {
+
+/// Runs the master's checks of HTTP and TCP. It is called on the strand, and must not block.
+class prober {
+ public:
+  prober() = default;
+  prober(const prober&) = delete;
+  prober& operator=(const prober&) = delete;
+  virtual ~prober() = default;
+
+  [[nodiscard]] virtual std::shared_ptr<const services::machine> own_machine() = 0;
+  /// Obeys `services::may_call`. Calls `done` once, on any thread.
+  virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
+};
+
+/// Takes the callers' edits of registered instances, and drives the `services::monitor`. Any thread may call `edit`;
+/// the rest belongs to the strand.
+class instance_registry {
+ public:
+  struct ports {
+    executor& strand;
+    const registry::publisher& publisher;
+    audit_trail& audit;
+    registry::prober* prober;  ///< null: only TTLs work
+    std::function<void(const catalog::change&, replication_driver::change_done)> propose;
+    std::function<std::int64_t()> wall_clock_ms;
+  };
+  using edit_done = std::function<void(const result<void>&)>;
+
+  instance_registry(config::service_settings settings, ports dependencies)
+      : settings_{std::move(settings)}, ports_{std::move(dependencies)} {}
+
+  /// Adds the caller's address to the edit. Fails like `service::propose`, and with `permission_denied` for a check
+  /// that the master may not run. A renewal also succeeds on a replica that accepts no changes.
+  void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
+
+  /// Call the first before a turn's commit, and the second after it.
+  void tick(instant now);
+  void follow_state();
+  [[nodiscard]] const services::monitor& monitor() const noexcept { return monitor_; }
+
+ private:
+  [[nodiscard]] result<void> admit(const requester& caller, catalog::service_edit& wanted) const;
+  [[nodiscard]] result<void> admit(const requester& caller, catalog::check_definition& check) const;
+  void propose(const requester& caller, services::proposal proposed, edit_done done);
+  void perform_effects();
+
+  const config::service_settings settings_;
+  const ports ports_;
+  services::monitor monitor_{settings_};
+};
+
+}  // namespace muster::registry

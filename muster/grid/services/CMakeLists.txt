@@ -1,0 +1,1 @@
+muster_folder(services TOGETHER DEPENDS grid/observation grid/settings)

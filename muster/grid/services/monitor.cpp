@@ -1,0 +1,335 @@
+#include "muster/grid/services/monitor.hpp"
+
+#include <algorithm>
+#include <limits>
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/observation/map_difference.hpp"
+
+namespace muster::services {
+namespace {
+
+using catalog::adapter_verdict;
+using catalog::health;
+using std::chrono::milliseconds;
+
+constexpr duration pulse = milliseconds{500};
+/// A master that has not run for so long was paused or has waited for its disk, and may have missed renewals.
+constexpr duration stall_min = milliseconds{1500};
+/// Otherwise a master that stalls often would never let a long TTL expire.
+constexpr int grants_max = 3;
+constexpr duration retry_delay = milliseconds{100};
+constexpr std::size_t unsettled_max = 2048;
+constexpr std::size_t running_probes_max = 2048;
+constexpr std::int64_t timeout_ms_default = 10'000;
+constexpr std::int64_t timeout_ms_max = 60'000;
+constexpr std::uint16_t adapter_failures = 3;
+
+std::string watch_key(std::string_view id, bool is_of_adapter = false) {
+  return (is_of_adapter ? "a" : "c") + std::string{id};
+}
+
+std::vector<descriptor::health_check> targets_of(const catalog::adapter& adapter) {
+  std::vector<descriptor::health_check> out;
+  for (const auto& endpoint : catalog::ip_endpoints_of(catalog::trusted_view(adapter.proxy()))) {
+    if (!endpoint.uses_tcp()) continue;
+    out.push_back(
+        {descriptor::check_protocol::tcp, std::string{endpoint.host}, static_cast<std::uint16_t>(endpoint.port)});
+  }
+  return out;
+}
+
+catalog::judge_adapter judgement_of(const catalog::adapter& adapter, adapter_verdict found, std::string reason) {
+  return {std::string{adapter.id()}, {adapter.proxy().begin(), adapter.proxy().end()}, found, std::move(reason)};
+}
+
+/// The key of the watch that the edit declares alive, or an empty string.
+std::string revived_by(const catalog::service_edit& edit) {
+  const auto* report = std::get_if<catalog::report_check>(&edit);
+  if (report != nullptr && report->status != health::critical) return watch_key(report->id);
+  const auto* judged = std::get_if<catalog::judge_adapter>(&edit);
+  const bool is_alive = judged != nullptr && judged->verdict == adapter_verdict::alive;
+  return is_alive ? watch_key(judged->id, /*is_of_adapter=*/true) : "";
+}
+
+std::string subject_of(const catalog::state& stored, const catalog::service_edit& edit) {
+  if (const auto* added = std::get_if<catalog::put_check>(&edit)) return added->instance;
+  auto id = summary_of(edit).subject;
+  const bool names_check =
+      std::holds_alternative<catalog::report_check>(edit) || std::holds_alternative<catalog::remove_check>(edit);
+  const auto* owner = names_check ? stored.services().find_owner_of_check(id) : nullptr;
+  return owner != nullptr ? owner->instance.id : id;
+}
+
+}  // namespace
+
+bool is_renewal(const catalog::state& stored, const catalog::service_edit& edit) {
+  const auto* report = std::get_if<catalog::report_check>(&edit);
+  const auto* owner = report != nullptr ? stored.services().find_owner_of_check(report->id) : nullptr;
+  if (owner == nullptr) return false;
+  const auto& [definition, last] = *owner->find_check(report->id);
+  const bool is_first_failure = last.is_initial && last.status == health::critical;
+  return definition.kind == catalog::check_kind::ttl && last.status == report->status && !is_first_failure;
+}
+
+// --- What is watched ---
+
+void monitor::handle_state(const catalog::state& stored, bool is_master, instant now) {
+  now_ = now;
+  auto previous = std::exchange(stored_, stored);
+  if (std::exchange(is_master_, is_master) != is_master) {
+    previous = {};
+    timers_.clear();
+    watches_.clear();
+    of_ttls_ = of_probes_ = {};
+    grant_full_time();
+  }
+  if (!is_master) return;
+  if (watches_.empty()) last_tick_ = now;
+  const auto& tables = stored_.services();
+  observation::for_each_difference(previous.services().instances, tables.instances,
+                                   [&](const auto* before, const auto* after) {
+                                     if (before != nullptr) {
+                                       for (const auto& check : before->value.content->checks) {
+                                         if (tables.find_owner_of_check(check.definition.id) == nullptr) {
+                                           this->forget(watch_key(check.definition.id));
+                                         }
+                                       }
+                                     }
+                                     if (after == nullptr) return;
+                                     for (const auto& check : after->value.content->checks) {
+                                       if (check.definition.kind == catalog::check_kind::maintenance) continue;
+                                       this->follow({.owner = after->value.content, .check = &check});
+                                     }
+                                   });
+  if (settings_.adapter_check_interval == duration{}) return;
+  const auto on_adapter = [this](std::string_view id, const auto*) { this->follow_adapter(id); };
+  observation::for_each_changed(previous.adapters(), stored_.adapters(), on_adapter);
+  observation::for_each_changed(previous.services().withdrawals, tables.withdrawals, on_adapter);
+}
+
+void monitor::follow_adapter(std::string_view id) {
+  const auto* adapter = stored_.find_adapter(id);
+  if (adapter == nullptr || targets_of(*adapter).empty()) return forget(watch_key(id, /*is_of_adapter=*/true));
+  const auto owner = std::make_shared<catalog::registration>();
+  owner->instance.id = id;
+  auto& check = owner->checks.emplace_back();
+  check.definition = {.id = std::string{id},
+                      .kind = catalog::check_kind::tcp,
+                      .interval_ms = milliseconds{settings_.adapter_check_interval}.count(),
+                      .remove_after_ms = milliseconds{settings_.adapter_remove_after}.count(),
+                      .failures_before_critical = adapter_failures};
+  const bool is_withdrawn = stored_.services().withdrawals.find(id) != nullptr;
+  check.last = {.status = is_withdrawn ? health::critical : health::passing, .is_initial = false};
+  follow({.owner = owner, .check = &check, .adapter = adapter});
+}
+
+void monitor::follow(watch wanted) {
+  const auto key = watch_key(wanted.check->definition.id, wanted.adapter != nullptr);
+  auto known = watches_.find(key);
+  if (known != watches_.end() && known->second.check->definition == wanted.check->definition &&
+      known->second.adapter == wanted.adapter) {
+    known->second.owner = wanted.owner;
+    known->second.check = wanted.check;
+  } else {
+    forget(key);
+    wanted.number = ++last_number_;
+    // A new master spreads its first probes over their interval. A new check runs at once.
+    const duration spread =
+        wanted.check->last.is_initial ? duration{} : milliseconds{wanted.number} % wanted.interval();
+    wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : spread);
+    silence_of(wanted).add(wanted.silent_since);
+    known = watches_.emplace(key, std::move(wanted)).first;
+  }
+  auto& one = known->second;
+  one.critical_since = one.shows(health::critical) ? std::min(one.critical_since, now_) : instant_never;
+  // A report that was under way for longer than the TTL must not leave the check without a deadline.
+  if (one.has_ttl() && one.due_at == instant_never && !one.shows(health::critical)) renew(one);
+  arm(one);
+}
+
+void monitor::forget(const std::string& key) {
+  const auto found = watches_.find(key);
+  if (found == watches_.end()) return;
+  const auto& one = found->second;
+  timers_.erase({one.timer_at, one.number});
+  silence_of(one).remove(one.silent_since);
+  watches_.erase(found);
+}
+
+// --- Callers and probes ---
+
+std::optional<proposal> monitor::handle_request(catalog::service_edit edit, instant now) {
+  now_ = now;
+  auto subject = subject_of(stored_, edit);
+  if (const auto* report = std::get_if<catalog::report_check>(&edit)) {
+    if (const auto found = watches_.find(watch_key(report->id)); found != watches_.end()) renew(found->second);
+    // An unsettled proposal may be this check's expiry.
+    if (is_renewal(stored_, edit) && !(is_master_ && unsettled_.contains(subject))) return std::nullopt;
+  }
+  ++unsettled_[subject];
+  return proposal{std::move(edit), std::move(subject)};
+}
+
+void monitor::handle_outcome(const proposal& proposed, bool has_succeeded, instant now) {
+  now_ = now;
+  is_refused_ = !has_succeeded;
+  if (--unsettled_.at(proposed.subject) == 0) unsettled_.erase(proposed.subject);
+  const auto restart = [this](const catalog::service_check& check) {
+    const auto found = watches_.find(watch_key(check.definition.id));
+    if (found == watches_.end()) return;
+    found->second.critical_since = std::max(found->second.critical_since, now_);
+    renew(found->second);
+  };
+  if (!has_succeeded) {
+    // What has recovered is not removed, even if that could not be stored.
+    if (const auto found = watches_.find(revived_by(proposed.edit)); found != watches_.end()) {
+      found->second.critical_since = std::max(found->second.critical_since, now + found->second.interval());
+    }
+    return;
+  }
+  // Only a stored registration counts, or the attempts of another host would keep a dead instance alive.
+  if (const auto* added = std::get_if<catalog::put_check>(&proposed.edit)) restart(added->check);
+  if (const auto* again = std::get_if<catalog::register_instance>(&proposed.edit)) {
+    std::ranges::for_each(again->wanted.checks, restart);
+  }
+}
+
+void monitor::handle_probe(const probe& finished, const probe_outcome& outcome, instant now) {
+  now_ = now;
+  --running_probes_;
+  const auto found = watches_.find(finished.key);
+  if (found == watches_.end() || found->second.number != finished.watch_number) return;
+  auto& one = found->second;
+  const auto& [check, last] = *one.check;
+  one.due_at = now + one.interval();
+  arm(one);
+  set_silent(one, !outcome.was_heard);
+  constexpr int streak_max = std::numeric_limits<std::uint16_t>::max();
+  const bool has_failed = outcome.status == health::critical;
+  one.streak = has_failed ? std::clamp(one.streak - 1, -streak_max, -1) : std::clamp(one.streak + 1, 1, streak_max);
+  if (has_failed ? -one.streak >= check.failures_before_critical : one.streak >= check.successes_before_passing) {
+    report(one, outcome.status, outcome.output);
+  } else if (check.failures_before_warning != 0 && -one.streak >= check.failures_before_warning &&
+             last.status == health::passing) {
+    report(one, health::warning, outcome.output);
+  }
+}
+
+void monitor::renew(watch& one) {
+  if (!one.has_ttl()) return;
+  one.due_at = now_ + one.interval();
+  one.grants = 0;
+  set_silent(one, false);
+  arm(one);
+}
+
+void monitor::set_silent(watch& one, bool is_silent) {
+  if (is_silent == (one.silent_since != instant_never)) return;
+  // A new master inherits the dead that are never removed. They are no sign of an outage.
+  const bool is_old_news = one.shows(health::critical) && one.check->definition.remove_after_ms == 0;
+  silence_of(one).remove(one.silent_since);
+  one.silent_since = is_silent ? (is_old_news ? instant::min() : now_) : instant_never;
+  silence_of(one).add(one.silent_since);
+}
+
+// --- Time ---
+
+void monitor::handle_tick(instant now) {
+  now_ = now;
+  if (now - std::exchange(last_tick_, now) > stall_min && !watches_.empty()) grant_full_time();
+  std::vector<watch*> due;
+  for (; !timers_.empty() && timers_.begin()->first.first <= now; timers_.erase(timers_.begin())) {
+    due.emplace_back(timers_.begin()->second)->timer_at = instant_never;
+  }
+  std::ranges::stable_sort(due, {}, &watch::due_at);  // what has waited for a free slot comes first
+  for (auto* one : due) {
+    if (one->due_at <= now) one->has_ttl() ? expire(*one) : start_probe(*one);
+  }
+  // All silences of this moment count before anything is removed.
+  of_ttls_.judge(now);
+  of_probes_.judge(now);
+  for (auto* one : due) {
+    remove_if_due(*one);
+    arm(*one);
+  }
+}
+
+void monitor::grant_full_time() {
+  for (auto& [key, one] : watches_) {
+    if (one.has_ttl() && one.silent_since == instant_never && one.grants++ < grants_max) {
+      one.due_at = now_ + one.interval();
+    }
+  }
+  of_ttls_.restart(now_);
+  of_probes_.restart(now_);
+}
+
+void monitor::expire(watch& one) {
+  set_silent(one, true);
+  if (one.shows(health::critical)) one.due_at = instant_never;
+  if (may_propose(one)) report(one, health::critical, "TTL expired");
+}
+
+void monitor::start_probe(watch& one) {
+  if (running_probes_ >= running_probes_max) return;
+  ++running_probes_;
+  one.due_at = instant_never;
+  auto check = one.check->definition;
+  check.timeout_ms = check.timeout_ms == 0 ? timeout_ms_default : std::min(check.timeout_ms, timeout_ms_max);
+  const bool is_of_adapter = one.adapter != nullptr;
+  auto targets =
+      is_of_adapter ? targets_of(*one.adapter) : std::vector{target_of(check).value_or(descriptor::health_check{})};
+  ready_.probes.push_back({watch_key(check.id, is_of_adapter), one.number, check, std::move(targets), is_of_adapter});
+}
+
+instant monitor::removal_time(const watch& one) {
+  duration wait = milliseconds{one.check->definition.remove_after_ms};
+  if (wait == duration{} || one.critical_since == instant_never) return instant_never;
+  if (!one.adapter) wait = std::max<duration>(wait, settings_.remove_after_min);
+  const auto calm_since = std::min(silence_of(one).calm_since(), one.critical_since + silence_count::memory);
+  return std::max(one.critical_since + wait, calm_since + std::max(wait, one.interval()));
+}
+
+void monitor::remove_if_due(watch& one) {
+  if (removal_time(one) > now_ || !may_propose(one)) return;
+  const auto time = to_duration_text(std::chrono::floor<std::chrono::seconds>(now_ - one.critical_since));
+  if (one.adapter) return propose(one, judgement_of(*one.adapter, adapter_verdict::gone, "unreachable for " + time));
+  propose(one, catalog::deregister_instance{one.owner->instance.id, "critical for " + time});
+}
+
+void monitor::arm(watch& one) {
+  auto next = std::min(one.due_at, removal_time(one));
+  // What is due is tried until the stored state shows it.
+  if (next <= now_) next = now_ + (is_refused_ ? 10 * retry_delay : retry_delay);
+  if (next >= one.timer_at) return;
+  timers_.erase({std::exchange(one.timer_at, next), one.number});
+  timers_.emplace(std::pair{next, one.number}, &one);
+}
+
+instant monitor::next_deadline() const noexcept {
+  if (watches_.empty() && !pauses_removal()) return instant_never;
+  return std::min(last_tick_ + pulse, timers_.empty() ? instant_never : timers_.begin()->first.first);
+}
+
+// --- Proposals ---
+
+bool monitor::may_propose(const watch& one) const {
+  return unsettled_.size() < unsettled_max && !unsettled_.contains(one.owner->instance.id);
+}
+
+void monitor::report(const watch& one, health status, std::string_view output) {
+  if (one.shows(status)) return;
+  auto text = catalog::to_check_output(output);
+  if (!one.adapter) return propose(one, catalog::report_check{one.check->definition.id, status, std::move(text)});
+  const auto found = status == health::critical ? adapter_verdict::dead : adapter_verdict::alive;
+  propose(one, judgement_of(*one.adapter, found, std::move(text)));
+}
+
+void monitor::propose(const watch& one, catalog::service_edit edit) {
+  ++unsettled_[one.owner->instance.id];
+  ready_.proposals.push_back({std::move(edit), one.owner->instance.id});
+}
+
+}  // namespace muster::services

@@ -1,0 +1,111 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/services/probe.hpp"
+#include "muster/grid/services/silence_count.hpp"
+#include "muster/grid/settings/service_settings.hpp"
+
+namespace muster::services {
+
+/// An edit for the log. Its outcome must go to `monitor::handle_outcome`.
+struct proposal {
+  catalog::service_edit edit;
+  std::string subject;  ///< the id of the instance or the adapter
+};
+
+/// The master's clock for health: it lets TTLs expire, schedules probes, and removes what has long been critical.
+/// Nothing in it is stored, so a new master grants each check its full time. Sans-IO, and owned by one strand.
+class monitor {
+ public:
+  /// Propose the edits in order, and before any later result of `handle_request`.
+  struct ready {
+    std::vector<proposal> proposals;
+    std::vector<probe> probes;
+  };
+
+  explicit monitor(config::service_settings settings) : settings_{std::move(settings)} {}
+  monitor(const monitor&) = delete;
+  monitor& operator=(const monitor&) = delete;
+
+  /// Call it after each commit, and each change of role.
+  void handle_state(const catalog::state& stored, bool is_master, instant now);
+  /// Takes a caller's edit. Returns nothing if it only renews a TTL, which needs no change, and no master either.
+  [[nodiscard]] std::optional<proposal> handle_request(catalog::service_edit edit, instant now);
+  void handle_outcome(const proposal& proposed, bool has_succeeded, instant now);
+  void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
+  void handle_tick(instant now);
+  [[nodiscard]] ready poll_ready() { return std::exchange(ready_, {}); }
+
+  [[nodiscard]] instant next_deadline() const noexcept;
+  [[nodiscard]] bool pauses_removal() const noexcept { return of_ttls_.is_widespread() || of_probes_.is_widespread(); }
+
+ private:
+  /// One check. A dynamic adapter is watched as if it were an instance with a check of TCP.
+  struct watch {
+    std::uint64_t number{0};
+    std::shared_ptr<const catalog::registration> owner{};
+    const catalog::service_check* check{nullptr};  ///< in `owner`
+    catalog::ref<catalog::adapter> adapter{};
+    instant due_at{};  ///< of the expiry, or of the next probe
+    instant timer_at{instant_never};
+    instant critical_since{instant_never};
+    instant silent_since{instant_never};
+    int grants{0};  ///< TTLs in a row that it has got because the master had stalled
+    int streak{0};  ///< probes in a row that have succeeded, or below zero those that have failed
+
+    [[nodiscard]] bool has_ttl() const noexcept { return check->definition.kind == catalog::check_kind::ttl; }
+    [[nodiscard]] duration interval() const noexcept {
+      return std::chrono::milliseconds{check->definition.interval_ms};
+    }
+    [[nodiscard]] bool shows(catalog::health status) const noexcept {
+      return check->last.status == status && !check->last.is_initial;
+    }
+  };
+
+  void follow_adapter(std::string_view id);
+  void follow(watch wanted);
+  void forget(const std::string& key);
+  void grant_full_time();
+  void renew(watch& one);
+  void set_silent(watch& one, bool is_silent);
+  void expire(watch& one);
+  void start_probe(watch& one);
+  void remove_if_due(watch& one);
+  void report(const watch& one, catalog::health status, std::string_view output);
+  void propose(const watch& one, catalog::service_edit edit);
+  void arm(watch& one);
+  [[nodiscard]] bool may_propose(const watch& one) const;
+  [[nodiscard]] instant removal_time(const watch& one);
+  [[nodiscard]] silence_count& silence_of(const watch& one) { return one.has_ttl() ? of_ttls_ : of_probes_; }
+
+  config::service_settings settings_;
+  catalog::state stored_;
+  bool is_master_{false};
+  instant now_{};
+  instant last_tick_{};
+  bool is_refused_{false};  ///< the last proposal has failed
+  std::unordered_map<std::string, watch> watches_;
+  std::map<std::pair<instant, std::uint64_t>, watch*> timers_;  ///< may be early, so a renewal need not touch them
+  std::map<std::string, std::size_t> unsettled_;                ///< proposals without an outcome, by subject
+  silence_count of_ttls_;
+  silence_count of_probes_;
+  std::size_t running_probes_{0};
+  std::uint64_t last_number_{0};
+  ready ready_;
+};
+
+/// Whether the report only renews a TTL.
+[[nodiscard]] bool is_renewal(const catalog::state& stored, const catalog::service_edit& edit);
+
+}  // namespace muster::services

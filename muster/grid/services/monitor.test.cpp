@@ -1,0 +1,126 @@
+#include "muster/grid/services/monitor.hpp"
+
+#include <gtest/gtest.h>
+#include "muster/grid/catalog/apply.hpp"
+
+namespace muster::services {
+namespace {
+
+using namespace std::chrono_literals;
+using catalog::health;
+
+struct a_master : ::testing::Test {
+  void commit(const proposal& proposed) {
+    std::vector<catalog::row> rows;
+    const auto applied = catalog::apply(stored, catalog::change_services{0, proposed.edit}, ++serial, rows);
+    master.handle_outcome(proposed, applied.has_value(), now);
+    master.handle_state(stored, /*is_master=*/true, now);
+  }
+  void request(const catalog::service_edit& edit) {
+    if (const auto proposed = master.handle_request(edit, now)) commit(*proposed);
+  }
+  void add(const std::string& id, catalog::check_definition check = {.interval_ms = 10'000, .remove_after_ms = 1},
+           const std::string& address = "host") {
+    check.id = id;
+    request(catalog::register_instance{{.instance = {"web", 80, address, id}, .checks = {{check, {health::passing}}}}});
+  }
+  void run(duration time) {
+    for (const auto end = now + time; now < end;) {
+      master.handle_tick(now += 100ms);
+      for (auto ready = master.poll_ready(); !ready.probes.empty() || !ready.proposals.empty();
+           ready = master.poll_ready()) {
+        for (const auto& proposed : ready.proposals) commit(proposed);
+        for (const auto& wanted : ready.probes) master.handle_probe(wanted, {answer}, now);
+      }
+    }
+  }
+  [[nodiscard]] std::string_view status(const std::string& id) const {
+    const auto* record = stored.services().find_instance(id);
+    return record != nullptr ? to_string(record->status()) : "gone";
+  }
+
+  monitor master{config::service_settings{.remove_after_min = 60s}};
+  catalog::state stored;
+  std::uint64_t serial{0};
+  instant now{};
+  health answer{health::critical};
+};
+
+TEST_F(a_master, removes_an_instance_no_sooner_than_the_minimum_after_its_ttl) {
+  add("a");
+  run(9900ms);
+  EXPECT_EQ(status("a"), "passing");
+  run(60s);
+  EXPECT_EQ(status("a"), "critical");
+  run(100ms);
+  EXPECT_EQ(status("a"), "gone");
+}
+
+TEST_F(a_master, logs_a_renewal_that_follows_an_unsettled_expiry) {
+  add("a");
+  run(9900ms);
+  master.handle_tick(now += 100ms);
+  const auto expiry = master.poll_ready().proposals.at(0);
+  const auto renewal = master.handle_request(catalog::report_check{"a"}, now).value();
+  commit(expiry);
+  commit(renewal);
+  EXPECT_EQ(status("a"), "passing");
+}
+
+TEST_F(a_master, does_not_remove_an_instance_whose_recovery_could_not_be_stored) {
+  add("a");
+  run(69s);
+  master.handle_outcome(master.handle_request(catalog::report_check{"a"}, now).value(), /*has_succeeded=*/false, now);
+  run(9s);
+  EXPECT_EQ(status("a"), "critical");
+}
+
+TEST_F(a_master, forgives_its_own_stall_but_not_for_ever) {
+  add("a");
+  for (const auto* expected : {"passing", "passing", "passing", "critical"}) {
+    now += 20s;
+    run(1s);
+    EXPECT_EQ(status("a"), expected);
+  }
+}
+
+TEST_F(a_master, lets_another_host_take_an_id_only_after_its_expiry) {
+  add("a");
+  for (int second = 0; second <= 10; ++second, run(1s)) {
+    add("a", {.interval_ms = 10'000}, "other");
+    EXPECT_EQ(stored.services().find_instance("a")->address(), second < 10 ? "host" : "other");
+  }
+}
+
+TEST_F(a_master, removes_nothing_during_an_outage_and_gives_the_last_instances_time_after_it) {
+  for (const auto* id : {"a", "b", "c", "d", "e"}) add(id);
+  run(10min);
+  EXPECT_TRUE(master.pauses_removal());
+  for (int round = 0; round < 13; ++round, run(5s)) {
+    EXPECT_EQ(status("e"), "critical");
+    request(catalog::report_check{"a"});
+  }
+  EXPECT_EQ(status("e"), "gone");
+}
+
+TEST_F(a_master, does_not_pile_up_the_instances_of_a_crash_loop) {
+  for (int i = 0; i < 200; ++i, run(30s)) add(std::to_string(i), {.interval_ms = 1000, .remove_after_ms = 600'000});
+  EXPECT_EQ(status("100"), "gone");
+}
+
+TEST_F(a_master, changes_health_only_at_the_thresholds) {
+  add("a", {.kind = catalog::check_kind::tcp,
+            .interval_ms = 1000,
+            .target = "host:80",
+            .successes_before_passing = 2,
+            .failures_before_warning = 2,
+            .failures_before_critical = 3});
+  for (int round = 0; const auto* expected : {"passing", "warning", "critical", "critical", "passing"}) {
+    answer = round++ < 3 ? health::critical : health::passing;
+    run(1s);
+    EXPECT_EQ(status("a"), expected) << round;
+  }
+}
+
+}  // namespace
+}  // namespace muster::services

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/descriptor/health_check.hpp"
+
+namespace muster::services {
+
+/// One run of a check of HTTP or TCP.
+struct probe {
+  std::string key;
+  std::uint64_t watch_number{0};
+  catalog::check_definition check{};                ///< with a timeout
+  std::vector<descriptor::health_check> targets{};  ///< at least one; it is enough that one of them passes
+  bool is_of_adapter{false};                        ///< the operator has asked for it, so any address may be called
+};
+
+struct probe_outcome {
+  catalog::health status{catalog::health::critical};
+  std::string output{};
+  bool was_heard{false};  ///< there was an answer, even if a bad one
+};
+
+}  // namespace muster::services

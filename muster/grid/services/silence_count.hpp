@@ -1,0 +1,50 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <set>
+#include <utility>
+#include "muster/base/instant.hpp"
+
+namespace muster::services {
+
+/// Tells when most of a set of checks have fallen silent together. The network or the master is then the likelier
+/// fault, and many programs never register again once they are removed.
+class silence_count {
+ public:
+  static constexpr std::size_t silent_min = 5;
+  /// An older silence is taken for real, so that the dead do not stay for ever.
+  static constexpr duration memory = std::chrono::minutes{30};
+
+  /// `silent_since` is `instant_never` for a check that is heard.
+  void add(instant silent_since) {
+    if (silent_since == instant_never) {
+      ++heard_;
+    } else {
+      silent_.insert(silent_since);
+    }
+  }
+  void remove(instant silent_since) {
+    if (silent_since == instant_never) --heard_;
+    if (const auto found = silent_.find(silent_since); found != silent_.end()) silent_.erase(found);
+  }
+
+  void judge(instant now) {
+    silent_.erase(silent_.begin(), silent_.lower_bound(now - memory));
+    const bool was_widespread = std::exchange(is_widespread_, silent_.size() >= silent_min && silent_.size() > heard_);
+    if (was_widespread || is_widespread_) restart(now);
+  }
+  void restart(instant now) noexcept { calm_since_ = now; }
+
+  [[nodiscard]] bool is_widespread() const noexcept { return is_widespread_; }
+  /// From this time on, the silence of a check says something about its instance.
+  [[nodiscard]] instant calm_since() const noexcept { return calm_since_; }
+
+ private:
+  std::size_t heard_{0};
+  std::multiset<instant> silent_;
+  bool is_widespread_{false};
+  instant calm_since_{};
+};
+
+}  // namespace muster::services

@@ -1,0 +1,133 @@
+#include "muster/grid/services/sources.hpp"
+
+#include <IceGrid/Descriptor.h>
+#include <algorithm>
+#include <utility>
+#include "muster/base/utf8.hpp"
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/descriptor/service_properties.hpp"
+
+namespace muster::services {
+namespace {
+
+using node_protocol::server_state;
+
+verdict failing(std::string_view reason) { return {health::critical, catalog::to_check_output(reason)}; }
+verdict idle(std::string reason) { return {health::critical, std::move(reason), /*is_idle=*/true}; }
+
+/// Ice's names may have any bytes, and all doors need text.
+std::shared_ptr<const catalog::registration> record_of(service_instance described) {
+  for (auto* text : {&described.name, &described.id, &described.address}) *text = escape_invalid_utf8(*text);
+  return std::make_shared<const catalog::registration>(catalog::registration{std::move(described)});
+}
+
+/// Takes the first endpoint over TCP, and prefers one that other machines can reach.
+void set_endpoint(service_instance& described, byte_view proxy) {
+  for (const auto& endpoint : catalog::ip_endpoints_of(catalog::trusted_view(proxy))) {
+    const auto address = config::parse_ip_address(endpoint.host);
+    const bool is_loopback = address && address->is_loopback();
+    if (!endpoint.uses_tcp() || (is_loopback && !described.address.empty())) continue;
+    described.address = endpoint.host;
+    described.port = static_cast<std::uint16_t>(endpoint.port);
+    if (!is_loopback) return;
+  }
+}
+
+verdict judge_running(const node_protocol::server_condition& condition) {
+  if (!condition.check_failure.empty()) return failing("its server fails its check: " + condition.check_failure);
+  if (condition.is_withdrawn) return idle("its server is restarting");
+  return condition.awaits_check ? idle("its server has not passed its check yet") : verdict{};
+}
+
+/// `adapter` is null for the server's own port.
+verdict judge_deployed(const descriptor::server_entry& server, const descriptor::adapter_entry* adapter,
+                       bool can_be_demanded, const deployment::grid_state& grid) {
+  if (!server.problem.empty()) return failing("its server is invalid");
+  const auto* node = grid.activity.nodes.find(server.node);
+  if (node == nullptr || node->presence == locator::node_presence::silent) return failing("its node is down");
+  const auto* reported = grid.servers.find(server.id);
+  if (reported == nullptr) return idle("its node has not reported it yet");
+  const auto& status = reported->status;
+  if (!status.is_enabled) return failing("its server is disabled, or its node is drained");
+  const bool is_active = status.state == server_state::active;
+  if (adapter != nullptr ? grid.activity.adapters.find(adapter->id) != nullptr : is_active) {
+    return judge_running(status.condition);
+  }
+  if (!status.condition.install_failure.empty()) return failing("its server is not installed");
+  if (status.condition.fault != node_protocol::server_fault::none) return failing("its server has failed");
+  if (is_active) return failing("its server runs without this adapter");
+  const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
+  if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
+  return can_be_demanded ? idle("its server starts on demand") : failing("its server is stopped");
+}
+
+service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node) {
+  if (!descriptor::has_service_properties(*server.server)) return {};
+  const auto resolved =
+      node != nullptr ? resolved_descriptor(server, node->facts).value_or(server.server) : server.server;
+  auto out = descriptor::read_service_properties(*resolved).value_or(service_instance{});
+  if (node == nullptr || out.address.empty()) out.address = node != nullptr ? config::without_port(node->address) : "";
+  return out;
+}
+
+}  // namespace
+
+instance instance_of(const std::shared_ptr<const catalog::registration>& record) {
+  instance out{source::registered, record, {record->status()}};
+  if (out.verdict.status == health::passing) return out;
+  const auto& [check, last] = *record->worst_check();
+  constexpr std::size_t excerpt_bytes = 200;
+  const bool is_maintenance = check.kind == catalog::check_kind::maintenance;
+  auto excerpt = std::string_view{is_maintenance ? check.notes : last.output}.substr(0, excerpt_bytes);
+  excerpt = excerpt.substr(0, std::min(utf8_prefix_length(excerpt), excerpt.find_first_of("\r\n")));
+  const auto cause = is_maintenance ? "it is in maintenance"
+                                    : fmt::format("check '{}' {}", check.id,
+                                                  last.is_initial                  ? "has not passed yet"
+                                                  : last.status == health::warning ? "warns"
+                                                                                   : "fails");
+  out.verdict.reason = fmt::format("{}{}{}", cause, excerpt.empty() ? "" : ": ", excerpt);
+  return out;
+}
+
+instance instance_of(const actor_offer& offer) {
+  return {source::actors, record_of(offer.instance),
+          offer.is_reachable ? verdict{} : failing("its node is unreachable"), offer.node};
+}
+
+instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn) {
+  const auto name = adapter.replica_group().empty() ? adapter.id() : adapter.replica_group();
+  service_instance described{.name = std::string{name}, .id = std::string{adapter.id()}};
+  set_endpoint(described, adapter.proxy());
+  return {source::ice, record_of(std::move(described)), withdrawn != nullptr ? failing(withdrawn->reason) : verdict{}};
+}
+
+std::vector<instance> instances_of(const descriptor::server_entry& server,
+                                   const std::vector<const descriptor::adapter_entry*>& adapters,
+                                   const deployment::grid_state& grid) {
+  auto declared = declared_by(server, grid.nodes.find(server.node));
+  // Only a locate request or an allocation is a demand.
+  const bool can_be_demanded =
+      !adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server));
+  std::vector<instance> out;
+  for (const auto* adapter : adapters) {
+    const bool is_member = !adapter->replica_group.empty();
+    service_instance described{.name = is_member ? adapter->replica_group : adapter->id,
+                               .id = adapter->id,
+                               .tags = declared.tags,
+                               .meta = declared.meta};
+    if (const auto* active = grid.activity.adapters.find(adapter->id)) set_endpoint(described, active->proxy());
+    out.push_back({source::ice, record_of(std::move(described)), judge_deployed(server, adapter, can_be_demanded, grid),
+                   server.node, server.id, can_be_demanded || is_member});
+  }
+  if (declared.name.empty()) return out;
+  declared.id = server.id;
+  out.push_back({source::deployed, record_of(std::move(declared)),
+                 judge_deployed(server, /*adapter=*/nullptr, can_be_demanded, grid), server.node, server.id,
+                 can_be_demanded});
+  return out;
+}
+
+}  // namespace muster::services

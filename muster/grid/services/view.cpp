@@ -1,0 +1,48 @@
+#include "muster/grid/services/view.hpp"
+
+#include <algorithm>
+#include "muster/base/ascii.hpp"
+
+namespace muster::services {
+
+bool instance::has_tags(std::span<const std::string> tags) const {
+  return std::ranges::all_of(tags, [this](const std::string& tag) {
+    return std::ranges::count(record->instance.tags, in_lower_case(tag), in_lower_case) != 0;
+  });
+}
+
+std::vector<std::string_view> service::sorted_tags() const {
+  std::vector<std::string_view> out;
+  for (const auto& tag : by_tag) out.push_back(tag.id());
+  std::ranges::sort(out);
+  return out;
+}
+
+std::vector<const instance*> service::sorted() const {
+  std::vector<const instance*> out;
+  for (const auto& entry : instances) out.push_back(&entry.value);
+  std::ranges::sort(out, {}, &instance::id);
+  return out;
+}
+
+std::vector<const instance*> service::callable(health worst) const {
+  auto out = sorted();
+  std::erase_if(out, [&](const instance* one) { return one->address().empty() || one->verdict.status > worst; });
+  return out;
+}
+
+const service* view::find(std::string_view name) const { return by_name.get(in_lower_case(name)); }
+
+std::uint64_t view::index_of(std::string_view name) const {
+  const auto* found = find(name);
+  return found != nullptr ? found->index : absence_index;
+}
+
+std::vector<const service*> view::sorted() const {
+  std::vector<const service*> out;
+  for (const auto& entry : by_name) out.push_back(&entry.value);
+  std::ranges::sort(out, {}, &service::name);
+  return out;
+}
+
+}  // namespace muster::services

@@ -1,0 +1,91 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <memory>
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/grid/catalog/named_map.hpp"
+#include "muster/grid/catalog/registration.hpp"
+
+namespace muster::services {
+
+using catalog::health;
+
+enum class source : std::uint8_t { registered, ice, deployed, actors };
+inline constexpr auto source_names = std::to_array<std::string_view>({"registered", "ice", "deployed", "actors"});
+[[nodiscard]] constexpr std::string_view to_string(source value) {
+  return source_names.at(static_cast<std::size_t>(value));
+}
+
+/// How an instance is doing.
+struct verdict {
+  health status{health::passing};
+  std::string reason{};
+  bool is_idle{false};  ///< it does not pass yet, but is starting or would start on demand
+
+  friend bool operator==(const verdict&, const verdict&) = default;
+};
+
+struct transition {
+  std::int64_t time_ms{0};
+  health status{};
+  std::string reason{};
+};
+
+struct instance {
+  services::source source{};
+  /// Only a registered instance has checks in it. An adapter that is not active has no address.
+  std::shared_ptr<const catalog::registration> record{};
+  services::verdict verdict{};
+  std::string node{};  ///< of the grid, or of the cluster
+  std::string server{};
+  bool may_fail{false};  ///< its service is no problem: it starts on demand, or its replica group is the problem
+  std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
+
+  [[nodiscard]] const std::string& id() const noexcept { return record->instance.id; }
+  [[nodiscard]] const std::string& address() const noexcept { return record->address(); }
+  [[nodiscard]] std::uint16_t port() const noexcept { return record->instance.port; }
+  /// Ignores case.
+  [[nodiscard]] bool has_tags(std::span<const std::string> tags) const;
+};
+
+struct service {
+  std::string name{};
+  std::uint64_t index{0};
+  catalog::named_map<instance> instances{};  ///< never empty
+
+  // These count instances.
+  catalog::named_map<int> by_tag{};
+  std::array<int, catalog::health_names.size()> by_status{};
+  std::array<int, source_names.size()> by_source{};
+  int idle{0};
+  int may_fail{0};
+
+  [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
+  [[nodiscard]] std::vector<std::string_view> sorted_tags() const;
+  /// By id.
+  [[nodiscard]] std::vector<const instance*> sorted() const;
+  /// Those of `sorted` that have an address, and whose status is no worse than `worst`.
+  [[nodiscard]] std::vector<const instance*> callable(health worst) const;
+};
+
+/// The services of all sources at one moment. Copies are cheap, and any thread may read one.
+///
+/// An *index* changes whenever what it covers does. It is this replica's own, only rises, and is never 0.
+struct view {
+  catalog::named_map<service> by_name{};  ///< in lower case
+  std::uint64_t index{1};
+  std::uint64_t catalog_index{1};  ///< covers all but health
+  std::uint64_t absence_index{1};  ///< that of each service that does not exist
+
+  /// Ignores case. Null if there is none.
+  [[nodiscard]] const service* find(std::string_view name) const;
+  [[nodiscard]] std::uint64_t index_of(std::string_view name) const;
+  [[nodiscard]] std::vector<const service*> sorted() const;
+};
+
+}  // namespace muster::services

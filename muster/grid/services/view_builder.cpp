@@ -1,0 +1,167 @@
+#include "muster/grid/services/view_builder.hpp"
+
+#include <vector>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/observation/map_difference.hpp"
+
+namespace muster::services {
+namespace {
+
+using observation::for_each_changed;
+using observation::for_each_difference;
+
+constexpr std::size_t transitions_max = 10;
+
+/// `step` is 1 for an instance that comes, and -1 for one that goes.
+void tally(service& whole, const instance& one, int step) {
+  whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
+  whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
+  whole.idle += one.verdict.is_idle ? step : 0;
+  whole.may_fail += one.may_fail ? step : 0;
+  for (const auto& tag : one.record->instance.tags) {
+    const auto known = whole.by_tag.erase(tag);
+    if (const int count = (known ? known->value : 0) + step; count != 0) whole.by_tag.put(tag, count);
+  }
+}
+
+bool have_same_entry(const catalog::registration& left, const catalog::registration& right) {
+  return left.instance == right.instance && left.address() == right.address();
+}
+
+}  // namespace
+
+view_builder::view_builder(std::int64_t wall_clock_ms) {
+  // This leaves room for a million changes a second, and stays below the 2^53 of JavaScript's numbers.
+  view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
+}
+
+void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
+  now_ms_ = wall_clock_ms;
+  const auto previous = std::exchange(inputs_, std::move(next));
+  const auto follow = [this](const auto& before, const auto& after, const auto& describe) {
+    const auto if_any = [&](const auto* record) {
+      return record != nullptr ? std::optional{describe(record->value)} : std::nullopt;
+    };
+    for_each_difference(before, after, [&](const auto* old_record, const auto* record) {
+      this->replace((record != nullptr ? record : old_record)->id(), if_any(old_record), if_any(record));
+    });
+  };
+  follow(previous.stored.services().instances, inputs_.stored.services().instances,
+         [](const catalog::stored_registration& stored) { return instance_of(stored.content); });
+  follow(previous.offers, inputs_.offers, [](const actor_offer& offer) { return instance_of(offer); });
+  update_adapters(previous.stored);
+  for (const auto& id : take_changed_servers(previous)) update_server(id);
+}
+
+void view_builder::update_adapters(const catalog::state& previous) {
+  const auto update_one = [&](std::string_view id, const auto*) {
+    const auto in = [id](const catalog::state& stored) -> std::optional<instance> {
+      const auto* adapter = stored.find_adapter(id);
+      if (adapter == nullptr) return std::nullopt;
+      return instance_of(*adapter, stored.services().withdrawals.get(id));
+    };
+    this->replace(id, in(previous), in(inputs_.stored));
+  };
+  for_each_changed(previous.adapters(), inputs_.stored.adapters(), update_one);
+  for_each_changed(previous.services().withdrawals, inputs_.stored.services().withdrawals, update_one);
+}
+
+view_builder::names view_builder::take_changed_servers(const view_inputs& previous) {
+  const auto& stored = inputs_.stored;
+  const auto& grid = inputs_.grid;
+  names changed;
+  for_each_difference(previous.stored.servers(), stored.servers(), [&](const auto* before, const auto* after) {
+    const auto& entry = (before != nullptr ? before : after)->entry;
+    changed.insert(entry.id);
+    servers_of_node_[entry.node].erase(entry.id);
+    if (servers_of_node_[entry.node].empty()) servers_of_node_.erase(entry.node);
+    if (after != nullptr) servers_of_node_[after->entry.node].insert(entry.id);
+  });
+  for_each_difference(previous.stored.deployed_adapters(), stored.deployed_adapters(),
+                      [&](const auto* before, const auto* after) {
+                        if (before != nullptr) {
+                          servers_[*changed.insert(before->entry.server).first].adapters.erase(before->entry.id);
+                        }
+                        if (after != nullptr) {
+                          servers_[*changed.insert(after->entry.server).first].adapters.insert(after->entry.id);
+                        }
+                      });
+  for_each_changed(previous.grid.servers, grid.servers, [&](auto id, const auto*) { changed.emplace(id); });
+  for_each_changed(previous.grid.activity.adapters, grid.activity.adapters, [&](auto id, const auto*) {
+    if (const auto* adapter = stored.find_deployed_adapter(id)) changed.insert(adapter->entry.server);
+  });
+  for_each_difference(previous.grid.activity.nodes, grid.activity.nodes, [&](const auto* before, const auto* after) {
+    if (before != nullptr && after != nullptr && before->presence == after->presence) return;  // only its load
+    const auto found = servers_of_node_.find((before != nullptr ? before : after)->id());
+    if (found != servers_of_node_.end()) changed.insert(found->second.begin(), found->second.end());
+  });
+  return changed;
+}
+
+void view_builder::update_server(const std::string& id) {
+  auto& known = servers_[id];
+  auto stale = std::exchange(known.shown, {});
+  if (const auto* server = inputs_.stored.find_server(id)) {
+    std::vector<const descriptor::adapter_entry*> adapters;
+    adapters.reserve(known.adapters.size());
+    for (const auto& adapter : known.adapters) {
+      adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
+    }
+    for (auto& one : instances_of(server->entry, adapters, inputs_.grid)) {
+      const auto& at = *known.shown.insert(place_of(one, one.id())).first;
+      stale.erase(at);
+      put(at, std::move(one));
+    }
+  } else if (known.adapters.empty()) {
+    servers_.erase(id);
+  }
+  for (const auto& at : stale) erase(at);
+}
+
+view_builder::place view_builder::place_of(const instance& one, std::string_view key) {
+  // With the server in the key, an adapter that moves is not erased after it has been put.
+  return {in_lower_case(one.record->instance.name),
+          fmt::format("{}{}/{}", static_cast<int>(one.source), one.server, key)};
+}
+
+void view_builder::replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after) {
+  const auto at = after ? place_of(*after, key) : place{};
+  if (before && place_of(*before, key) != at) erase(place_of(*before, key));
+  if (after) put(at, *std::move(after));
+}
+
+void view_builder::put(const place& at, instance next) {
+  const auto* existing = view_.by_name.get(at.first);
+  auto whole = existing != nullptr ? *existing : service{.name = next.record->instance.name};
+  const auto* known = whole.instances.get(at.second);
+  if (known != nullptr) {
+    if (*known->record == *next.record && known->verdict == next.verdict && known->node == next.node &&
+        known->may_fail == next.may_fail)
+      return;
+    next.history = known->history;
+    tally(whole, *known, -1);
+  }
+  if (known == nullptr || known->verdict.status != next.verdict.status) {
+    if (next.history.size() == transitions_max) next.history.erase(next.history.begin());
+    const auto time_ms = next.source == source::registered ? next.record->since_ms : now_ms_;
+    next.history.push_back({time_ms, next.verdict.status, next.verdict.reason});
+  }
+  whole.index = ++view_.index;
+  if (known == nullptr || !have_same_entry(*known->record, *next.record)) view_.catalog_index = view_.index;
+  tally(whole, next, 1);
+  whole.instances.put(at.second, std::move(next));
+  view_.by_name.put(at.first, std::move(whole));
+}
+
+void view_builder::erase(const place& at) {
+  const auto* existing = view_.by_name.get(at.first);
+  if (existing == nullptr || existing->instances.get(at.second) == nullptr) return;
+  auto whole = *existing;
+  tally(whole, whole.instances.erase(at.second)->value, -1);
+  whole.index = view_.catalog_index = ++view_.index;
+  if (!whole.instances.empty()) return view_.by_name.put(at.first, std::move(whole));
+  view_.by_name.erase(at.first);
+  view_.absence_index = view_.index;
+}
+
+}  // namespace muster::services

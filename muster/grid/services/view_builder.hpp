@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include "muster/grid/services/sources.hpp"
+
+namespace muster::services {
+
+/// The parts of a replica's published state from which its services follow.
+struct view_inputs {
+  catalog::state stored{};
+  deployment::grid_state grid{};
+  catalog::named_map<actor_offer> offers{};
+};
+
+/// Keeps the `view`. Sans-IO, and owned by one strand.
+class view_builder {
+ public:
+  /// The indices begin at the time of the start, so that a client does not see them fall when the replica restarts.
+  explicit view_builder(std::int64_t wall_clock_ms);
+
+  /// Looks only at what differs from the last call.
+  void update(view_inputs next, std::int64_t wall_clock_ms);
+  [[nodiscard]] const view& current() const noexcept { return view_; }
+
+ private:
+  using names = std::set<std::string, std::less<>>;
+  /// A service's name in lower case, and the key of an instance in it.
+  using place = std::pair<std::string, std::string>;
+  struct server_places {
+    names adapters;
+    std::set<place> shown;
+  };
+
+  [[nodiscard]] static place place_of(const instance& one, std::string_view key);
+  [[nodiscard]] names take_changed_servers(const view_inputs& previous);
+  void update_server(const std::string& id);
+  void update_adapters(const catalog::state& previous);
+  void replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after);
+  void put(const place& at, instance next);
+  void erase(const place& at);
+
+  view_inputs inputs_;
+  view view_;
+  std::map<std::string, server_places, std::less<>> servers_;
+  std::map<std::string, names, std::less<>> servers_of_node_;
+  std::int64_t now_ms_{0};
+};
+
+}  // namespace muster::services

@@ -1,0 +1,76 @@
+#include "muster/grid/settings/service_settings.hpp"
+
+#include <algorithm>
+#include <sstream>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/settings/value_reader.hpp"
+
+namespace muster::config {
+namespace {
+
+/// Returns whether the list has `keyword`.
+result<bool> read_networks(value_reader& reader, std::string_view property, std::string_view keyword,
+                           std::vector<ip_network>& networks) {
+  auto text = reader.text(property);
+  std::ranges::replace(text, ',', ' ');
+  std::istringstream words{text};
+  bool has_keyword = false;
+  for (std::string word; words >> word;) {
+    if (word == keyword) {
+      has_keyword = true;
+    } else if (const auto network = parse_ip_network(word)) {
+      networks.push_back(*network);
+    } else {
+      return fail(errc::invalid_argument, "{}={}: expected {} or networks such as 10.0.0.0/8, separated by commas",
+                  property, reader.raw(property), keyword);
+    }
+  }
+  return has_keyword;
+}
+
+result<std::string> read_dns_name(value_reader& reader, std::string_view property, std::string_view punctuation) {
+  constexpr std::size_t bytes_max = 63;
+  auto name = in_lower_case(reader.text(property));
+  if (name.ends_with('.')) name.pop_back();
+  const bool has_empty_label = fmt::format(".{}.", name).find("..") != name.npos;
+  if (name.size() <= bytes_max && !has_empty_label && is_word_with(punctuation, name)) return name;
+  return fail(errc::invalid_argument, "{}={}: expected a name of up to {} letters, digits and characters of \"{}\"",
+              property, reader.raw(property), bytes_max, punctuation);
+}
+
+result<dns_settings> read_dns(value_reader& reader) {
+  const auto endpoint_value = reader.text("Muster.Registry.Dns.Endpoint");
+  const auto endpoint = endpoint_value.empty() ? host_and_port{} : parse_host_port(endpoint_value).value();
+  const auto domain = read_dns_name(reader, "Muster.Registry.Dns.Domain", "-_.");
+  if (!domain) return fail(domain.error());
+  dns_settings out{.host = endpoint.host,
+                   .port = endpoint.port,
+                   .domain = *domain,
+                   .ttl_s = reader.number_as<std::uint32_t>("Muster.Registry.Dns.Ttl")};
+  const auto has_private = read_networks(reader, "Muster.Registry.Dns.Networks", "private", out.networks);
+  if (!has_private) return fail(has_private.error());
+  if (!*has_private) return out;
+  for (const auto* network : {"127.0.0.0/8", "10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "::1", "fc00::/7"}) {
+    out.networks.push_back(parse_ip_network(network).value());
+  }
+  return out;
+}
+
+}  // namespace
+
+result<service_settings> read_service_settings(value_reader& reader) {
+  const auto datacenter = read_dns_name(reader, "Muster.Registry.Services.Datacenter", "-_");
+  const auto dns = datacenter ? read_dns(reader) : fail(datacenter.error());
+  if (!dns) return fail(dns.error());
+  service_settings out{.datacenter = *datacenter,
+                       .remove_after_min = reader.seconds("Muster.Registry.Services.RemoveAfterMin"),
+                       .adapter_check_interval = reader.seconds("Muster.Registry.AdapterCheck.Interval"),
+                       .adapter_remove_after = reader.seconds("Muster.Registry.AdapterCheck.RemoveAfter"),
+                       .dns = *dns};
+  const auto has_caller = read_networks(reader, "Muster.Registry.Services.CheckNetworks", "caller", out.check_networks);
+  if (!has_caller) return fail(has_caller.error());
+  out.checks_callers = *has_caller;
+  return out;
+}
+
+}  // namespace muster::config

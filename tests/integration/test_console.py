@@ -1,0 +1,216 @@
+"""The console in Chromium, against a real grid."""
+
+import os
+import signal
+import unittest
+from urllib.parse import quote
+
+from selenium.webdriver import ActionChains
+from support.api import Api
+from support.browser import Browser
+from support.commands import muster, run
+from support.descriptors import XML, adapter, application, group, member, server
+from support.grid import wait_until
+from support.services import ServiceTest, ttl, wait_equal
+
+PAGES = ("overview", "services", "servers", "nodes", "applications", "replicas", "cluster", "events")
+
+
+class ConsoleTest(ServiceTest):
+    @classmethod
+    def setUpClass(cls):
+        cls.page = cls.enterClassContext(Browser())
+
+    def setUp(self):
+        super().setUp()
+        self.page.resize(1400, 1000)
+
+    def tearDown(self):
+        self.page.get("about:blank")
+        # Exceptions, and violations of the content security policy.
+        self.assertEqual([entry for entry in self.page.get_log("browser") if entry["source"] != "network"], [])
+
+    def open(self, page="", name=""):
+        self.page.get(f"http://127.0.0.1:{self.master.http_port}/ui/#/{page}/{quote(name, safe='')}")
+
+    def start_as_admin(self, node="node1", user="ann"):
+        self.start_replicas()
+        self.node = self.start_node(node)
+        self.open()
+        self.page.click("Log in")
+        self.page.log_in(user, "any")
+        self.page.wait_text("Log out")
+
+    def test_a_login_decides_which_buttons_there_are(self):
+        tokens, passwords = self.grid.scratch / "tokens", self.grid.scratch / "passwords"
+        token = muster("token", "viewer", "--right", "read", "--file", tokens).split()[0]
+        passwords.write_text("ann " + run("openssl", "passwd", "-6", "secret").stdout)
+        self.start_replicas(Muster__Registry__Http__Anonymous="none", Muster__Registry__Http__Tokens=tokens,
+                            IceGrid__Registry__AdminPermissionsVerifier=None,
+                            IceGrid__Registry__AdminCryptPasswords=passwords)
+        Api(self.master).post("/applications/sync", XML)
+        self.open("servers", "a")
+        self.page.log_in("ann", "wrong")
+        self.page.wait_text("not accepted")
+        self.page.log_in("ann", "secret")
+        self.page.wait_text("Restart", ".page-head")
+        self.page.refresh()
+        self.page.click("Log out")
+        self.page.log_in("", token)
+        for page, name in (("servers", "a"), ("nodes", "node1"), ("applications", "app")):
+            self.open(page, name)
+            self.page.wait_text(name, "h1")
+            self.assertEqual(self.page.all(".button"), [])
+        tokens.write_text("")
+        self.page.wait_text("Log in to Muster")
+
+    def test_a_killed_server_becomes_a_problem_and_recovers(self):
+        self.start_as_admin()
+        self.deploy(member("a", activation="manual"), groups=[group()])
+        self.admin.startServer("a")
+        self.page.one("[aria-label='a: active']")
+        os.kill(self.admin.getServerPid("a"), signal.SIGKILL)
+        self.page.click("group", ".problems")
+        self.page.click("a.Hello")
+        self.page.click("a", ".facts")
+        self.page.wait_text("signal", "[aria-label='Last failure']")
+        self.page.click("Start")
+        self.page.wait_text("Start a: done")
+        self.open()
+        self.page.one("[aria-label='a: active']")
+        self.assertNotIn("unavailable", self.page.one("main").text)
+
+    def test_actions_ask_first_and_show_a_refusal(self):
+        self.start_as_admin()
+        self.deploy(member("a"), groups=[group()])
+        self.open("servers", "a")
+        self.page.click("Start")
+        self.page.wait_text("Start a: done")
+        self.page.click("Stop")
+        self.page.click("Cancel")
+        self.assertIn("Restart a?", self.page.confirm("Restart"))
+        self.page.wait_text("Restart a: done")
+        self.page.confirm("Disable")
+        self.page.click("Enable")
+        self.page.wait_text("Enable a: done")
+        self.open("nodes", "node1")
+        self.assertIn("1 running server", self.page.confirm("Drain"))
+        self.page.wait_text(Api(self.master).post("/nodes/node1/drain", status=409))
+        self.agent.register("web-1")
+        self.open("services", "web")
+        self.page.click("web-1")
+        self.page.confirm("Begin maintenance")
+        self.page.wait_text("in maintenance", "[aria-label=History]")
+        self.page.click("End maintenance")
+        self.agent.wait_health({"web-1": "passing"})
+        self.page.confirm("Deregister")
+        self.agent.wait_health({})
+        self.open("events")
+        self.page.one("[type=search]").send_keys("ann maintenance")
+        self.page.refresh()
+        self.page.wait_text("2 of ", ".toolbar")
+
+    def test_a_bad_file_shows_its_line_and_a_good_one_rolls_out(self):
+        self.start_as_admin()
+        self.open("deploy")
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML.replace("on-demand", "never"))
+        self.page.one("[type=file]").send_keys(str(file))
+        self.page.wait_text("app.xml:9:")
+        self.page.wait_text("server-instance", ".excerpt .bad")
+        good = XML.replace("</server>", f'<property name="Test.StartGate" value="{file}"/></server>')
+        file.write_text('<?xml version="1.0" encoding="UTF-16"?>' + good, "utf-16", newline="\r\n")
+        self.page.one("[type=file]").send_keys(str(file))
+        self.assertIn("adds 1 server", self.page.confirm("Deploy"))
+        self.page.wait_text("is deployed as")
+        self.admin.startServer("a")
+        file.unlink()
+        self.page.one("textarea").send_keys("loud")
+        self.page.wait_text("Volume", ".changes")
+        self.page.confirm("Deploy")
+        self.page.wait_text("1 of 1 server switched")
+        file.touch()
+        self.page.wait_text("is deployed as")
+        self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
+
+    def test_a_lost_replica_leaves_an_old_picture_and_a_way_on(self):
+        slave = self.start_replicas("slave1")
+        self.agent.register("a")
+        self.open("services")
+        for lose, bring_back in ((self.master.kill, self.master.start), (self.master.suspend, self.master.resume)):
+            self.page.wait_text("web", "main:not(.old)")
+            lose()
+            self.page.wait_text("web", "main.old")
+            if lose == self.master.kill:
+                self.assertIn(f":{slave.http_port}/ui/#/services", self.page.one(".lost a").get_attribute("href"))
+            bring_back()
+        self.agent.register("b", Name="newcomer")
+        self.page.wait_text("newcomer", "main:not(.old)")
+
+    def test_markup_in_names_and_in_a_followed_log_stays_text(self):
+        name = "<b onclick=x>&lt;%41?"
+        self.start_as_admin(node=name, user=name)
+        odd = server(name, {"Note": name}, adapters=[adapter(id="x")])
+        self.admin.addApplication(application(name, **{name: [odd]}))
+        self.admin.startServer(name)
+        self.agent.register(name, Name=name, Tags=[name], Meta={"k": name}, Check=ttl(CheckID="c", Notes=name))
+        self.agent.register("odd", Name="__proto__")
+        self.agent.put("check/fail/c?note=" + quote(name))
+
+        def check(selector):
+            self.page.wait_text(name, selector)
+            self.assertEqual(self.page.all("b"), [])
+        check(".problems")
+        for page in ("events", "nodes", "applications", "services", "servers"):
+            self.open(page)
+            check(f"table[aria-label={page}]")
+            self.page.click(name, "table")
+            check("h1")
+            if page == "services":
+                self.page.click(name, "table")
+                check("[aria-label=Checks] pre")
+        for number in range(2):
+            with open(self.grid.scratch / f"{name}.err", "a") as log:
+                print(number, name, file=log)
+            self.page.wait_text(f"{number} {name}", ".log")
+        check("[aria-label=Properties]")
+
+    def test_ten_thousand_servers_draw_few_rows_and_the_keyboard_finds_each(self):
+        self.start_replicas(Ice__MessageSizeMax=0)
+        instances = "".join(f'<server-instance template="Hello" id="s{number}"/>' for number in range(10000))
+        Api(self.master).post("/applications/sync", XML.replace("</node>", instances + "</node>"))
+        self.open("servers")
+        self.page.wait_text("10,001", ".toolbar")
+        self.page.execute_script("scrollTo(0, 1e9)")
+        self.page.wait_text("s9999", "tbody")
+        self.assertLess(len(self.page.all("tr")), 100)
+        ActionChains(self.page).send_keys("/").perform()
+        self.page.one("dialog input:focus").send_keys("s4711\n")
+        self.page.wait_text("s4711", "h1")
+
+    def test_each_page_fits_a_narrow_window_and_says_how_to_fill_it(self):
+        self.start_replicas()
+        self.page.resize(380, 800)
+        for page in PAGES:
+            self.open(page)
+            self.page.wait_text(page.capitalize(), "h1")
+            self.assertTrue(self.page.one(".empty p").text)
+            self.assertLessEqual(self.page.execute_script("return document.documentElement.scrollWidth"), 380)
+        self.page.one(".theme").click()
+        self.page.refresh()
+        self.page.one("[data-theme=dark]")
+
+    def test_the_cluster_and_the_rates_are_live(self):
+        self.start_replicas(joins=True)
+        self.open("cluster")
+        self.start_example("coordinator", "anna")
+        self.page.wait_text("anna", "[aria-label=Singletons]")
+        self.open("replicas")
+        chart = self.page.one("[aria-label='Locates at Master']")
+        locator = self.locator()
+        wait_until(lambda: locator.findObjectById(locator.ice_getIdentity()) and "peak 0" not in chart.text, "it rises")
+        wait_equal(lambda: len(self.page.all(".chart .line")), 2)
+
+
+if __name__ == "__main__":
+    unittest.main()
