@@ -27,6 +27,9 @@ install(FILES packaging/muster-registry@.service packaging/muster-node@.service
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
 # Only the program has the DNS server, so that users of the registry's libraries need no ldns.
 list(REMOVE_ITEM libraries muster_dns)
+# The arbiter is exported on its own, so that other programs with actors need neither OpenSSL nor Boost.JSON.
+list(REMOVE_ITEM libraries muster_arbiter)
+install(TARGETS muster_arbiter EXPORT muster-arbiter-targets ARCHIVE COMPONENT dev)
 # The folders for actors come first in the list, and runtime is the last of them. They are exported separately, so that
 # a program with actors does not need the registry's dependencies.
 list(FIND libraries muster_runtime last_for_actors)
@@ -35,7 +38,7 @@ list(SUBLIST libraries 0 ${count_for_actors} actor_libraries)
 list(SUBLIST libraries ${count_for_actors} -1 registry_libraries)
 install(TARGETS ${actor_libraries} muster_ice_runtime EXPORT muster-targets ARCHIVE COMPONENT dev)
 install(TARGETS ${registry_libraries} muster_spdlog muster_systemd EXPORT muster-registry-targets ARCHIVE COMPONENT dev)
-foreach(targets muster-targets muster-registry-targets)
+foreach(targets muster-targets muster-arbiter-targets muster-registry-targets)
   install(EXPORT ${targets} NAMESPACE muster:: DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster COMPONENT dev)
 endforeach()
 install(DIRECTORY muster/ ${MUSTER_FORWARDING_DIR}/muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
@@ -73,7 +76,7 @@ muster_link_flags(MUSTER_PC_REGISTRY_LIBS ${registry_libraries})
 # The prefix is relative to the .pc file, so the same file works with "cmake --install --prefix" and cpack.
 file(RELATIVE_PATH MUSTER_PC_TO_PREFIX /${CMAKE_INSTALL_LIBDIR}/pkgconfig /)
 string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
-foreach(module muster muster-registry)
+foreach(module muster muster-arbiter muster-registry)
   configure_file(packaging/${module}.pc.in packaging/${module}.pc @ONLY)
   install(FILES ${PROJECT_BINARY_DIR}/packaging/${module}.pc DESTINATION ${CMAKE_INSTALL_LIBDIR}/pkgconfig COMPONENT dev)
 endforeach()

@@ -2,7 +2,7 @@
 # and libraries, like a user's client.
 add_custom_target(integration_programs)
 add_dependencies(integration_programs muster muster_power_cut test_server test_service test_member test_filters
-    currency_filter)
+    currency_filter test_arbiter)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
 foreach(file IN LISTS clients)
@@ -44,6 +44,11 @@ muster_compile_together(test_member)
 target_link_libraries(test_member PRIVATE muster_warnings muster_runtime)
 target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 
+# A program that calls an arbiter's port. support/arbiter_test.py starts it.
+add_executable(test_arbiter arbiter/main.cpp)
+target_link_libraries(test_arbiter PRIVATE muster_warnings muster_arbiter)
+target_compile_options(test_arbiter PRIVATE ${MUSTER_TEST_OPTIONS})
+
 # Each test_*.py is one test, which starts real processes. The scripts use the stock Python run time of Ice, which
 # belongs to Debian's own interpreter. MUSTER_CLIENTS is the folder of the programs from clients/ and servers/.
 # MUSTER_BUILD is the build directory that tests install from. MUSTER_CXX compiles programs that use the library.
@@ -69,7 +74,7 @@ if(TARGET muster)
     if(subject MATCHES "^(examples|service_sources|console|peers_clients)$")
       list(APPEND needs muster_examples)
     elseif(subject MATCHES "^(install|packages|released_programs)$")
-      set(needs muster muster_placement muster_routing muster_discovery)
+      set(needs muster muster_placement muster_routing muster_discovery muster_arbiter)
     endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}
         PROPERTIES LABELS integration TIMEOUT 900 COST 100

@@ -36,6 +36,15 @@ class Authority:
             "IceSSL.KeyFile": self.path(f"{common_name}.key"),
         }
 
+    def issue_for_hosts(self, name, *hosts):
+        """Makes a certificate without a common name, for hosts such as "IP:127.0.0.1". Returns its file and key."""
+        self._new_key(name)
+        certificate, key = self.path(f"{name}.pem"), self.path(f"{name}.key")
+        _openssl("req", "-x509", "-new", "-key", key, "-subj", f"/O={name}", "-days", "2", "-out", certificate,
+                 "-CA", self.path("ca.pem"), "-CAkey", self.path("ca.key"),
+                 "-addext", f"subjectAltName={','.join(hosts)}", "-addext", "basicConstraints=CA:FALSE")
+        return certificate, key
+
     @staticmethod
     def encrypt(key_file, password):
         """Returns the path of an encrypted copy of the key."""

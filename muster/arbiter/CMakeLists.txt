@@ -1,0 +1,11 @@
+# A parent project without these packages gets no muster::arbiter. The registry requires them.
+find_package(Boost 1.81 QUIET COMPONENTS json)
+find_package(OpenSSL QUIET)
+if(NOT TARGET Boost::json OR NOT TARGET OpenSSL::SSL)
+  return()
+endif()
+
+muster_folder(arbiter THREADS TOGETHER ALONE http_client.cpp DEPENDS os
+    LIBRARIES Boost::headers Boost::json OpenSSL::SSL)
+# A weak reference alone takes nothing from an archive; see muster/config/arbiter_connector.hpp.
+target_link_options(muster_arbiter INTERFACE LINKER:--undefined=muster_arbiter_connector)

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <memory>
+#include <string>
+
+#include "muster/arbiter/http_client.hpp"
+#include "muster/base/arbiter.hpp"
+
+namespace muster::arbiter {
+
+/// The record as a back end has read or written it. The default stands for a missing record.
+struct stored_record {
+  record content{};
+  std::string precondition{};  ///< what the back end must send to replace exactly this version
+};
+
+/// The protocol of one kind of arbiter, spoken to one endpoint. The calls block.
+class back_end {
+ public:
+  virtual ~back_end() = default;
+
+  [[nodiscard]] virtual result<stored_record> read(instant deadline) = 0;
+  /// Fails with `conflict` if the record is no longer `current`. Only after `outcome_unknown` may it have written.
+  [[nodiscard]] virtual result<stored_record> replace(const stored_record& current, const std::string& value,
+                                                      instant deadline) = 0;
+};
+
+/// `settings` come from `complete_options`. `client` must outlive the back end.
+[[nodiscard]] std::unique_ptr<back_end> make_etcd_back_end(const options& settings, http_client& client);
+[[nodiscard]] std::unique_ptr<back_end> make_kubernetes_back_end(const options& settings, http_client& client);
+
+}  // namespace muster::arbiter

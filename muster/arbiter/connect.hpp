@@ -1,0 +1,22 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/base/arbiter.hpp"
+#include "muster/base/result.hpp"
+#include "muster/config/arbiter_options.hpp"
+
+namespace muster::arbiter {
+
+/// Returns the port to a record in etcd or Kubernetes, without using the network. Fails with `invalid_argument` for a
+/// bad option or a file that it cannot use.
+///
+/// The port's own thread executes the calls in order, and runs their callbacks. A call tries each endpoint for at most
+/// `timeout`, beginning with the one that answered last. A call that has waited as long for earlier calls fails with
+/// `timed_out`. Other failures are `unavailable`, `conflict` and, if a write may have arrived, `outcome_unknown`. The
+/// same fault gives the same message, which contains no secret.
+///
+/// The port's destructor waits only for a running callback, so a callback must not destroy the port.
+[[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings);
+
+}  // namespace muster::arbiter

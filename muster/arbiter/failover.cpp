@@ -1,0 +1,51 @@
+#include "muster/arbiter/failover.hpp"
+
+#include <fmt/ranges.h>
+
+#include "muster/os/clock.hpp"
+
+namespace muster::arbiter {
+
+failover::failover(options settings, std::vector<std::unique_ptr<http_client>> clients)
+    : settings_{std::move(settings)}, clients_{std::move(clients)} {
+  const auto make = settings_.kind == "etcd" ? make_etcd_back_end : make_kubernetes_back_end;
+  for (const auto& client : clients_) servers_.push_back(make(settings_, *client));
+}
+
+result<record> failover::call(const request& wanted) {
+  std::vector<std::string> failures(servers_.size());
+  bool may_have_written = false;
+  for (std::size_t tried = 0; tried < servers_.size(); ++tried, preferred_ = (preferred_ + 1) % servers_.size()) {
+    auto outcome = call_at(*servers_[preferred_], wanted);
+    if (outcome) {
+      latest_ = *std::move(outcome);
+      return latest_.content;
+    }
+    const auto& failure = outcome.error();
+    if (failure.code == errc::conflict) {
+      if (!may_have_written) return fail(failure);
+      return fail(errc::outcome_unknown, "the record has changed, perhaps by this write, whose answer was lost");
+    }
+    may_have_written |= wanted.replacement && failure.code == errc::outcome_unknown;
+    failures[preferred_] = fmt::format("at {}: {}", settings_.endpoints[preferred_], failure.message);
+  }
+  return fail(may_have_written ? errc::outcome_unknown : errc::unavailable, "{} fails {}", settings_.kind,
+              fmt::join(failures, "; "));
+}
+
+void failover::interrupt() {
+  for (const auto& client : clients_) client->interrupt();
+}
+
+result<stored_record> failover::call_at(back_end& server, const request& wanted) const {
+  const instant deadline = os::now() + settings_.timeout;
+  if (!wanted.replacement) return server.read(deadline);
+  const auto& [version, value] = *wanted.replacement;
+  if (version.empty()) return server.replace({}, value, deadline);
+  const auto current = version == latest_.content.version ? latest_ : server.read(deadline);
+  if (!current) return fail(errc::unavailable, "{}", current.error().message);
+  if (current->content.version != version) return fail(errc::conflict, "the record has changed");
+  return server.replace(*current, value, deadline);
+}
+
+}  // namespace muster::arbiter

@@ -1,0 +1,32 @@
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <vector>
+
+#include "muster/arbiter/back_end.hpp"
+
+namespace muster::arbiter {
+
+/// Executes a request at the first endpoint that answers. One thread calls it, and blocks meanwhile.
+class failover {
+ public:
+  /// `settings` come from `complete_options`. There is one client for each endpoint.
+  failover(options settings, std::vector<std::unique_ptr<http_client>> clients);
+
+  /// Fails as `connect` describes.
+  [[nodiscard]] result<record> call(const request& wanted);
+  /// Makes the current and all later calls fail at once. Any thread may call this.
+  void interrupt();
+
+ private:
+  [[nodiscard]] result<stored_record> call_at(back_end& server, const request& wanted) const;
+
+  const options settings_;
+  const std::vector<std::unique_ptr<http_client>> clients_;
+  std::vector<std::unique_ptr<back_end>> servers_;
+  std::size_t preferred_{0};
+  stored_record latest_;  ///< saves a read before a write that replaces this version
+};
+
+}  // namespace muster::arbiter

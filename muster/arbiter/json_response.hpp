@@ -1,0 +1,52 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/value.hpp>
+
+#include "muster/arbiter/http_client.hpp"
+
+namespace muster::arbiter {
+
+/// A response whose body should be JSON. Any other body has no fields.
+class json_response {
+ public:
+  explicit json_response(const http_response& response) : status_{response.status} {
+    boost::system::error_code ignored;
+    body_ = boost::json::parse(response.body, ignored);
+  }
+
+  [[nodiscard]] unsigned status() const noexcept { return status_; }
+  [[nodiscard]] bool is_success() const noexcept { return status_ / 100 == 2; }
+  /// True if the server has not executed the request.
+  [[nodiscard]] bool is_refusal() const noexcept {
+    // etcd's gateway reports a call that was cancelled half-way as 408 or 499.
+    return status_ / 100 == 4 && status_ != 408 && status_ != 499;
+  }
+
+  /// The value at a JSON pointer (RFC 6901), or null.
+  [[nodiscard]] boost::json::value at(std::string_view pointer) const {
+    boost::system::error_code ignored;
+    const auto* found = body_.find_pointer(pointer, ignored);
+    if (found == nullptr) return nullptr;
+    return *found;
+  }
+
+  /// The string at a JSON pointer, or "".
+  [[nodiscard]] std::string text_at(std::string_view pointer) const {
+    const auto found = at(pointer);
+    return found.is_string() ? std::string{found.get_string()} : "";
+  }
+
+  [[nodiscard]] tl::unexpected<error> failure(std::string_view reason) const {
+    return fail(is_refusal() ? errc::unavailable : errc::outcome_unknown, "HTTP status {} ({})", status_, reason);
+  }
+
+ private:
+  unsigned status_;
+  boost::json::value body_;
+};
+
+}  // namespace muster::arbiter

@@ -1,0 +1,120 @@
+// The record as an annotation of a Kubernetes Lease. The Lease's own fields only inform people.
+
+#include <array>
+#include <ctime>
+
+#include <boost/json/serialize.hpp>
+
+#include "muster/arbiter/back_end.hpp"
+#include "muster/arbiter/json_response.hpp"
+
+namespace muster::arbiter {
+namespace {
+
+namespace json = boost::json;
+
+constexpr std::string_view record_annotation = "muster-record";
+
+/// The NAME of the line `holder NAME ...`, or "".
+std::string holder_in(const std::string& value) {
+  constexpr std::string_view marker = "\nholder ";
+  const auto lines = '\n' + value;
+  const auto found = lines.find(marker);
+  if (found == std::string::npos) return "";
+  const auto rest = lines.substr(found + marker.size());
+  return rest.substr(0, rest.find_first_of(" \n"));
+}
+
+/// The wall-clock time with the six decimals that Kubernetes requires.
+std::string micro_time_now() {
+  std::timespec now{};
+  std::timespec_get(&now, TIME_UTC);
+  std::tm utc{};
+  ::gmtime_r(&now.tv_sec, &utc);
+  std::array<char, 32> seconds{};
+  std::strftime(seconds.data(), seconds.size(), "%FT%T", &utc);
+  return fmt::format("{}.{:06}Z", seconds.data(), now.tv_nsec / 1000);
+}
+
+class kubernetes_back_end final : public back_end {
+ public:
+  kubernetes_back_end(const options& settings, http_client& client)
+      : settings_{settings},
+        leases_path_{fmt::format("/apis/coordination.k8s.io/v1/namespaces/{}/leases", settings.kubernetes_namespace)},
+        lease_path_{leases_path_ + '/' + settings.key},
+        client_{client} {}
+
+  result<stored_record> read(instant deadline) override {
+    const auto response = send({"GET", lease_path_}, deadline);
+    if (!response) return fail(response.error());
+    return is_lease_missing(*response) ? stored_record{} : record_in(*response);
+  }
+
+  result<stored_record> replace(const stored_record& current, const std::string& value, instant deadline) override {
+    const bool is_new = current.content.version.empty();
+    // The old metadata keep the labels that others have set. They also have the resourceVersion and the uid, which the
+    // server compares. Without the uid, a PUT would create a deleted Lease again.
+    auto metadata = is_new ? json::object{{"name", settings_.key}} : json::parse(current.precondition).as_object();
+    auto& annotations = metadata["annotations"];
+    (annotations.is_object() ? annotations.get_object() : annotations.emplace_object())[record_annotation] = value;
+    // The time also makes each write a change. Otherwise the server would keep the version for an equal value.
+    const json::object spec{{"holderIdentity", holder_in(value)}, {"renewTime", micro_time_now()}};
+    const auto lease = json::serialize(json::object{
+        {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});
+    const auto response = send({is_new ? "POST" : "PUT", is_new ? leases_path_ : lease_path_, lease}, deadline);
+    if (!response) return fail(response.error());
+    if (response->status() == 409 || is_lease_missing(*response)) return fail(errc::conflict, "the record has changed");
+    return record_in(*response);
+  }
+
+ private:
+  /// A 404 alone could also come from a proxy, or be about the namespace.
+  static bool is_lease_missing(const json_response& response) {
+    return response.status() == 404 && response.text_at("/details/kind") == "leases";
+  }
+
+  result<json_response> send(http_request outgoing, instant deadline) {
+    // The kubelet replaces the token before it expires, so read it each time.
+    if (!settings_.token_file.empty()) {
+      const auto token = read_line_file(settings_.token_file, "token");
+      if (!token) return fail(token.error());
+      outgoing.headers["Authorization"] = "Bearer " + *token;
+    }
+    const auto incoming = client_.send(outgoing, deadline);
+    if (!incoming) return fail(incoming.error());
+    return json_response{*incoming};
+  }
+
+  [[nodiscard]] result<stored_record> record_in(const json_response& response) const {
+    const auto uid = response.text_at("/metadata/uid");
+    const auto revision = response.text_at("/metadata/resourceVersion");
+    if (!response.is_success() || uid.empty() || revision.empty()) return response.failure(explain(response));
+    return stored_record{
+        {revision + '-' + uid, response.text_at(fmt::format("/metadata/annotations/{}", record_annotation))},
+        json::serialize(response.at("/metadata"))};
+  }
+
+  [[nodiscard]] std::string explain(const json_response& response) const {
+    const auto& space = settings_.kubernetes_namespace;
+    if (response.status() == 401) return "the token or certificate is not accepted";
+    if (response.status() == 403) {
+      return fmt::format("the account needs get, create and update for the Lease {}/{}", space, settings_.key);
+    }
+    if (response.text_at("/details/kind") == "namespaces") return fmt::format("there is no namespace {}", space);
+    const auto reason = response.text_at("/reason");
+    return reason.empty() ? "the answer is not a Lease" : reason;
+  }
+
+  const options settings_;
+  const std::string leases_path_;
+  const std::string lease_path_;
+  http_client& client_;
+};
+
+}  // namespace
+
+std::unique_ptr<back_end> make_kubernetes_back_end(const options& settings, http_client& client) {
+  return std::make_unique<kubernetes_back_end>(settings, client);
+}
+
+}  // namespace muster::arbiter

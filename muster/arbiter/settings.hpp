@@ -1,0 +1,36 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/config/arbiter_options.hpp"
+
+namespace muster::arbiter {
+
+struct endpoint {
+  bool has_tls{};
+  std::string authority;  ///< host and port, as in the URL
+  std::string host;       ///< without the brackets of an IPv6 address
+  std::uint16_t port{};
+};
+
+[[nodiscard]] result<endpoint> parse_endpoint(std::string_view url);
+
+/// What Kubernetes tells each of its containers.
+struct pod_environment {
+  std::string service_host{};  ///< empty outside Kubernetes
+  std::string service_port{};
+  std::string account_directory{};
+};
+
+[[nodiscard]] pod_environment this_pod();
+
+/// Fills in the defaults and checks everything but the content of the TLS files. Fails with `invalid_argument`.
+[[nodiscard]] result<options> complete_options(options settings, const pod_environment& pod);
+
+/// Reads a file of one line, such as a token. `subject` names the content in the error.
+[[nodiscard]] result<std::string> read_line_file(const std::string& file, std::string_view subject);
+
+}  // namespace muster::arbiter

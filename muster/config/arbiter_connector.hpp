@@ -1,0 +1,16 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/base/arbiter.hpp"
+#include "muster/config/arbiter_options.hpp"
+
+namespace muster::arbiter {
+
+using connector = result<std::unique_ptr<port>> (*)(const options&);
+
+}  // namespace muster::arbiter
+
+/// Returns `arbiter::connect`, for libraries that must not depend on OpenSSL and Boost.JSON. The symbol is weak: its
+/// address is null unless the program links muster::arbiter, whose link options ask for it by this unmangled name.
+extern "C" [[gnu::weak]] muster::arbiter::connector muster_arbiter_connector();

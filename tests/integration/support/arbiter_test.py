@@ -1,0 +1,65 @@
+"""The port to an arbiter (arbiter/main.cpp), and the tests that each back end must pass."""
+
+import json
+import os
+import zlib
+
+from support.program import Program
+
+MISSING = {"version": "", "value": ""}
+
+
+class Port(Program):
+    def __init__(self, settings, environment):
+        super().__init__(os.path.join(os.environ["MUSTER_CLIENTS"], "test_arbiter"), json.dumps(settings),
+                         env={**os.environ, "KUBERNETES_SERVICE_HOST": "", **environment})
+
+    def _call(self, **fields):
+        answered = len(self.lines)
+        self.write_line(json.dumps(fields))
+        return json.loads(self.wait_line(".+", answered)[0])
+
+    def read(self):
+        return self._call()
+
+    def replace(self, old, value):
+        return self._call(version=old["version"], value=value)
+
+
+class PortTests:
+    """A mix-in for a TestCase that has an `arbiter`."""
+
+    @property
+    def key(self):
+        return f"test-{zlib.crc32(self.id().encode())}"
+
+    def port(self, environment=None, **overrides):
+        settings = {**self.arbiter.settings, "endpoints": self.arbiter.endpoints, "key": self.key, "timeout": "30s",
+                    **{name.replace("_", "-"): value for name, value in overrides.items()}}
+        return self.enterContext(Port(settings, environment or {}))
+
+    def test_each_write_gives_a_new_version_that_another_client_can_replace(self):
+        writer, reader = self.port(), self.port()
+        records = [reader.read()]
+        self.assertEqual(records, [MISSING])
+        for value in ("a", "a", "", "ab", 'two\n"lines" é\n'):
+            records.append(self.port().replace(records[-1], value) if value == "" else
+                           writer.replace(records[-1], value))
+            self.assertEqual(reader.read(), records[-1])
+            self.assertEqual(self.arbiter.get(self.key), value)
+        self.assertEqual(len({record["version"] for record in records}), len(records))
+
+    def test_a_write_to_an_old_version_is_a_conflict(self):
+        port = self.port()
+        old = port.replace(MISSING, "old")
+        self.arbiter.put(self.key, "new")
+        for client, expected in ((port, old), (port, MISSING), (self.port(), old)):
+            self.assertEqual(client.replace(expected, "late")["error"], "conflict")
+        self.assertEqual(self.arbiter.get(self.key), "new")
+
+    def test_a_write_does_not_bring_back_a_deleted_record(self):
+        port = self.port()
+        old = port.replace(MISSING, "old")
+        self.arbiter.delete(self.key)
+        self.assertEqual(port.replace(old, "late")["error"], "conflict")
+        self.assertEqual(port.read(), MISSING)
