@@ -3,7 +3,7 @@
 cmake_minimum_required(VERSION 3.25)
 if(NOT TARGET muster::runtime)
   project(muster_examples LANGUAGES CXX)
-  find_package(muster REQUIRED)
+  find_package(muster REQUIRED COMPONENTS arbiter)
 endif()
 
 add_custom_target(muster_examples)
@@ -21,3 +21,4 @@ endforeach()
 
 find_package(SQLite3 REQUIRED)
 target_link_libraries(example-carts PRIVATE SQLite::SQLite3)
+target_link_libraries(example-leader PRIVATE muster::arbiter)

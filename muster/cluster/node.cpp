@@ -188,6 +188,8 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
     return fail(std::move(core).error());
   }
   parts.core = *std::move(core);
+  parts.arbiter = dependencies.arbiter;
+  if (parts.arbiter) parts.arbitration = std::make_unique<arbitration>(options.arbiter_lease, *parts.random);
   state->gossip_options = parts.core->gossip_options();
   state->gossip_interval.store(state->gossip_options.gossip_interval.count(), std::memory_order_relaxed);
   // Tell the actor system its node's name and incarnation before the node actor first runs.

@@ -10,6 +10,7 @@
 
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/guarded.hpp"
+#include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/members.hpp"
 #include "muster/cluster/options.hpp"
@@ -95,6 +96,8 @@ struct attachment {
   std::uint64_t seed{0};
   /// Makes a transport like `over`. Required for `options::rejoin`.
   std::function<result<std::shared_ptr<transport>>()> make_transport{};
+  /// The record that decides which nodes run singletons and entities; may be null.
+  std::shared_ptr<muster::arbiter::port> arbiter{};
 };
 
 /// Makes the system a node of a cluster and starts joining. Sets the system's node name and incarnation, and lets its

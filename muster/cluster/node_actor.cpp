@@ -40,7 +40,11 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
       arrivals_{std::move(incoming)},
       random_{std::move(parts.random)},
       core_{std::move(parts.core)},
-      tenant_group_{*core_, system_.kernel()->executor()},
+      arbiter_{std::move(parts.arbiter)},
+      tenant_group_{*core_, system_.kernel()->executor(), std::move(parts.arbitration),
+                    [shared_state = state_](const std::string& path) {
+                      (void)shared_state->tell(node_input::lease_requested{path});
+                    }},
       paths_{system_.kernel(),
              [shared_state = state_](const std::string& path) {
                (void)shared_state->tell(node_input::recheck_path{path});
@@ -230,6 +234,16 @@ void node_actor::handle(context& self, node_input::add_tenant& input) {
   tenant_group_.add(std::move(input.tenant));
 }
 
+void node_actor::handle(context& self, const node_input::lease_requested& input) {
+  poll_core(self);
+  tenant_group_.handle_lease_request(input.tenant_path);
+}
+
+void node_actor::handle(context& self, const node_input::arbiter_answered& input) {
+  poll_core(self);
+  tenant_group_.handle_answer(input.answer);
+}
+
 void node_actor::handle(context& self, node_input::drain& input) {
   drain_callbacks_.push_back(std::move(input.on_done));
   if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
@@ -267,11 +281,13 @@ void node_actor::handle(context& self, node_input::tick&) {
 // --- effects ---
 
 void node_actor::poll_core(context& self) {
+  if (awaits_release_ && !tenant_group_.is_releasing()) finish_drain(self);
   while (true) {
     ready effects = core_->poll_ready(self.now());
     if (effects.empty()) break;
     apply_effects(self, std::move(effects));
   }
+  if (arbiter_) poll_arbitration(self);
   unsent_.clear();
   unpolled_bytes_ = 0;
   state_->registration_count.store(core_->registrations().registration_count(), std::memory_order_relaxed);
@@ -279,6 +295,15 @@ void node_actor::poll_core(context& self) {
   add_new_observers(self);
   report_dropped_frames(self);
   arm_timer(self);
+}
+
+void node_actor::poll_arbitration(context& self) {
+  auto effects = tenant_group_.poll_arbitration();
+  for (const event& entry : effects.log) self.write(entry);
+  if (!effects.call) return;
+  arbiter_->call(*std::move(effects.call), [self_ref = self.self()](result<arbiter::record> answer) {
+    self_ref.tell(node_input::arbiter_answered{std::move(answer)});
+  });
 }
 
 void node_actor::apply_effects(context& self, ready effects) {
@@ -329,7 +354,9 @@ void node_actor::apply_effects(context& self, ready effects) {
     self.write(event);
   }
   publish(self, effects);
-  if (effects.is_drain_over) finish_drain(self);
+  if (!effects.is_drain_over) return;
+  awaits_release_ = tenant_group_.is_releasing();
+  if (!awaits_release_) finish_drain(self);
 }
 
 void node_actor::send(const std::vector<outgoing>& frames) {
@@ -408,6 +435,7 @@ void node_actor::publish(context& self, ready& effects) {
 }
 
 void node_actor::finish_drain(context& self) {
+  awaits_release_ = false;
   for (const auto& callback : std::exchange(drain_callbacks_, {})) {
     (void)call_user_code(self, "the drain callback", callback);
   }
@@ -481,7 +509,7 @@ void node_actor::report_dropped_frames(context& self) {
 }
 
 void node_actor::arm_timer(context& self) {
-  const instant deadline = core_->next_deadline();
+  const instant deadline = std::min(core_->next_deadline(), tenant_group_.next_deadline());
   if (deadline == timer_deadline_) return;
   if (timer_deadline_ != instant_never) self.cancel(timer_);
   timer_deadline_ = deadline;

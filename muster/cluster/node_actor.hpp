@@ -27,6 +27,9 @@ struct node_parts {
   std::unique_ptr<prng> random;
   std::unique_ptr<node_core> core;
   node_listeners listeners{};  ///< from the previous node, if this actor system joins a cluster again
+  // Both are null without an arbiter.
+  std::shared_ptr<muster::arbiter::port> arbiter{};
+  std::unique_ptr<cluster::arbitration> arbitration{};
 };
 
 /// The actor /system/cluster/node, which owns and drives a `node_core`. The actor usually handles its whole mailbox
@@ -61,6 +64,8 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::subscription& input);
   void handle(context& self, node_input::gossip_interval& input);
   void handle(context& self, node_input::add_tenant& input);
+  void handle(context& self, const node_input::lease_requested& input);
+  void handle(context& self, const node_input::arbiter_answered& input);
   void handle(context& self, node_input::drain& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
@@ -80,6 +85,7 @@ class node_actor final : public actor<node_message>, private registrations {
 
   // Effects.
   void poll_core(context& self);
+  void poll_arbitration(context& self);
   void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
   void deliver(delivery& delivery);
@@ -125,7 +131,8 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<const arrivals> arrivals_;
   const std::unique_ptr<prng> random_;
   const std::unique_ptr<node_core> core_;
-  tenant_group tenant_group_;  // the actors that run singletons and entities
+  const std::shared_ptr<arbiter::port> arbiter_;  // may be null
+  tenant_group tenant_group_;                     // the actors that run singletons and entities
   local_paths paths_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
@@ -140,6 +147,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// The functions from `node::post` and `node::change` that wait until `is_withdrawing_` is false, in order.
   std::deque<std::function<void(registrations&)>> deferred_callbacks_;
   bool is_withdrawing_{false};  // `withdraw_own` has more registrations to remove
+  bool awaits_release_{false};  // the drain period is over, but the arbiter may still list this node
   bool has_ended_{false};
   timer_id timer_;
   instant timer_deadline_{instant_never};

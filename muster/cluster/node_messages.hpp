@@ -10,6 +10,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/remote.hpp"
+#include "muster/base/arbiter.hpp"
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/cluster/actor_messages.hpp"
@@ -148,6 +149,15 @@ struct add_tenant {
   static constexpr bool skips_dead_letter = true;
   actor_ref<tenant_news> tenant;
 };
+/// See `tenant_news::request_lease`.
+struct lease_requested {
+  static constexpr bool skips_dead_letter = true;
+  std::string tenant_path;
+};
+struct arbiter_answered {
+  static constexpr bool skips_dead_letter = true;
+  result<arbiter::record> answer;
+};
 /// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
 struct handed_over {
   static constexpr bool skips_dead_letter = true;
@@ -188,6 +198,7 @@ using node_message =
                  node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered>;
+                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
+                 node_input::lease_requested, node_input::arbiter_answered>;
 
 }  // namespace muster::cluster

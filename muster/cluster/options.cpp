@@ -1,6 +1,7 @@
 #include "muster/cluster/options.hpp"
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/base/duration_text.hpp"
 #include "muster/cluster/roles.hpp"
 
 namespace muster::cluster {
@@ -22,6 +23,10 @@ result<void> check_time(duration value, std::string_view name) {
 result<void> validate(const options& options) {
   if (auto valid = actor_kernel::check_name("the name of a node", options.name, membership::name_bytes_max); !valid) {
     return valid;
+  }
+  if (options.arbiter_lease < arbiter_lease_least || options.arbiter_lease > arbiter_lease_most) {
+    return fail(errc::invalid_argument, "the cluster option arbiter_lease is {}; it must be from 1s to 1h",
+                to_duration_text(options.arbiter_lease));
   }
   for (const auto& outcome : {
            check_roles({options.meta, options.roles}),

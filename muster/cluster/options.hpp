@@ -19,6 +19,9 @@ class known_node_pool;
 // The allowed range of `options::frame_bytes_max`.
 inline constexpr std::size_t frame_bytes_least = 4096;
 inline constexpr std::size_t frame_bytes_most = std::size_t{256} * 1024 * 1024;
+// The allowed range of `options::arbiter_lease`.
+inline constexpr std::chrono::seconds arbiter_lease_least{1};
+inline constexpr std::chrono::hours arbiter_lease_most{1};
 
 /// A node's identity, seeds and limits.
 struct options {
@@ -69,6 +72,10 @@ struct options {
   /// If the node is forced to leave, the actor system joins again by itself, unless another process has taken the name.
   /// It waits 0.5 s, and twice as long after each attempt that has failed or lasted less than a minute; at most 30 s.
   bool rejoin{false};
+
+  /// With an arbiter: how long singletons and entities keep running without an answer from it. The other nodes wait a
+  /// little longer than this before they replace the actors of a node that has failed.
+  duration arbiter_lease{std::chrono::seconds{10}};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <set>
 #include <string>
@@ -34,6 +35,14 @@ struct tenant_news {
   std::size_t seed_count{0};
   /// With `keep_majority`, a member that is cut off from the majority stops its tenants' work within this time.
   duration majority_delay{0};
+
+  // The remaining fields are empty without an arbiter.
+  /// The nodes that may be running the work, even if they are in `silenced` or are not members.
+  std::set<actor_node> possible_owners{};
+  /// If set, the tenant gets a lease only after it has called this. So a node that is not ready to run any work cannot
+  /// win a partition.
+  std::function<void()> request_lease{};
+  std::string arbiter_obstacle{};  ///< why the arbiter gives no lease, if `lease` is null for that reason
 };
 
 /// Reports that a tenant's message was not delivered, because `node` has no actor at the tenant's path. Messages

@@ -40,9 +40,22 @@ void tenant_group::hand_over(std::function<void()> on_done) {
 }
 
 void tenant_group::end() {
+  if (arbitration_ && !has_ended_) arbitration_->handle_leave(clock_.now());
   has_ended_ = true;
   leave_guard_.reset();
   renew_lease();
+}
+
+void tenant_group::handle_lease_request(const std::string& tenant_path) {
+  first_calls_.try_emplace(tenant_path, arbitration_->refresh());
+  update_lease();
+  notify_tenants();
+}
+
+void tenant_group::handle_answer(const result<arbiter::record>& answer) {
+  arbitration_->handle_answer(answer, clock_.now());
+  update_lease();
+  notify_tenants();
 }
 
 bool tenant_group::update_lease() {
@@ -55,7 +68,11 @@ bool tenant_group::update_lease() {
   // answering its pings. For example, three nodes that are all seeds need two votes, so a lone node has no quorum.
   if (is_member) quorum_until_ = std::max(quorum_until_, core_.quorum_expiry());
   // With `keep_majority`, this node *serves* (may do its work) only while a majority of the members answers it.
-  const instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
+  instant expiry = is_member ? std::min(core_.serves_until(now), quorum_until_) : now;
+  if (arbitration_) {
+    arbitration_->handle_self(core_.self(), /*wants_lease=*/expiry > now && !first_calls_.empty(), now);
+    expiry = std::min(expiry, arbitration_->expiry());
+  }
   if (lease_ && (expiry <= now || lease_->has_expired(clock_) || lease_incarnation_ != core_.self().incarnation)) {
     std::exchange(lease_, nullptr)->set_expiry(instant::min());
   }
@@ -67,7 +84,7 @@ bool tenant_group::update_lease() {
   return lease_ != previous_lease;
 }
 
-void tenant_group::notify_tenants() const {
+void tenant_group::notify_tenants() {
   // `silenced` lists the members whose work the tenants may take over. If this node has lost the majority, `serves()`
   // is false and `reported_unreachable()` lists all other members, although they may still run their work. So
   // `silenced` stays empty in that case.
@@ -77,7 +94,30 @@ void tenant_group::notify_tenants() const {
                            .leave_guard = leave_guard_.lock(),
                            .seed_count = core_.seed_count(),
                            .majority_delay = core_.majority_delay()};
-  for (const auto& tenant : tenants_) tenant.tell(update);
+  if (!arbitration_) {
+    for (const auto& tenant : tenants_) tenant.tell(update);
+    return;
+  }
+  // The tenants consent only to the claims of reachable members, so `arbitration_` must see each set that they see.
+  std::set<actor_node> reachable;
+  for (const member& known : update.members->members) {
+    if (known.is_reachable) reachable.insert(known.node);
+  }
+  arbitration_->handle_reachable(std::move(reachable));
+  for (const auto& tenant : tenants_) tenant.tell(with_arbitration(update, std::string{tenant.path()}));
+}
+
+tenant_news tenant_group::with_arbitration(tenant_news update, const std::string& tenant_path) const {
+  const auto first_call = first_calls_.find(tenant_path);
+  const bool has_requested = first_call != first_calls_.end();
+  if (!has_requested) update.request_lease = std::bind_front(on_lease_request_, tenant_path);
+  if (!has_requested || arbitration_->answered_call() < first_call->second) update.lease = nullptr;
+  if (update.lease) {
+    update.possible_owners = arbitration_->possible_owners();
+  } else {
+    update.arbiter_obstacle = arbitration_->obstacle();
+  }
+  return update;
 }
 
 }  // namespace muster::cluster

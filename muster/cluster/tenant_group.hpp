@@ -1,10 +1,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
+#include <string>
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/cluster/arbitration.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/tenant.hpp"
 
@@ -15,7 +18,14 @@ namespace muster::cluster {
 /// group. Internal to this folder.
 class tenant_group {
  public:
-  tenant_group(const node_core& core, const actor_executor& clock) noexcept : core_{core}, clock_{clock} {}
+  /// `arbitrated` is null without an arbiter. Tenants call `on_lease_request` with their path, on any thread; it must
+  /// lead to `handle_lease_request`.
+  tenant_group(const node_core& core, const actor_executor& clock, std::unique_ptr<arbitration> arbitrated,
+               std::function<void(const std::string&)> on_lease_request) noexcept
+      : core_{core},
+        clock_{clock},
+        arbitration_{std::move(arbitrated)},
+        on_lease_request_{std::move(on_lease_request)} {}
 
   void add(actor_ref<tenant_news> tenant);
   [[nodiscard]] const std::vector<actor_ref<tenant_news>>& tenants() const noexcept { return tenants_; }
@@ -38,14 +48,31 @@ class tenant_group {
   void hand_over(std::function<void()> on_done);
   /// Ends the lease permanently.
   void end();
+  /// True while the node should stay after `end`, to remove its entry from the arbiter's record.
+  [[nodiscard]] bool is_releasing() const { return arbitration_ && arbitration_->is_releasing(clock_.now()); }
+  /// When to call `renew_lease` and `poll_arbitration`.
+  [[nodiscard]] instant next_deadline() const {
+    return arbitration_ ? arbitration_->next_deadline(clock_.now()) : instant_never;
+  }
+
+  // Only with an arbiter.
+  void handle_lease_request(const std::string& tenant_path);
+  void handle_answer(const result<arbiter::record>& answer);
+  [[nodiscard]] arbitration::effects poll_arbitration() { return arbitration_->poll_effects(clock_.now()); }
 
  private:
   /// Returns true if the lease has ended or a new lease has begun.
   bool update_lease();
-  void notify_tenants() const;
+  void notify_tenants();
+  [[nodiscard]] tenant_news with_arbitration(tenant_news update, const std::string& tenant_path) const;
 
   const node_core& core_;
   const actor_executor& clock_;
+  const std::unique_ptr<arbitration> arbitration_;
+  const std::function<void(const std::string&)> on_lease_request_;
+  // For each tenant that has requested the lease, the first call to the arbiter after that. The tenant waits for its
+  // answer: an older roster may lack a node that has found the tenant absent and taken the work.
+  std::map<std::string, std::uint64_t> first_calls_;
   std::vector<actor_ref<tenant_news>> tenants_;
   std::shared_ptr<actor_kernel::lease> lease_;
   node_incarnation lease_incarnation_;

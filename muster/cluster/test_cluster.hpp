@@ -295,7 +295,8 @@ class test_cluster {
                  .codecs = codecs,
                  .wall_clock_ms = wall_clock_ms(),
                  .seed = random_(),
-                 .make_transport = make_transport});
+                 .make_transport = make_transport,
+                 .arbiter = arbiter});
   }
 
   static gossip::entry entry_for(const std::string& key, std::uint64_t incarnation_of_actor) {
@@ -327,6 +328,7 @@ class test_cluster {
   bool authenticated{true};  ///< whether receivers learn the sender's name from the transport, as with TLS
   duration clock_ahead{};    ///< added to the wall clock of newly started processes
   std::shared_ptr<const inbound_codecs> codecs;
+  std::shared_ptr<muster::arbiter::port> arbiter;
   const std::shared_ptr<muster::testing::manual_executor> executor;
   memory_network network;
 

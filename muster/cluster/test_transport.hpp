@@ -79,7 +79,12 @@ class memory_network {
   /// Silently drops all frames between the two addresses.
   void cut(const std::string& left, const std::string& right) { cuts_.insert(std::minmax(left, right)); }
   void heal(const std::string& left, const std::string& right) { cuts_.erase(std::minmax(left, right)); }
-  void heal_all() { cuts_.clear(); }
+  /// Silently drops the frames that `from` sends to `to`, until `heal_all`.
+  void cut_one_way(const std::string& from, const std::string& to) { one_way_cuts_.emplace(from, to); }
+  void heal_all() {
+    cuts_.clear();
+    one_way_cuts_.clear();
+  }
   [[nodiscard]] bool is_cut(const std::string& left, const std::string& right) const {
     return cuts_.contains(std::minmax(left, right));
   }
@@ -191,7 +196,7 @@ class memory_network {
     ++frames;
     sent_bytes += frame->size();
     if (on_send) on_send(from.address_, to, channel, *frame);
-    if (is_cut(from.address_, to)) return;
+    if (is_cut(from.address_, to) || one_way_cuts_.contains({from.address_, to})) return;
     connections_.insert(std::minmax(from.address_, to));
     if (!listeners_.contains(to)) {
       if (known_hosts_.contains(to)) {
@@ -267,6 +272,7 @@ class memory_network {
   std::map<std::string, std::string> aliases_;
   std::set<std::pair<std::string, std::string>> connections_;
   std::set<std::pair<std::string, std::string>> cuts_;
+  std::set<std::pair<std::string, std::string>> one_way_cuts_;
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;
   std::map<std::tuple<std::string, std::string, channel>, instant> last_due_;
   std::map<std::string, instant> stalled_until_;

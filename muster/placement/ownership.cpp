@@ -8,7 +8,8 @@ namespace muster::placement {
 
 // --- input ---
 
-void ownership::handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced) {
+void ownership::handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced,
+                               const std::set<actor_node>& possible_owners) {
   if (self_ != snapshot.self) {
     self_ = snapshot.self;
     peers_.clear();
@@ -21,6 +22,10 @@ void ownership::handle_members(const cluster::member_snapshot& snapshot, const s
     members_hash_ ^= gossip::hash_text(member.node.name, member.node.incarnation.value());
     if (member.node == self_) continue;
     peers_.emplace(member.node, former_peers[member.node]).first->second.is_reachable = member.is_reachable;
+  }
+  // These stay out of the hash, on which members that cannot read the arbiter must agree too.
+  for (const actor_node& node : possible_owners) {
+    if (!peers_.contains(node)) peers_.emplace(node, former_peers[node]).first->second.is_reachable = false;
   }
 }
 

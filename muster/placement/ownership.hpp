@@ -38,7 +38,9 @@ class ownership {
   /// Call it when other nodes may have formed a second cluster unnoticed. This node must then be admitted anew, and the
   /// minimum from `set_first_host_members_min` applies again.
   void suspect_second_cluster() noexcept { waives_first_host_min_ = is_admitted_ = false; }
-  void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced);
+  /// `possible_owners` come from an arbiter. They are peers even if they are silenced or are not members.
+  void handle_members(const cluster::member_snapshot& snapshot, const std::set<actor_node>& silenced,
+                      const std::set<actor_node>& possible_owners = {});
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   void set_wants_to_host(bool wants_to_host) noexcept { wants_to_host_ = wants_to_host; }
@@ -100,7 +102,7 @@ class ownership {
   bool was_admitted_{false};           // `is_admitted_` has been true before, so `members_min_` does not apply
   bool waives_first_host_min_{false};  // set by an admission, cleared by `suspect_second_cluster`
   actor_node self_;
-  std::map<actor_node, peer> peers_;  // the other members, except silenced ones
+  std::map<actor_node, peer> peers_;  // the other members, except silenced ones; and the possible owners
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   bool wants_to_host_{false};

@@ -30,6 +30,7 @@ std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t rea
                        reachable_count, needed_count);
   }
   if (!members.serves) return "it is not sure of a majority of the members; see cluster.keep-majority";
+  if (!update.arbiter_obstacle.empty()) return update.arbiter_obstacle;
   return update.lease ? "" : "too few members have answered its pings lately";
 }
 
@@ -52,7 +53,7 @@ void region_actor::receive(context& self, region_message input) {
 void region_actor::handle(context& self, cluster::tenant_news& update) {
   update_host_conditions(self, update);
   // `silenced` are the unreachable members whose actors this node may take over.
-  core_.handle_members(*update.members, update.silenced);
+  core_.handle_members(*update.members, update.silenced, update.possible_owners);
   if (update.lease != lease_) {
     lease_ = std::move(update.lease);
     core_.handle_lease(lease_ != nullptr);
@@ -75,6 +76,7 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   const auto reachable_count = std::ranges::count_if(update.members->members, &cluster::member::is_reachable);
   const bool has_enough_members = std::cmp_greater_equal(reachable_count, needed_count);
   core_.set_members_min(needed_count);
+  request_lease_ = has_enough_members ? update.request_lease : nullptr;
   node_obstacle_ = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
   const bool is_first_update = !std::exchange(has_had_update_, true);
@@ -150,6 +152,7 @@ void region_actor::handle(context& self, region_timer timer) {
 // --- effects ---
 
 void region_actor::on_drained(context& self) {
+  if (has_factory_ && request_lease_) std::exchange(request_lease_, nullptr)();
   if (stands_aside_until_ <= self.now() && !core_.has_other_hosts()) stands_aside_until_.reset();
   // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
   // give the actors up now, while they can still stop gracefully.

@@ -53,6 +53,7 @@ class region_actor final : public actor<region_message> {
   ownership core_;
   std::shared_ptr<const actor_kernel::lease> lease_;  // this node's time-limited permission to run the actors, or null
   std::function<void(const any_ref&)> on_singleton_start_;
+  std::function<void()> request_lease_;  // from the last `tenant_news`, if this node reaches enough members
   duration stalled_for_{0};
   std::string node_obstacle_;  // the part of `obstacle` that follows from the last `tenant_news`
   std::string last_obstacle_;

@@ -6,6 +6,7 @@
 #include <fmt/format.h>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/config/arbiter_connector.hpp"
 #include "muster/ice/cluster/cluster_transport.hpp"
 #include "muster/ice/cluster/message_streams.hpp"
 #include "muster/message/inbound.hpp"
@@ -37,6 +38,20 @@ named_seeds::lookup make_lookup(bool has_seed_names) {
   };
 }
 
+/// Returns null if no arbiter is set.
+result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& settings) {
+  if (settings.kind.empty()) return nullptr;
+  if (&muster_arbiter_connector == nullptr) {
+    return fail(
+        errc::invalid_argument,
+        "cluster.arbiter.kind is '{}', but this program does not link muster::arbiter (pkg-config: muster-arbiter)",
+        settings.kind);
+  }
+  auto port = muster_arbiter_connector()(settings);
+  if (!port) return fail(port.error().code, "cluster.arbiter: {}", port.error().message);
+  return port;
+}
+
 }  // namespace
 
 result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
@@ -48,6 +63,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                       .host = os::host_name(),
                                       .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
   if (!plan) return fail(std::move(plan).error());
+  auto arbiter_port = connect_arbiter(plan->arbiter);
+  if (!arbiter_port) return fail(std::move(arbiter_port).error());
   auto log = std::make_shared<system_log>(system.kernel());
   if (codecs == nullptr) {
     codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->transport_options.properties, log));
@@ -65,7 +82,8 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                              .codecs = std::move(codecs),
                              .wall_clock_ms = static_cast<std::uint64_t>(os::wall_clock_ms()),
                              .seed = os::entropy_seed(),  // for random numbers; not a seed node
-                             .make_transport = std::move(make_transport)});
+                             .make_transport = std::move(make_transport),
+                             .arbiter = *std::move(arbiter_port)});
 }
 
 std::shared_ptr<node> join(actor_system& system, join_options settings) {

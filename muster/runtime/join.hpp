@@ -10,6 +10,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/node.hpp"
+#include "muster/config/arbiter_options.hpp"
 #include "muster/config/property_map.hpp"
 
 namespace muster::cluster {
@@ -61,6 +62,11 @@ struct join_options {
   std::shared_ptr<const inbound_codecs> codecs{};
   /// `rejoin`: if the node is forced to leave, it joins again by itself, unless another process has taken its name.
   std::optional<bool> rejoin{};
+  /// `arbiter.*`: etcd or Kubernetes decides which side of a partition runs singletons and entities. The program must
+  /// link muster::arbiter. Each field that differs from its default wins over its property. The default key is
+  /// "cluster-" and the cluster's name.
+  muster::arbiter::options arbiter{};
+  std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
 };
 
 /// Makes the system a cluster node, over Ice. The call returns as soon as the node listens, and the node is usable from

@@ -98,6 +98,7 @@ void read_settings(config::property_reader& reader, options& node, ice::cluster_
   reader.flag("keep-majority", membership.keep_majority);
   reader.time("majority-delay", membership.majority_delay);
   reader.flag("rejoin", node.rejoin);
+  reader.time("arbiter.lease", node.arbiter_lease, arbiter_lease_least, arbiter_lease_most);
   reader.number("frame-bytes-max", node.frame_bytes_max, frame_bytes_least, frame_bytes_most,
                 fmt::format("a number of bytes from {} to {}", frame_bytes_least, frame_bytes_most));
   // The largest frame must fit into the node's queues. No property sets the limits of the queues, so raise them here.
@@ -122,6 +123,50 @@ void read_settings(config::property_reader& reader, options& node, ice::cluster_
   duration silence{transport.silence_timeout};
   reader.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
+}
+
+/// Fills the fields that the program has left at their defaults. Returns the name of a setting that is set, if any.
+std::string_view read_arbiter_settings(config::property_reader& reader, arbiter::options& settings) {
+  std::string_view set_name;
+  const auto read_text = [&](std::string_view short_name, std::string& setting) {
+    std::string property;
+    reader.text(short_name, property);
+    if (setting.empty()) setting = std::move(property);
+    if (!setting.empty()) set_name = short_name;
+  };
+  auto endpoints = fmt::format("{}", fmt::join(settings.endpoints, ","));
+  read_text("arbiter.kind", settings.kind);
+  read_text("arbiter.endpoints", endpoints);
+  read_text("arbiter.key", settings.key);
+  read_text("arbiter.namespace", settings.kubernetes_namespace);
+  read_text("arbiter.ca-file", settings.ca_file);
+  read_text("arbiter.cert-file", settings.cert_file);
+  read_text("arbiter.key-file", settings.key_file);
+  read_text("arbiter.user", settings.user);
+  read_text("arbiter.password-file", settings.password_file);
+  read_text("arbiter.token-file", settings.token_file);
+  settings.endpoints = split_trimmed(endpoints, ',');
+  duration timeout = settings.timeout;
+  reader.time("arbiter.timeout", timeout);
+  if (settings.timeout == arbiter::options{}.timeout) settings.timeout = timeout;
+  return set_name;
+}
+
+/// `set_name` comes from `read_arbiter_settings`. `arbiter::connect` makes the other checks.
+result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_name) {
+  if (set_name.empty()) return {};
+  if (plan.arbiter.kind.empty()) {
+    return fail(errc::invalid_argument, "cluster.{} is set, so cluster.arbiter.kind must be etcd or kubernetes",
+                set_name);
+  }
+  if (plan.arbiter.timeout > plan.node.arbiter_lease / 3) {
+    return fail(errc::invalid_argument,
+                "cluster.arbiter.timeout is {}; it must be at most a third of cluster.arbiter.lease, which is {}, so "
+                "that the lease outlasts a silent endpoint",
+                to_duration_text(plan.arbiter.timeout), to_duration_text(plan.node.arbiter_lease));
+  }
+  if (plan.arbiter.key.empty()) plan.arbiter.key = "cluster-" + plan.node.cluster;
+  return {};
 }
 
 /// Chooses the node's name: `configured_name`, else the actor system's node name, else a generated "<host>-<suffix>".
@@ -199,6 +244,8 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   std::optional<bool> only_from_origin;
   properties.flag("only-from-origin", only_from_origin);
   read_settings(properties, out.node, out.transport_options);
+  out.arbiter = std::move(settings.arbiter);
+  const auto arbiter_setting = read_arbiter_settings(properties, out.arbiter);
   properties.skip("receptionist.");
   properties.refuse_unknown(fmt::format("receptionist.* and {}", fmt::join(properties.known_names(), ", ")));
   if (!properties.outcome()) return fail(properties.outcome().error());
@@ -212,6 +259,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
   if (settings.rejoin) out.node.rejoin = *settings.rejoin;
+  if (settings.arbiter_lease) out.node.arbiter_lease = *settings.arbiter_lease;
   if (!settings.meta.empty()) out.node.meta = std::move(settings.meta);
   if (!settings.roles.empty()) out.node.roles = std::move(settings.roles);
 
@@ -251,6 +299,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     if (auto added = add_seed(seed, is_encrypted, out); !added) return fail(std::move(added).error());
   }
   if (auto valid = check_dependent_settings(out.node); !valid) return fail(std::move(valid).error());
+  if (auto valid = complete_arbiter_settings(out, arbiter_setting); !valid) return fail(std::move(valid).error());
 
   out.transport_options.properties = std::move(settings.properties);
   return out;

@@ -25,6 +25,7 @@ struct join_plan {
   options node;
   ice::cluster_transport_options transport_options;
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
+  muster::arbiter::options arbiter;
 };
 
 /// Facts about this process, from which defaults are derived.

@@ -6,6 +6,8 @@ import sqlite3
 import tempfile
 import unittest
 
+from support.arbiter_test import check_one_leader_of_two_clusters
+from support.arbiters import Etcd
 from support.grid import wait_until
 from support.program import Program
 from support.receptionists import QUICK, Cluster
@@ -173,6 +175,11 @@ class OperatorTest(ExampleTest):
         console.wait_listing("hello", [], since=since)
         self.assertEqual(console.wait_event("terminated")["ref"]["path"], "/user/greeter")
         self.assertEqual(console.quit(), 0)
+
+
+class LeaderTest(unittest.TestCase):
+    def test_of_two_clusters_that_do_not_know_each_other_the_second_leads_after_sigterm(self):
+        check_one_leader_of_two_clusters(self, self.enterContext(Etcd()))
 
 
 if __name__ == "__main__":

@@ -66,6 +66,27 @@ EXAMPLE_CONTEXT = {
     "receptionist/group_router.hpp": (f"namespace h {{ {JOB}", "} }"),
 }
 
+ARBITER_USER = """#include <muster/muster.hpp>
+int main() {
+  muster::actor_system system{"shop", {.runs_on = muster::os::actor_pool::make({}).value()}};
+  fmt::print("{}", muster::cluster::try_join(system, {.arbiter = {.kind = "etcd"}}).error().message);
+}
+"""
+ARBITER_USER_BUILD = """cmake_minimum_required(VERSION 3.25)
+project(user CXX)
+find_package(muster REQUIRED COMPONENTS arbiter)
+find_package(PkgConfig REQUIRED)
+pkg_check_modules(MODULE REQUIRED muster-arbiter)
+add_library(main OBJECT main.cpp)
+target_link_libraries(main muster::runtime)
+foreach(program without with_cmake with_pkg_config)
+  add_executable(${program} $<TARGET_OBJECTS:main>)
+endforeach()
+target_link_libraries(without muster::runtime)
+target_link_libraries(with_cmake muster::runtime muster::arbiter)
+target_link_libraries(with_pkg_config ${MODULE_LDFLAGS})
+"""
+
 
 def read(*path):
     with open(os.path.join(*path), encoding="utf-8") as file:
@@ -123,6 +144,24 @@ class InstallTest(unittest.TestCase):
         named_headers = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs/actors/reference.md"))
         text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named_headers, *RELEASED_HEADERS}))
         self.compile(text)
+
+    def test_the_setting_of_an_arbiter_works_only_if_the_program_links_the_arbiter(self):
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-arbiter-user-"))
+        for name, text in (("main.cpp", ARBITER_USER), ("CMakeLists.txt", ARBITER_USER_BUILD)):
+            with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+
+        def run(*command):
+            result = subprocess.run(command, cwd=folder, capture_output=True, text=True, timeout=600, check=False)
+            self.assertEqual(result.returncode, 0, result.stdout + result.stderr)
+            return result.stdout
+
+        run("cmake", ".", "-G", "Ninja", f"-DCMAKE_PREFIX_PATH={self.prefix}",
+            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
+        run("ninja")
+        self.assertIn("does not link muster::arbiter", run("./without"))
+        for program in ("./with_cmake", "./with_pkg_config"):
+            self.assertIn("the arbiter etcd needs endpoints", run(program))
 
     def test_muster_hpp_includes_the_standard_and_fmt_headers_that_programs_rely_on(self):
         self.compile("#include <muster/muster.hpp>\n"

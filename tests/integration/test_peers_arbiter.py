@@ -1,8 +1,8 @@
-"""The port to a Lease of a real kube-apiserver."""
+"""A Lease of a real kube-apiserver as arbiter: the port, and a singleton."""
 
 import unittest
 
-from support.arbiter_test import MISSING, PortTests
+from support.arbiter_test import MISSING, PortTests, check_one_leader_of_two_clusters
 from support.arbiters import Kubernetes, write_file
 
 
@@ -32,3 +32,6 @@ class Lease(PortTests, unittest.TestCase):
         wrong = write_file(self.arbiter.path("wrong-token"), "wrong")
         self.assertIn("token or certificate is not accepted", self.port(token_file=wrong).read()["message"])
         self.assertIn("needs get, create and update", self.port(namespace="default").read()["message"])
+
+    def test_two_clusters_have_one_singleton_across_a_rotation_of_the_token(self):
+        check_one_leader_of_two_clusters(self, self.arbiter, meanwhile=self.arbiter.rotate_token)

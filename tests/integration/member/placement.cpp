@@ -46,6 +46,7 @@ void add_placement_commands(member& self) {
     const entities<placed_job> carts{self.system, self.node, "cart", options};
     leader.host<journal_writer>("leader", "singleton");
     carts.host<journal_writer>("entity");  // `host` adds the entity's key as the first argument
+    self.commands["hosted"] = [carts](const std::string&) { return fmt::to_string(carts.local_count()); };
     self.requests["placed"] = [&self, leader, carts, timeout = std::chrono::milliseconds{std::stoi(timeout_ms)},
                                count = std::make_shared<std::atomic<unsigned>>(0)] {
       const unsigned number = ++*count % 64;

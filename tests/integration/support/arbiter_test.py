@@ -4,6 +4,8 @@ import json
 import os
 import zlib
 
+from support.arbiters import cluster_properties, write_file
+from support.grid import wait_until
 from support.program import Program
 
 MISSING = {"version": "", "value": ""}
@@ -26,6 +28,32 @@ class Port(Program):
         return self._call(version=old["version"], value=value)
 
 
+class Leader(Program):
+    """examples/leader.cpp. Without seeds, it is a cluster of its own."""
+
+    def __init__(self, arbiter, name):
+        file = write_file(arbiter.path(f"{name}.conf"), json.dumps(cluster_properties(arbiter)))
+        super().__init__(os.path.join(os.environ["MUSTER_CLIENTS"], "example-leader"), f"--config={file}",
+                         f"--cluster.node-name={name}", env={**os.environ, "KUBERNETES_SERVICE_HOST": ""})
+        self.end_input()
+
+
+def check_one_leader_of_two_clusters(test, arbiter, meanwhile=lambda: None):
+    key = "cluster-examples"
+    anna = test.enterContext(Leader(arbiter, "anna"))
+    anna.wait_line("^anna leads$")
+    meanwhile()
+    before = arbiter.get(key)
+    bert = test.enterContext(Leader(arbiter, "bert"))
+    wait_until(lambda: (roster := arbiter.get(key)) != before and "roll-call" not in roster, "anna answers a roll call")
+    test.assertNotIn("bert", arbiter.get(key))
+    test.assertNotIn("bert leads", bert.lines)
+    anna.process.terminate()
+    test.assertEqual(anna.wait_end(), 0)
+    test.assertNotIn("anna", arbiter.get(key))
+    bert.wait_line("^bert leads$")
+
+
 class PortTests:
     """A mix-in for a TestCase that has an `arbiter`."""
 
@@ -39,12 +67,11 @@ class PortTests:
         return self.enterContext(Port(settings, environment or {}))
 
     def test_each_write_gives_a_new_version_that_another_client_can_replace(self):
-        writer, reader = self.port(), self.port()
+        reader = self.port()
         records = [reader.read()]
         self.assertEqual(records, [MISSING])
         for value in ("a", "a", "", "ab", 'two\n"lines" é\n'):
-            records.append(self.port().replace(records[-1], value) if value == "" else
-                           writer.replace(records[-1], value))
+            records.append(self.port().replace(records[-1], value))
             self.assertEqual(reader.read(), records[-1])
             self.assertEqual(self.arbiter.get(self.key), value)
         self.assertEqual(len({record["version"] for record in records}), len(records))

@@ -27,6 +27,12 @@ def write_file(path, text):
     return path
 
 
+def cluster_properties(arbiter):
+    """The settings of a node of actors, with a short lease."""
+    settings = {**arbiter.settings, "endpoints": ",".join(arbiter.endpoints), "lease": "3s"}
+    return {f"cluster.arbiter.{name}": value for name, value in settings.items()}
+
+
 def _base64(text):
     return base64.b64encode(text.encode()).decode()
 

@@ -1,0 +1,103 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "muster/base/arbiter.hpp"
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/cluster/roster.hpp"
+
+namespace muster::cluster {
+
+/// Keeps one node's entry in the `roster`, and derives the node's lease from it. This class does no I/O, and only
+/// `tenant_group` uses it. docs/internals/protocols/placement.md has the rules.
+///
+/// Invariant: while a node has a lease, the roster lists it, or else gives no leases at all. So of two nodes with a
+/// lease, the later to enter knows the other, even if they are in different clusters.
+class arbitration {
+ public:
+  /// How long a leaving node tries to remove its entry.
+  static constexpr duration release_timeout = std::chrono::seconds{2};
+
+  arbitration(duration lease, prng& random) noexcept : lease_{lease}, random_{random} {}
+
+  /// Says who this node is and whether it wants a lease. A change of either ends its lease.
+  void handle_self(const actor_node& self, bool wants_lease, instant now);
+  void handle_reachable(std::set<actor_node> members);
+  /// The node has stopped its actors for good, so its entry can go at once. It must not want a lease again.
+  void handle_leave(instant now);
+  /// The answer to the last call. Apply `expiry` before the next `poll_effects`.
+  void handle_answer(const result<arbiter::record>& answer, instant now);
+  /// Makes the next call due, and returns its number.
+  std::uint64_t refresh() noexcept;
+
+  struct effects {
+    std::optional<arbiter::request> call;  ///< at most one is unanswered at a time
+    std::vector<event> log;
+  };
+  [[nodiscard]] effects poll_effects(instant now);
+  /// When to call `poll_effects` again and look at `expiry` and `is_releasing`.
+  [[nodiscard]] instant next_deadline(instant now) const noexcept;
+
+  [[nodiscard]] instant expiry() const noexcept { return expiry_; }
+  /// The number of the last call that returned a roster.
+  [[nodiscard]] std::uint64_t answered_call() const noexcept { return answered_call_; }
+  /// The nodes whose consent this node needs under its lease, even if it does not reach them.
+  [[nodiscard]] std::set<actor_node> possible_owners() const;
+  /// True after `handle_leave`, until the entry is gone or `release_timeout` has passed.
+  [[nodiscard]] bool is_releasing(instant now) const noexcept { return may_be_listed_ && now < release_by_; }
+  /// Why the node has no lease; empty if it wants none.
+  [[nodiscard]] std::string obstacle() const;
+
+ private:
+  /// The time between reads, and the margin for clocks of different speeds.
+  [[nodiscard]] duration interval() const noexcept { return lease_ / 10; }
+  [[nodiscard]] bool can_call() const noexcept { return !sent_at_ && (wants_lease_ || may_be_listed_); }
+  /// True for an active entry of a node that this node does not reach.
+  [[nodiscard]] bool is_out_of_reach(const roster::entry& entry) const;
+  void give_up_entry(instant removable_at);
+  void set_failure(std::string message);
+  void update_lease(instant sent_at, instant now);
+  void update_timers(instant now);
+
+  /// Returns the roster to write, if any.
+  [[nodiscard]] std::optional<roster> decide(instant now);
+  void evict_unreachable(roster& next, instant now) const;
+  void try_enter(roster& next, roster_stamp stamp, instant now);
+
+  const duration lease_;
+  prng& random_;
+  actor_node self_;
+  bool wants_lease_{false};
+  std::set<actor_node> reachable_;
+  // Members that this node no longer reaches, each with the first call that can show whether it is listed. This node
+  // may have consented to their claims since it last read the roster.
+  std::map<actor_node, std::uint64_t> lately_reached_;
+
+  std::optional<roster_stamp> own_entry_;  // the only entry that gives this node a lease
+  bool may_be_listed_{false};
+  instant expiry_{instant::min()};
+  instant release_by_{instant::min()};
+
+  arbiter::record record_;
+  roster roster_;                           // parsed from `record_`
+  std::optional<instant> unchanged_since_;  // when `record_` was first seen; a failure restarts a roll call
+  std::map<roster_stamp, instant> removable_at_;
+  std::map<roster_stamp, instant> out_of_reach_since_;
+
+  std::uint64_t call_count_{0};
+  std::uint64_t answered_call_{0};
+  std::optional<instant> sent_at_;  // of the unanswered call
+  instant next_call_at_{instant::min()};
+  std::optional<arbiter::record> next_write_;
+  std::string failure_;
+  std::vector<event> log_;
+};
+
+}  // namespace muster::cluster
