@@ -57,6 +57,16 @@ void checker::handle_receipt(std::size_t actor_number, std::size_t message_numbe
   }
 }
 
+void checker::check_served_since(instant start) {
+  std::map<std::string, bool> is_served;
+  for (const sent_message& sent : messages_) {
+    if (sent.sent_at >= start) is_served[sent.key] |= sent.is_handled;
+  }
+  for (const auto& [key, served] : is_served) {
+    if (!served) run_.report_violation("no side runs {}, although the arbiter works", key);
+  }
+}
+
 void checker::check_at_end() {
   // The simulation sends too few messages to fill a queue, so only a fault excuses the loss of a message. Reporting the
   // message as a dead letter is no excuse.

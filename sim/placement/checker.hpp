@@ -26,6 +26,8 @@ class checker {
   [[nodiscard]] std::size_t handle_send(const std::string& key, const programs::process& from);
   void handle_receipt(std::size_t actor_number, std::size_t message_number);
 
+  /// Checks that each key has handled one of the messages that were sent to it since `start`.
+  void check_served_since(instant start);
   void check_at_end();
 
  private:

@@ -3,6 +3,7 @@
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "sim/placement/checker.hpp"
+#include "sim/placement/faulty_arbiter.hpp"
 #include "sim/programs/run.hpp"
 
 namespace muster::sim::placement {
@@ -36,15 +37,25 @@ class reporting_actor final : public actor<numbered_message> {
   const std::size_t actor_number_;
 };
 
+void add_arbiter(programs::run_state& run) {
+  // One lease is shorter than the detection of a failure, the other longer.
+  run.arbiter_lease = std::chrono::seconds{run.random.chance(1, 2) ? 2 : 6};
+  run.keeps_majority = run.random.chance(1, 8);
+  if (!run.keeps_majority && run.random.chance(1, 100)) run.node_count = 12;
+}
+
 class placement_workload final : public programs::workload {
  public:
   placement_workload(programs::run_state& run, sabotage defect)
-      : run_{run}, defect_{defect}, checker_{run, /*is_exclusive=*/run.keeps_majority} {
+      : run_{run},
+        defect_{defect},
+        checker_{run, /*is_exclusive=*/run.keeps_majority || run.has_arbiter()},
+        arbiter_{run, defect} {
     // `ignores_majority` turns off `keep_majority` on the nodes without telling `checker_`. So the checker still
     // reports a key that has two actors during a fault.
     if (defect == sabotage::ignores_majority) run.keeps_majority = false;
     run.pauses_stop_clocks = defect == sabotage::stops_clocks;
-    if (!run.keeps_majority) options_.members_min = run.node_count / 2 + 1;
+    if (!run.keeps_majority && !run.has_arbiter()) options_.members_min = run.node_count / 2 + 1;
     options_.idle_timeout = std::chrono::milliseconds{run.random.chance(1, 2) ? 800 : 60'000};
   }
 
@@ -65,6 +76,7 @@ class placement_workload final : public programs::workload {
 
   void probe(process& from) override {
     for (std::uint64_t target = 0; target <= entity_count; ++target) send(from, target);
+    if (!run_.is_fault_free(run_.clock.now(), run_.clock.now())) return;
     const auto found = handles_.find(&from);
     if (found != handles_.end() && found->second.services.lookup(singleton_key_).refs.size() != 1) {
       run_.report_violation("{} does not list exactly one singleton", from.name);
@@ -72,6 +84,14 @@ class placement_workload final : public programs::workload {
   }
 
   void check_at_end() override { checker_.check_at_end(); }
+
+  std::shared_ptr<arbiter::port> arbiter_of(const process& client) override {
+    return run_.has_arbiter() ? arbiter_.port_of(client) : nullptr;
+  }
+  void disturb_arbiter(duration length) override {
+    if (run_.has_arbiter()) arbiter_.disturb(length);
+  }
+  void check_served_since(instant start) override { checker_.check_served_since(start); }
 
  private:
   struct handles {
@@ -96,6 +116,7 @@ class placement_workload final : public programs::workload {
   const sabotage defect_;
   const service_key<numbered_message> singleton_key_{"singleton"};
   checker checker_;
+  faulty_arbiter arbiter_;
   placement_options options_;
   std::map<const process*, handles> handles_;
 };
@@ -103,12 +124,16 @@ class placement_workload final : public programs::workload {
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none", "ignores_majority", "stops_clocks", "sends_twice", "drops_messages"};
+  return {"none",           "ignores_majority", "stops_clocks",    "sends_twice",
+          "drops_messages", "ignores_versions", "removes_at_once", "trusts_new_record",
+          "skips_roll_call"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) {
   return programs::run_cluster(seed, options, [&](programs::run_state& run) {
-    return std::make_unique<placement_workload>(run, static_cast<sabotage>(options.defect));
+    const auto defect = static_cast<sabotage>(options.defect);
+    if (seed % 2 == 0 || defect >= sabotage::ignores_versions) add_arbiter(run);
+    return std::make_unique<placement_workload>(run, defect);
   });
 }
 

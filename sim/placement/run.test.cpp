@@ -16,6 +16,7 @@ std::string first_violation(sabotage defect) {
 
 TEST(simulated_placement, gives_the_same_trace_for_the_same_seed) {
   EXPECT_EQ(run_seed(1, {}).trace_hash, run_seed(1, {}).trace_hash);
+  EXPECT_EQ(run_seed(2, {}).trace_hash, run_seed(2, {}).trace_hash);
 }
 
 TEST(simulated_placement, reports_the_promise_that_each_sabotage_breaks) {
@@ -24,6 +25,14 @@ TEST(simulated_placement, reports_the_promise_that_each_sabotage_breaks) {
   EXPECT_THAT(first_violation(sabotage::stops_clocks), HasSubstr("after its successor has started"));
   EXPECT_THAT(first_violation(sabotage::sends_twice), HasSubstr("handled twice"));
   EXPECT_THAT(first_violation(sabotage::drops_messages), HasSubstr("lost without a fault"));
+}
+
+TEST(simulated_placement, fails_without_any_one_rule_of_the_roster) {
+  using ::testing::HasSubstr;
+  for (const auto defect : {sabotage::ignores_versions, sabotage::removes_at_once, sabotage::trusts_new_record}) {
+    EXPECT_THAT(first_violation(defect), HasSubstr("after its successor has started"));
+  }
+  EXPECT_THAT(first_violation(sabotage::skips_roll_call), HasSubstr("no side runs"));
 }
 
 }  // namespace

@@ -64,6 +64,7 @@ void fleet::join(process& target) {
   settings.cluster = "sim";
   settings.seeds = seeds_;
   settings.rejoin = run_.rejoins;
+  if (run_.has_arbiter()) settings.arbiter_lease = run_.arbiter_lease;
   settings.roles = workload_.roles_of(target);
   settings.membership.keep_majority = run_.keeps_majority;
   settings.membership.majority_delay = majority_delay;
@@ -76,7 +77,8 @@ void fleet::join(process& target) {
                                .codecs = message::inbound_messages(),
                                .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
                                .seed = run_.random(),
-                               .make_transport = make_transport});
+                               .make_transport = make_transport,
+                               .arbiter = workload_.arbiter_of(target)});
 }
 
 void fleet::stop(process& target) {

@@ -11,6 +11,8 @@ using namespace std::chrono_literals;
 /// The bound of docs/actors/guide-cluster.md, with the default timing of probes.
 constexpr duration recovery_bound = 10s + fleet::removal_timeout + 3 * fleet::majority_delay;
 constexpr duration rejoin_delay_max = 30s;
+/// A node that is left alone must find each of the others unreachable by itself.
+constexpr duration detection_time_per_node = 5s;
 
 /// Runs a series of episodes. Each episode causes a graceful restart or a fault, and waits until the cluster recovers.
 class fault_injector {
@@ -19,7 +21,12 @@ class fault_injector {
 
   void run_episodes(std::size_t episodes) {
     recover();
+    wait_for_arbitration();
     for (std::size_t i = 0; i < episodes; ++i) {
+      if (relies_on_arbiter() && run_.random.chance(1, 2)) {
+        run_.random.chance(1, 4) ? shrink_to_one() : split_for_long();
+        continue;
+      }
       switch (run_.random.below(6)) {
         case 0: restart_gracefully(); break;
         case 1: lose_machine_after_restart(); break;
@@ -32,6 +39,7 @@ class fault_injector {
   }
 
  private:
+  [[nodiscard]] bool relies_on_arbiter() const { return run_.has_arbiter() && !run_.keeps_majority; }
   [[nodiscard]] process& random_process() { return *fleet_.current()[run_.random.below(fleet_.current().size())]; }
 
   void wait(duration length) {
@@ -89,10 +97,59 @@ class fault_injector {
     }
   }
 
+  void shrink_to_one() {
+    begin_fault();
+    auto lost = fleet_.current();
+    const auto survivor = static_cast<char>('A' + run_.random.below(3));  // the others may not host
+    std::erase_if(lost, [&](const process* candidate) { return candidate->place == survivor; });
+    for (process* target : lost) fleet_.vanish(*target);
+    expect_service();
+    for (const process* target : lost) fleet_.replace(*target);
+    end_fault();
+  }
+
+  /// Sometimes the machines of one side or of both are replaced. The sides are then clusters that have never met.
+  void split_for_long() {
+    begin_fault();
+    const std::uint64_t places = random_side();
+    split_off(places);
+    if (run_.random.chance(1, 2)) {
+      run_workload_for(fault_length(run_.random, 8s));
+      const bool replaces_all = run_.random.chance(1, 2);
+      for (process* target : std::vector{fleet_.current()}) {
+        if (!replaces_all && !is_among(places, *target)) continue;
+        fleet_.vanish(*target);
+        fleet_.replace(*target);
+      }
+      split_off(places);
+    }
+    expect_service();
+    heal_network();
+    end_fault();
+  }
+
+  /// Disturbs the arbiter too. After that, the actors must answer although the other fault lasts.
+  void expect_service() {
+    const instant detected_by = run_.clock.now() + detection_time_per_node * static_cast<int>(run_.node_count);
+    while (run_.violation.empty() && run_.clock.now() < detected_by) {
+      const duration length = fault_length(run_.random, 3 * run_.arbiter_lease);
+      workload_.disturb_arbiter(length);
+      run_workload_for(length);
+    }
+    wait_for_arbitration();
+    const instant start = run_.clock.now();
+    probe();
+    workload_.check_served_since(start);
+  }
+
+  /// A slow call takes up to two leases. A roll call and an eviction take two more.
+  void wait_for_arbitration() { run_workload_for(4 * run_.arbiter_lease); }
+
   void begin_fault() { run_.faults.emplace_back(run_.clock.now(), instant_never); }
 
   void end_fault() {
     recover();
+    wait_for_arbitration();
     run_.faults.back().second = run_.clock.now();
     probe();
   }
@@ -107,16 +164,18 @@ class fault_injector {
   void inject_faults() {
     begin_fault();
     const duration length = fault_length(run_.random, 13s);
+    workload_.disturb_arbiter(length);
     if (run_.random.chance(1, 3)) {
       // Begin a graceful stop first, so that the fault occurs while that node hands over its work.
       fleet_.stop(random_process());
       run_workload_for(std::chrono::microseconds{run_.random.below(5000)}, 300us);
     }
-    switch (run_.random.below(5)) {
+    switch (run_.random.below(relies_on_arbiter() ? 6 : 5)) {
       case 0: fleet_.kill(random_process()); break;
       case 1: pause(random_process(), length); break;
-      case 2: partition_network(); break;
+      case 2: split_off(random_side()); break;
       case 3: break_link(); break;
+      case 5: cut_links_one_way(); break;
       default:
         run_.log.line(run_.clock.now(), "net", "loses, duplicates and reorders frames");
         fleet_.network().link_faults = {
@@ -126,10 +185,14 @@ class fault_injector {
     // Sometimes restart the ended processes early, while a network fault or a pause still lasts.
     if (run_.random.chance(1, 3)) fleet_.repair();
     run_workload_for(length / 2);
+    heal_network();
+    end_fault();
+  }
+
+  void heal_network() {
     run_.log.line(run_.clock.now(), "net", "is healed");
     fleet_.network().heal_all();
     fleet_.network().link_faults = {};
-    end_fault();
   }
 
   void break_link() {
@@ -140,21 +203,34 @@ class fault_injector {
     fleet_.network().cut(left, right);
   }
 
+  void cut_links_one_way() {
+    for (const process* from : fleet_.current()) {
+      for (const process* to : fleet_.current()) {
+        if (from == to || run_.random.chance(1, 2)) continue;
+        run_.log.line(run_.clock.now(), "net", "drops the frames from {} to {}", from->name, to->name);
+        fleet_.network().cut_one_way(from->name, to->name);
+      }
+    }
+  }
+
   void pause(process& target, duration length) {
     run_.log.line(run_.clock.now(), target.name, "is paused");
     target.executor->pause(length);
     if (run_.pauses_stop_clocks) target.executor->set_clock_back(length);
   }
 
-  void partition_network() {
-    const std::uint64_t side_mask = 1 + run_.random.below((1U << run_.node_count) - 2);
-    const auto is_inside = [&](std::size_t index) { return ((side_mask >> index) & 1U) != 0; };
-    const auto& processes = fleet_.current();
-    for (std::size_t inside = 0; inside < processes.size(); ++inside) {
-      if (!is_inside(inside)) continue;
-      run_.log.line(run_.clock.now(), processes[inside]->name, "is split off");
-      for (std::size_t outside = 0; outside < processes.size(); ++outside) {
-        if (!is_inside(outside)) fleet_.network().cut(processes[inside]->name, processes[outside]->name);
+  /// Some of the nodes but not all, with a bit for each `process::place`.
+  [[nodiscard]] std::uint64_t random_side() { return 1 + run_.random.below((1U << run_.node_count) - 2); }
+  [[nodiscard]] static bool is_among(std::uint64_t places, const process& candidate) {
+    return ((places >> (candidate.place - 'A')) & 1U) != 0;
+  }
+
+  void split_off(std::uint64_t places) {
+    for (const process* inside : fleet_.current()) {
+      if (!is_among(places, *inside)) continue;
+      run_.log.line(run_.clock.now(), inside->name, "is split off");
+      for (const process* outside : fleet_.current()) {
+        if (!is_among(places, *outside)) fleet_.network().cut(inside->name, outside->name);
       }
     }
   }
@@ -193,8 +269,9 @@ run_outcome run_cluster(std::uint64_t seed, const seed_options& options,
 
   run_outcome out;
   out.seed = seed;
-  out.scenario = fmt::format("{} {}, {} keep_majority{}", state.node_count, state.has_pods ? "pods" : "nodes",
-                             state.keeps_majority ? "with" : "without", state.rejoins ? ", with rejoin" : "");
+  out.scenario = fmt::format("{} {}, {} keep_majority{}{}", state.node_count, state.has_pods ? "pods" : "nodes",
+                             state.keeps_majority ? "with" : "without", state.rejoins ? ", with rejoin" : "",
+                             state.has_arbiter() ? ", with an arbiter" : "");
   out.work_done = state.work_done;
   finish_outcome(out, state.violation, state.clock, state.log);
   return out;

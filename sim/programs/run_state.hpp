@@ -41,6 +41,7 @@ struct run_state {
   bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
   bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
+  duration arbiter_lease{0};       ///< 0 without an arbiter
   scheduler clock{};
   std::deque<process> processes{};
   /// For each fault: when it began, and when the cluster had recovered. A graceful restart is not a fault.
@@ -48,6 +49,7 @@ struct run_state {
   std::uint64_t work_done{0};  ///< how many messages the workload's actors have handled
   std::string violation{};     ///< describes the first check that failed; empty if none has
 
+  [[nodiscard]] bool has_arbiter() const noexcept { return arbiter_lease != duration{0}; }
   [[nodiscard]] bool is_fault_free(instant from, instant to) const {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
   }
@@ -74,6 +76,12 @@ class workload {
   virtual void probe(process& from) = 0;
   /// Called two seconds after the last calls of `probe`.
   virtual void check_at_end() = 0;
+
+  // Only for a workload that sets `run_state::arbiter_lease`.
+  [[nodiscard]] virtual std::shared_ptr<arbiter::port> arbiter_of(const process&) { return nullptr; }
+  virtual void disturb_arbiter(duration /*length*/) {}
+  /// Called during a lasting fault, after calls of `probe`. Checks that some part of the cluster does all the work.
+  virtual void check_served_since(instant /*start*/) {}
 };
 
 }  // namespace muster::sim::programs
