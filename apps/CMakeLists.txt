@@ -21,7 +21,7 @@ else()
 endif()
 target_include_directories(muster_apps ${scope} ${PROJECT_SOURCE_DIR})
 target_compile_definitions(muster_apps ${scope} MUSTER_VERSION="${PROJECT_VERSION}")
-target_link_libraries(muster_apps ${scope} muster_console_command muster_runtime muster_receptionist muster_message muster_ice muster_os muster_plugins muster_consul muster_dns muster_gateway muster_console_files muster_registry muster_descriptor_xml muster_config_programs muster_metrics muster_slice)
+target_link_libraries(muster_apps ${scope} muster_console_command muster_runtime muster_arbiter muster_receptionist muster_message muster_ice muster_os muster_plugins muster_consul muster_dns muster_gateway muster_console_files muster_registry muster_descriptor_xml muster_config_programs muster_metrics muster_slice)
 
 if(EXISTS ${main})
   add_executable(muster ${main})

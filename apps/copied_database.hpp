@@ -1,6 +1,7 @@
 #pragma once
 
 #include "muster/base/result.hpp"
+#include "muster/grid/replication/options.hpp"
 #include "muster/grid/store/lmdb_store.hpp"
 
 namespace muster::apps {
@@ -9,5 +10,8 @@ namespace muster::apps {
 /// original database may have received more changes after the copy was made, and other replicas may have them. In
 /// the old term, the master would reuse those changes' serial numbers.
 [[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store);
+
+/// False if the database cannot be read, which its loading then reports.
+[[nodiscard]] bool starts_as_master(os::lmdb_store& store, const replication::options& configured);
 
 }  // namespace muster::apps

@@ -118,8 +118,11 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
                       std::string body) {
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
-  if (replica_.service.current()->role == replication::role::slave &&
-      api::needs_of(asked).kind == api::route_kind::change) {
+  const auto state = replica_.service.current();
+  const auto kind = api::needs_of(asked).kind;
+  const bool is_for_master =
+      kind == api::route_kind::change || (kind == api::route_kind::promotion && !state->master_name.empty());
+  if (is_for_master && state->role == replication::role::slave) {
     return to_master_(credentials_of(request), asked, responder_of(exchange));
   }
   api::handle(replica_, requester_of(user.name, credentials_of(request)), user.right, asked, responder_of(exchange));

@@ -12,6 +12,7 @@
 #include "apps/console_pages.hpp"
 #include "apps/copied_database.hpp"
 #include "apps/replication_options.hpp"
+#include "muster/arbiter/connect.hpp"
 #include "muster/grid/daemon/configured_hosts.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
@@ -35,8 +36,16 @@
 namespace muster::apps {
 namespace {
 
-// How long the shutdown waits for the service to answer pending calls and to close its sessions with other replicas.
-constexpr std::chrono::seconds stop_timeout{5};
+// Waits for one step of the shutdown, but not for a disk or a peer that hangs.
+void await_stop_step(const std::function<void(std::function<void()>)>& begin, event_log& log) {
+  constexpr std::chrono::seconds stop_timeout{5};
+  auto promise = std::make_shared<std::promise<void>>();
+  auto ended = promise->get_future();
+  begin([promise] { promise->set_value(); });
+  if (ended.wait_for(stop_timeout) != std::future_status::ready) {
+    log.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
+  }
+}
 
 os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
   return {.is_serving = state.is_serving && is_open,
@@ -97,13 +106,15 @@ result<void> registry_process::open_database() {
   auto store = os::lmdb_store::open(*directory_, std::move(options));
   if (!store) return fail(std::move(store).error());
   store_ = std::move(*store);
-  if (store_->is_copy() && settings_.is_master() && !settings_.start.read_only) {
+  if (store_->is_copy() && !settings_.start.read_only &&
+      (arbiter_ || starts_as_master(*store_, to_replication_options(settings_)))) {
     if (auto marked = mark_for_new_term(*store_); !marked) return marked;
-    log_.write(event{severity::warning, "database_copied"}
-                   .with("database", settings_.database.path)
-                   .with("message",
-                         "the database is a copy, as made by cp or rsync, so this master begins a new term: other "
-                         "replicas may have changes that were made after the copy was taken"));
+    log_.write(
+        event{severity::warning, "database_copied"}
+            .with("database", settings_.database.path)
+            .with("message", fmt::format("the database is a copy, as made by cp or rsync, so {}: other replicas may "
+                                         "have changes that were made after the copy was taken",
+                                         arbiter_ ? "it does not count as in sync" : "this master begins a new term")));
   }
   tails_ = std::make_unique<tail_directory>(directory_->path());
   return {};
@@ -151,6 +162,13 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
     if (!accounts) return fail(accounts.error().code, "IceGrid.Registry.UserAccounts: {}", accounts.error().message);
     options.user_accounts = *std::move(accounts);
   }
+  if (!settings_.arbiter.kind.empty() && !settings_.start.read_only) {
+    auto port = arbiter::connect(settings_.arbiter);
+    if (!port) {
+      return fail(port.error().code, "Muster.Registry.Arbiter={}: {}", settings_.arbiter.kind, port.error().message);
+    }
+    arbiter_ = *std::move(port);
+  }
   if (auto resolved = os::check_hosts(settings_); !resolved) return resolved;
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
   options.filters = std::make_shared<ice::registry_filters>(
@@ -189,7 +207,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .discovery_timeout = settings_.replication.discovery_timeout,
                                          .forward_timeout = settings_.requests.forward_timeout,
                                          .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
-                                         .requires_certificate_name = settings_.require_replica_certificate_name},
+                                         .requires_certificate_name = settings_.require_replica_certificate_name,
+                                         .master_names = settings_.master_names},
                                         log_);
 
   auto host =
@@ -226,7 +245,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .audit = make_audit_sink(),
                                           .wall_clock_ms = os::wall_clock_ms,
                                           .prober = &prober_,
-                                          .on_services_changed = [this] { announce_services(); }},
+                                          .on_services_changed = [this] { announce_services(); },
+                                          .arbiter = arbiter_.get()},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);
@@ -382,6 +402,7 @@ std::string registry_process::locator() const {
 }
 
 registry_process::~registry_process() {
+  if (arbiter_ && has_started_) await_stop_step(std::bind_front(&registry::service::hand_over, service_.get()), log_);
   if (http_door_) http_door_->stop();
   http_.reset();
   dns_.reset();
@@ -392,20 +413,14 @@ registry_process::~registry_process() {
   // waiting client, whose connection is about to close too.
   if (service_ && has_started_) service_->allocation_service().stop();
   if (host_) host_->close();
-  if (service_ && has_started_) {
-    auto promise = std::make_shared<std::promise<void>>();
-    auto stopped = promise->get_future();
-    service_->stop([promise] { promise->set_value(); });
-    if (stopped.wait_for(stop_timeout) != std::future_status::ready) {
-      log_.write(event{severity::warning, "stop_overdue"}.with("seconds", stop_timeout.count()));
-    }
-  }
+  if (has_started_) await_stop_step(std::bind_front(&registry::service::stop, service_.get()), log_);
   // Ice's callbacks use the service and the strands, so these must exist until the communicator is destroyed.
   if (peers_) peers_->close();
   if (background_) background_->stop();
   if (facade_) facade_->attach(/*host=*/nullptr);
   inspector_.close();  // also destroys the communicator, because the inspector must release Ice's logger first
   if (strand_) strand_->stop();
+  arbiter_.reset();
   service_.reset();
   host_.reset();
   peers_.reset();

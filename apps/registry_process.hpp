@@ -39,7 +39,8 @@ class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
                    lifetime& process_lifetime);
-  /// First refuses clients, so that they switch to other replicas. Then closes sessions and answers pending calls.
+  /// A master with an arbiter first hands over. Then it refuses clients, so that they switch to other replicas, closes
+  /// sessions and answers pending calls.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database or any port.
@@ -90,6 +91,7 @@ class registry_process final : public daemon_process {
   std::shared_ptr<ice::plugin_facade> facade_;  ///< plug-ins keep it until the process ends
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
+  std::unique_ptr<arbiter::port> arbiter_;
   std::unique_ptr<ice::registry_host> host_;
   std::unique_ptr<registry::service> service_;
   std::optional<ice::node_listener> nodes_;

@@ -8,6 +8,7 @@ replication::options to_replication_options(const config::registry_settings& set
   replication::options options;
   options.name = settings.replica_name;
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
+  options.master_name = config::master_replica_name;
   options.force = settings.start.force;
   options.initdb_from_replica = settings.start.initialise_from_replica;
   options.read_only = settings.start.read_only;
@@ -25,6 +26,9 @@ replication::options to_replication_options(const config::registry_settings& set
   options.log_bytes_max = configured.log_bytes_max;
   options.log_bytes_hard_max = std::max(options.log_bytes_hard_max, options.log_bytes_max);
   options.sessions_max = configured.slaves_max;
+  options.takeover_timeout = configured.takeover_timeout;
+  // Founding and promotion wait for the end of a search.
+  if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
   return options;
 }
 

@@ -142,6 +142,7 @@ replication::commit make_replacement_commit(replication::durable_meta meta, cons
   history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
   meta.last_role = replication::role::master;
   meta.previous_terms.reset();
+  meta.disk = {};  // the master then adopts its arbiter anew
 
   replication::commit commit;
   commit.operation = replication::commit::kind::replacement_swap;

@@ -7,13 +7,15 @@ namespace {
 
 result<int> run_operate_verb(const operate::command_line& line) {
   if (line.noun == "status") return operate::show_status(line);
+  if (line.verb == "promote") return operate::promote_replica(line);
   if (line.verb == "watch") return operate::watch_services(line);
   const operate::api_client registry{line.properties};
   if (line.verb == "list") return operate::list_items(line, registry);
   if (line.noun == "services") return operate::command_service(line, registry);
   if (line.noun == "cluster") return operate::show_cluster(line, registry);
   if (line.noun == "servers") return operate::command_servers(line, registry);
-  return line.noun == "nodes" ? operate::command_node(line, registry) : operate::forget_replica(line, registry);
+  if (line.noun == "nodes") return operate::command_node(line, registry);
+  return line.verb == "forget" ? operate::forget_replica(line, registry) : operate::command_takeover(line, registry);
 }
 
 }  // namespace

@@ -140,13 +140,11 @@ int main(int argc, char** argv) {
   app.add_option("--failures", args.failures_max, "Stop after this many failures")
       ->capture_default_str()
       ->check(CLI::Range(1, 256));
-  app.add_option(
-         "--world", args.world_name,
-         "replicas (of a registry), peers (of a cluster), nodes (of a grid), allocations (of sessions), "
-         "placement (of singletons and entities), routing (to paths and topics), services (and their checks), or all")
+  std::vector<std::string> world_names{"all"};
+  for (const auto& each : muster::sim::worlds()) world_names.emplace_back(each.name);
+  app.add_option("--world", args.world_name, "What to simulate; see docs/internals/simulation.md")
       ->capture_default_str()
-      ->transform(
-          CLI::IsMember({"replicas", "peers", "nodes", "allocations", "placement", "routing", "services", "all"}))
+      ->transform(CLI::IsMember(world_names))
       ->transform([](const std::string& name) { return name == "both" ? "all" : name; });  // "both" is a hidden alias
   auto* nightly_flag = app.add_flag("--nightly", args.nightly, "A long run: 200,000 seeds, each six times as long");
   nightly_flag->excludes(seed_option);

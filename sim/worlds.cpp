@@ -23,6 +23,11 @@ run_outcome run_replicas(std::uint64_t seed, const seed_options& options) {
   return replicas::run_seed(seed, {static_cast<replicas::sabotage>(options.defect), options.is_long, options.trace});
 }
 
+run_outcome run_takeover(std::uint64_t seed, const seed_options& options) {
+  return replicas::run_seed(
+      seed, {static_cast<replicas::sabotage>(options.defect), options.is_long, options.trace, /*has_arbiter=*/true});
+}
+
 run_outcome run_peers(std::uint64_t seed, const seed_options& options) {
   return peers::run_seed(seed, {static_cast<peers::sabotage>(options.defect), options.is_long, options.trace});
 }
@@ -36,6 +41,8 @@ run_outcome run_nodes(std::uint64_t seed, const seed_options& options) {
 const std::vector<world>& worlds() {
   static const std::vector<world> all_worlds{
       {"replicas", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count), &run_replicas},
+      {"takeover", "changes answered", names_of<replicas::sabotage>(replicas::sabotage_count_with_arbiter),
+       &run_takeover},
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},

@@ -17,7 +17,8 @@ using pairs = config::operate_command_line::pairs;
 class api_client {
  public:
   /// Logs in. If that fails, each call returns the error.
-  explicit api_client(const pairs& properties) : login_{properties, ice::admin_client::purpose::for_reading} {}
+  explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading)
+      : login_{properties, use} {}
 
   /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
   /// refused; any other means that the session is of no further use.

@@ -133,6 +133,23 @@ result<int> command_node(const command_line& line, const api_client& registry) {
   return 0;
 }
 
+result<int> promote_replica(const command_line& line) {
+  auto properties = line.properties;
+  properties.emplace_back("IceGridAdmin.Replica", line.name);
+  const api_client registry{properties, ice::admin_client::purpose::for_promoting};
+  const auto replicas = registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
+  if (!replicas) return fail(replicas.error());
+  fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");
+  return 0;
+}
+
+result<int> command_takeover(const command_line& line, const api_client& registry) {
+  const auto replicas = registry.call("POST", {"takeover", line.verb});
+  if (!replicas) return fail(replicas.error());
+  fmt::print("{}", line.writes_json ? json_line(*replicas) : fmt::format("takeover: {}d\n", line.verb));
+  return 0;
+}
+
 result<int> forget_replica(const command_line& line, const api_client& registry) {
   const auto remaining = registry.call("DELETE", {"replicas", line.name});
   if (!remaining) return fail(remaining.error());

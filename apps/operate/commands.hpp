@@ -10,6 +10,8 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> show_status(const command_line& line);
 [[nodiscard]] result<int> list_items(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> command_node(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> promote_replica(const command_line& line);
+[[nodiscard]] result<int> command_takeover(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> forget_replica(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);
 /// Defined in services.cpp.

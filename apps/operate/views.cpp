@@ -71,7 +71,7 @@ std::string list_view(std::string_view noun, const json::array& items) {
       {"members", {"member", "state", "roles", "address"}},
       {"keys", {"key", "type", "actors", "nodes"}},
       {"singletons", {"key", "type", "nodes"}},
-      {"replicas", {"replica", "role", "state", "term", "lag", "version", "host"}}};
+      {"replicas", {"replica", "role", "state", "term", "lag", "version", "host", "takeover"}}};
   if (items.empty()) return fmt::format("No {}.\n", noun);
   table rows(1);
   for (auto title : columns.at(noun)) {

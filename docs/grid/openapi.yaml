@@ -71,6 +71,27 @@ paths:
       summary: Forget a stopped slave
       x-right: admin
       responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/replicas/{name}/promote:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: promoteReplica
+      summary: Make a replica the master; if there is no master, ask that replica itself
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/force"
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/takeover/pause:
+    post:
+      operationId: pauseTakeover
+      summary: Let no slave take over by itself
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/takeover/resume:
+    post:
+      operationId: resumeTakeover
+      summary: Let slaves take over again
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Replicas"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/nodes:
     get:
       operationId: listNodes
@@ -372,7 +393,7 @@ components:
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
     force:
       {name: force, in: query, schema: {type: boolean},
-       description: "Even if a replica group is left without a member"}
+       description: "Even if a drain leaves a replica group without a member, or a promotion loses changes"}
     id:
       {name: id, in: query, schema: {type: array, items: {type: string}},
        description: "Ids, or patterns such as till-*"}
@@ -611,13 +632,14 @@ components:
         holds_lock: {type: boolean}
     Replica:
       type: object
-      required: [name, role, state, term, lag, version, host, url]
+      required: [name, role, state, term, lag, takeover, version, host, url]
       properties:
         name: {type: string}
         role: {type: string}
         state: {type: string}
         term: {type: [integer, "null"]}
         lag: {type: [integer, "null"]}
+        takeover: {type: string, enum: [manual, in_sync, not_in_sync, paused]}
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
         url: {type: [string, "null"]}

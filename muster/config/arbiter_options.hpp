@@ -25,6 +25,8 @@ struct options {
   std::string password_file{};  ///< for etcd
   std::string token_file{};     ///< for Kubernetes; without `cert_file`, the default is the service account's
   duration timeout{std::chrono::seconds{1}};  ///< for each endpoint that a call tries
+
+  friend bool operator==(const options&, const options&) = default;
 };
 
 }  // namespace muster::arbiter

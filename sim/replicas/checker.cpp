@@ -38,7 +38,7 @@ void checker::on_barrier(node_index index, ticket id) {
 
 void checker::on_overwritten(node_index index) {
   const disk_image& image = nodes_[index]->storage().durable();
-  const auto meta = replication::decode_meta(image.meta);
+  const auto meta = image.meta.empty() ? replication::durable_meta{} : replication::decode_meta(image.meta);
   require(meta.has_value(), index, "got a meta record that cannot be read");
   if (!meta) return;
   views_[index].history = meta->history;
@@ -280,7 +280,8 @@ void checker::check_success(node_index index, const call& request, serial number
   // The master waits for a slave at most `acknowledge_timeout`. Meanwhile another slave may become active, and the
   // master then waits for that one as well.
   const duration bound = 2 * settings_.options.acknowledge_timeout + settings_.options.join_timeout +
-                         std::chrono::milliseconds{500} + 3 * nodes_[index]->commit_time_max();
+                         std::chrono::milliseconds{500} + 3 * nodes_[index]->commit_time_max() +
+                         (settings_.options.has_arbiter ? settings_.options.takeover_timeout : duration{});
   const instant wait_start = std::max(record->durable_at, views_[index].running_since);
   require(clock_.now() - wait_start <= bound, index, "answers change {} only {} ms after it was durable", number,
           std::chrono::duration_cast<std::chrono::milliseconds>(clock_.now() - wait_start).count());

@@ -22,13 +22,15 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
            random,
            log,
            *this},
+      arbiter_{settings.nodes, defect, clock_, random, log},
       world_{.settings = settings_,
              .defect = defect,
              .clock = clock_,
              .net = net_,
              .log = log,
              .random = random,
-             .observer = *this},
+             .observer = *this,
+             .arbiter = arbiter_},
       checker_{nodes_, settings_, clock_},
       workload_{random, settings.names, settings.invalid_percent},
       desired_(settings.nodes) {
@@ -65,6 +67,7 @@ void cluster::on_ended(node_index index, bool refused_to_start) {
 void cluster::on_completion(node_index index, ticket id, const result<replication::serial>& outcome) {
   log_.line(clock_.now(), nodes_[index]->name(), "answers call {}: {}", id,
             outcome ? fmt::format("serial {}", *outcome) : outcome.error().message);
+  if (id == promotion_ticket) return;
   if (outcome) succeeded_.insert(id);
   checker_.on_completion(index, id, outcome);
 }

@@ -27,6 +27,7 @@ class cluster final : private network::receiver, private node_observer {
   [[nodiscard]] const scenario& settings() const noexcept { return settings_; }
   [[nodiscard]] scheduler& clock() noexcept { return clock_; }
   [[nodiscard]] network& net() noexcept { return net_; }
+  [[nodiscard]] simulated_arbiter& arbiter() noexcept { return arbiter_; }
   [[nodiscard]] prng& random() noexcept { return random_; }
   [[nodiscard]] trace& log() noexcept { return log_; }
   [[nodiscard]] checker& checks() noexcept { return checker_; }
@@ -80,6 +81,7 @@ class cluster final : private network::receiver, private node_observer {
   trace& log_;
   scheduler clock_;
   network net_;
+  simulated_arbiter arbiter_;
   world world_;  // gives each node references to what all nodes share, such as `clock_` and `net_`
   std::vector<std::unique_ptr<node>> nodes_;
   checker checker_;

@@ -54,7 +54,7 @@ void fault_injector::inject() {
   const fault_weights& frequencies = cluster_.settings().faults;
   if (frequencies.total() == 0) return;
   const bool is_careful = cluster_.settings().policy == operator_policy::careful;
-  const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 14> choices{{
+  const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 16> choices{{
       {frequencies.kill, [](fault_injector& self) { self.kill_one(); }},
       {frequencies.kill_all, [](fault_injector& self) { self.kill_all(); }},
       {frequencies.stop, [](fault_injector& self) { self.stop_one(); }},
@@ -78,6 +78,8 @@ void fault_injector::inject() {
        }},
       {frequencies.copy_database, [](fault_injector& self) { self.restart_as_copy(); }},
       {frequencies.restore_backup, [](fault_injector& self) { self.back_up_or_restore(); }},
+      {frequencies.empty_disk, [](fault_injector& self) { self.empty_disk(); }},
+      {frequencies.arbiter, [](fault_injector& self) { self.disturb_arbiter(); }},
   }};
   run_random_action(choices, frequencies.total(), cluster_.random(), *this);
 }
@@ -138,6 +140,15 @@ void fault_injector::promote_carefully() {
 
 void fault_injector::promote_recklessly() {
   const node_index index = random_node();
+  const bool has_arbiter = cluster_.settings().options.has_arbiter;
+  if (has_arbiter && cluster_.random().chance(1, 4)) {
+    return cluster_.at(index).pause_takeover(cluster_.random().chance(1, 3));
+  }
+  if (has_arbiter || cluster_.random().chance(1, 2)) {
+    // Without a restart: any master hands over, and the replica promotes itself if it has no master.
+    for (node_index i = 0; i < cluster_.size(); ++i) cluster_.at(i).promote(cluster_.at(index).name());
+    return;
+  }
   const bool becomes_master = cluster_.desired(index).options.role == role::slave;
   log_fault(index, becomes_master ? "is promoted" : "becomes a slave");
   cluster_.desired(index).options = {.role = becomes_master ? role::master : role::slave,
@@ -159,7 +170,7 @@ void fault_injector::promote_recklessly() {
 }
 
 void fault_injector::handle_refused_start(node_index index) {
-  if (!is_active_) return;
+  if (!is_active_ || cluster_.settings().options.has_arbiter) return;
   const bool is_careful = cluster_.settings().policy == operator_policy::careful;
   if (!is_careful && cluster_.random().chance(1, 2)) {
     cluster_.desired(index).options.force = true;
@@ -250,9 +261,32 @@ void fault_injector::back_up_or_restore() {
     cluster_.checks().on_violation(fmt::format("a backup cannot be restored: {}", meta.error().message));
     return;
   }
-  restored.meta = *std::move(meta);
+  if (defect_ != sabotage::restore_keeps_disk_id) restored.meta = *std::move(meta);
   cluster_.at(index).storage().overwrite(std::move(restored));
   cluster_.checks().on_overwritten(index);
+}
+
+void fault_injector::empty_disk() {
+  const node_index index = random_node();
+  const node_index other = (index + 1) % cluster_.size();
+  if (!cluster_.checks().durable_history(other).has_database()) return;  // one copy is to remain
+  log_fault(index, "gets an empty disk");
+  cluster_.at(index).kill();
+  cluster_.at(index).storage().overwrite({});
+  cluster_.checks().on_overwritten(index);
+}
+
+void fault_injector::disturb_arbiter() {
+  const auto fault = static_cast<simulated_arbiter::fault>(1 + cluster_.random().below(3));
+  const bool is_for_all = cluster_.random().chance(1, 3);
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (!is_for_all && cluster_.random().chance(1, 2)) continue;
+    log_fault(i, fmt::format("meets fault {} of the arbiter", static_cast<int>(fault)));
+    cluster_.arbiter().set_fault(i, fault);
+  }
+  cluster_.clock().after(random_fault_length(), [this] { cluster_.arbiter().heal(); });
+  // The hard case is a master that loses its slaves and the arbiter together.
+  if (cluster_.random().chance(1, 2)) partition_network();
 }
 
 void fault_injector::clone_master() {

@@ -41,6 +41,8 @@ class fault_injector {
   /// Restarts a random replica so that it copies another replica's database, as with --initdb-from-replica.
   void restart_as_copy();
   void back_up_or_restore();
+  void empty_disk();
+  void disturb_arbiter();
   /// Overwrites another replica's disk with the master's, isolates that replica, and restarts it as a second master.
   void clone_master();
 

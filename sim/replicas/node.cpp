@@ -5,6 +5,7 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/base/invariant.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/framing.hpp"
 #include "muster/grid/replication/message_codec.hpp"
 
@@ -141,8 +142,14 @@ void node::start(const start_options& options) {
     proc.state_machine.skip_changes(proc.random);
   }
 
+  // The simulated operator decides the role at each start, as a real one does by renaming a replica.
+  if (auto meta = replication::decode_meta(stored.meta.value_or(bytes{}))) {
+    meta->appointed.reset();
+    stored.meta = encode(*meta);
+  }
   replication::options settings = world_.settings.options;
   settings.name = name_;
+  if (is_hasty_) settings.takeover_timeout /= 2 + static_cast<int>(proc.random.below(10));
   settings.role = options.role;
   settings.force = options.force;
   settings.initdb_from_replica = options.copy_from;
@@ -222,6 +229,36 @@ void node::change_endpoints() {
       [this](process& proc) { proc.replica->handle_endpoints(endpoints_of(index_, endpoints_version_), local_now()); });
 }
 
+void node::promote(const std::string& successor, bool force) {
+  world_.log.line(world_.clock.now(), name_, "** is asked to promote {}", successor);
+  post([this, successor, force](process& proc) {
+    proc.replica->handle_promotion(promotion_ticket, successor, force, local_now());
+  });
+}
+
+void node::pause_takeover(bool pauses) {
+  post([this, pauses](process& proc) { proc.replica->handle_takeover_pause(promotion_ticket, pauses, local_now()); });
+}
+
+replication::listed_replica node::listing() const {
+  return {name_, replication::decode_meta(disk_.durable().meta).value_or(replication::durable_meta{}).disk};
+}
+
+void node::repair_clock() {
+  if (std::exchange(is_hasty_, false)) kill();
+}
+
+void node::call_arbiter(arbiter::request request) {
+  const auto status = replica()->status();
+  simulated_arbiter::caller self{index_, listing(), status.role == replication::role::master};
+  for (const auto& slave : status.slaves) self.connected_slaves.push_back(slave.name);
+  world_.arbiter.call(
+      self, std::move(request), [this, process_id = process_->id](const result<arbiter::record>& answer) {
+        if (!process_ || process_->id != process_id) return;
+        post([this, answer](process& running) { running.replica->handle_arbiter_answer(answer, local_now()); });
+      });
+}
+
 void node::propose(ticket id, bytes change) {
   post([this, id, content = std::move(change)](process& proc) mutable {
     proc.replica->handle_proposal(id, std::move(content), local_now());
@@ -251,12 +288,22 @@ void node::deliver(peer_id from, bytes content) {
 
 bool node::intercept(peer_id from, const replication::message& message) {
   const auto* append = std::get_if<replication::append>(&message);
+  const bool is_two_faced = has_defect(sabotage::candidate_acknowledges);
+  if (is_two_faced && replica()->accepts_changes()) {
+    // The old master hears nothing of the takeover from its former slave.
+    const auto* question = std::get_if<replication::describe>(&message);
+    if (question != nullptr ? question->from.role == replication::role::master
+                            : std::holds_alternative<replication::closed>(message))
+      return true;
+  }
   if (append == nullptr) return false;
   if (has_defect(sabotage::swallows_heartbeats)) return append->entries.empty();
-  if (!has_defect(sabotage::acknowledges_unread) || append->entries.empty() || !world_.random.chance(1, 10)) {
-    return false;
-  }
-  const replication::appended forged{append->session, append->entries.back().number, append->replica_set_version};
+  const bool forges = is_two_faced ? replica()->accepts_changes()
+                                   : has_defect(sabotage::acknowledges_unread) && !append->entries.empty() &&
+                                         world_.random.chance(1, 10);
+  if (!forges) return false;
+  const auto last = append->entries.empty() ? append->previous : append->entries.back().number;
+  const replication::appended forged{append->session, last, append->replica_set_version};
   send(from, forged, replication::supported_versions.max);
   return true;
 }
@@ -303,6 +350,7 @@ void node::run_turn() {
     perform_effects();
   } while (!proc.inbox.empty() && !(proc.is_committing && world_.settings.commit_blocks));
   proc.in_turn = false;
+  options_.role = proc.replica->own_role();
   world_.observer.on_turn(index_);
 
   const replication::phase phase = proc.replica->current_phase();
@@ -341,6 +389,7 @@ void node::perform_effects() {
       world_.observer.on_event(index_, event);
     }
     if (effects.discovery) begin_discovery(*effects.discovery);
+    if (effects.arbiter_call) call_arbiter(*std::move(effects.arbiter_call));
     if (effects.tail) save_tail(std::move(*effects.tail));
     if (effects.persist) {
       begin_commit(std::move(*effects.persist));

@@ -11,6 +11,7 @@
 
 #include "muster/base/prng.hpp"
 #include "muster/grid/replication/replica.hpp"
+#include "sim/replicas/arbiter.hpp"
 #include "sim/replicas/disk.hpp"
 #include "sim/replicas/faulty_machine.hpp"
 #include "sim/replicas/network.hpp"
@@ -21,6 +22,9 @@
 namespace muster::sim::replicas {
 
 using replication::ticket;
+
+/// The tickets of calls begin at 1.
+inline constexpr ticket promotion_ticket{0};
 
 /// The options with which the simulated operator starts a replica process.
 struct start_options {
@@ -64,6 +68,7 @@ struct world {
   trace& log;
   prng& random;
   node_observer& observer;
+  simulated_arbiter& arbiter;
 };
 
 /// One machine: a disk with the database, some other files, and at most one replica process. The node calls its
@@ -106,6 +111,13 @@ class node {
   /// Makes the state machine refuse the next change.
   void fail_next_stage();
   void change_endpoints();
+  /// See `replica::handle_promotion`. Only the trace has the answer.
+  void promote(const std::string& successor, bool force = false);
+  void pause_takeover(bool pauses);
+  /// How the arbiter's record would list this machine's disk.
+  [[nodiscard]] replication::listed_replica listing() const;
+  /// Ends `scenario::has_hasty_processes` for this machine, if need be by a kill.
+  void repair_clock();
 
   void propose(ticket id, bytes change);
   /// Completes `id` once every earlier proposal is refused or held by every active slave (`replica::handle_barrier`).
@@ -125,6 +137,7 @@ class node {
   void begin_commit(replication::commit&& step);
   void end_commit();
   void make_commit_durable();
+  void call_arbiter(arbiter::request request);
   void save_tail(replication::save_tail&& tail);
   void begin_discovery(const replication::discover& request);
   void handle_discovery_answer(peer_id peer, std::uint64_t round);
@@ -144,6 +157,7 @@ class node {
   start_options options_;
   bool paused_{false};
   bool files_fail_{false};
+  bool is_hasty_{world_.settings.has_hasty_processes && world_.random.chance(1, 2)};
   duration commit_time_max_;
   std::uint64_t last_process_id_{0};
   std::uint64_t endpoints_version_{0};

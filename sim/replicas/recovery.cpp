@@ -37,11 +37,81 @@ void recovery::run() {
     }
     follow_refusal_advice();
   }
-  check_change_succeeds();
+  check_handover();
+  if (cluster_.checks().violation().empty()) check_change_succeeds();
+}
+
+bool recovery::run_with_arbiter() {
+  heal();
+  cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end");
+  const auto has_recovered = [this] { return has_converged_on_holder(); };
+  // The writes and copies that are still under way end within this time.
+  static_cast<void>(wait_until([] { return false; }, change_timeout));
+  const bool needs_operator = !wait_until(has_recovered, round_timeout) && !has_listed_disk();
+  if (needs_operator) force_takeover();
+  if (!wait_until(has_recovered, 3 * round_timeout)) {
+    if (!needs_operator && !cluster_.checks().holds_all_confirmed_changes(master_)) {
+      cluster_.checks().on_violation("the master has lost a change that was confirmed to a caller");
+    }
+    cluster_.checks().on_violation(fmt::format("the grid has not recovered: {}", describe_replicas()));
+  }
+  if (cluster_.checks().violation().empty()) check_handover();
+  if (cluster_.checks().violation().empty()) check_change_succeeds();
+  return !needs_operator;
+}
+
+bool recovery::has_listed_disk() {
+  const auto record = cluster_.arbiter().record();
+  if (!record || record->is_founding) return true;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (record->lists(cluster_.at(i).listing())) return true;
+  }
+  return false;
+}
+
+bool recovery::has_converged_on_holder() {
+  const auto record = cluster_.arbiter().record();
+  if (!record) return false;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    if (cluster_.at(i).name() == record->holder.name) master_ = i;
+  }
+  if (record->is_paused) cluster_.at(master_).pause_takeover(false);
+  return !record->is_paused && record->slaves.size() + 1 == cluster_.size() && has_converged();
+}
+
+void recovery::force_takeover() {
+  if (describe_replicas().find("promote --force") == std::string::npos) {
+    return cluster_.checks().on_violation(fmt::format("nobody tells the operator what to do: {}", describe_replicas()));
+  }
+  node& chosen = cluster_.at(choose_master());
+  chosen.promote(chosen.name(), /*force=*/true);
+  if (!wait_until([this] { return has_converged_on_holder(); }, round_timeout)) follow_refusal_advice();
+}
+
+void recovery::check_handover() {
+  const node_index successor = cluster_.random().below(cluster_.size());
+  cluster_.begin_calls();
+  const auto has_handed_over = [&] {
+    // It is asked again if the successor has just dropped out, or an earlier promotion has not ended yet.
+    const auto* replica = cluster_.at(successor).replica();
+    if (replica != nullptr && replica->accepts_changes()) return true;
+    cluster_.at(master_).promote(cluster_.at(successor).name());
+    return false;
+  };
+  for (int i = 0; i < 5; ++i) cluster_.call(master_);
+  const bool has_worked = wait_until(has_handed_over, round_timeout);
+  cluster_.end_calls();
+  std::swap(cluster_.desired(master_), cluster_.desired(successor));
+  master_ = successor;
+  if (!(has_worked && wait_until([this] { return has_converged(); }, round_timeout)) &&
+      cluster_.checks().violation().empty()) {
+    cluster_.checks().on_violation(fmt::format("a handover has not ended well: {}", describe_replicas()));
+  }
 }
 
 void recovery::heal() {
   cluster_.net().links().heal_all();
+  cluster_.arbiter().heal();
   cluster_.net().always_report_disconnects();
   cluster_.net().links().set_quality({});
   for (node_index i = 0; i < cluster_.size(); ++i) {
@@ -49,6 +119,7 @@ void recovery::heal() {
     cluster_.at(i).set_commit_time_max(milliseconds{1});
     cluster_.at(i).set_files_fail(false);
     cluster_.at(i).resume();
+    cluster_.at(i).repair_clock();
   }
 }
 

@@ -17,9 +17,16 @@ class recovery {
 
   /// Runs until the phase ends or the checker finds a violation.
   void run();
+  /// Likewise with an arbiter, where the grid must recover by itself. The operator steps in only if all listed disks
+  /// are lost; it then returns false.
+  [[nodiscard]] bool run_with_arbiter();
 
  private:
   void heal();
+  [[nodiscard]] bool has_listed_disk();
+  /// Also sets `master_`.
+  [[nodiscard]] bool has_converged_on_holder();
+  void force_takeover();
   [[nodiscard]] node_index choose_master();
   void assign_roles();
   /// Called when a replica has refused to start. If it is the chosen master, its next start uses --force. This happens
@@ -35,6 +42,8 @@ class recovery {
   /// copy of the master's database. A master that has stepped down restarts with --force.
   void follow_refusal_advice();
   void check_change_succeeds();
+  /// Under load, the master hands over to a random replica.
+  void check_handover();
   [[nodiscard]] std::string describe_replicas();
 
   cluster& cluster_;

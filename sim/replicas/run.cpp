@@ -10,7 +10,8 @@ using std::chrono::milliseconds;
 
 run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   prng random{seed};
-  const scenario settings = scenario::from_seed(random, options.is_long);
+  scenario settings = scenario::from_seed(random, options.is_long);
+  if (options.has_arbiter) settings.add_arbiter(random);
   trace log{options.trace};
   run_outcome out;
   out.seed = seed;
@@ -30,11 +31,18 @@ run_outcome run_seed(std::uint64_t seed, const run_options& options) {
   }
   faults.end();
   simulation.end_calls();
-  if (simulation.checks().violation().empty()) recovery{simulation}.run();
+  bool must_keep_confirmed = settings.policy == operator_policy::careful;
+  if (simulation.checks().violation().empty()) {
+    if (options.has_arbiter) {
+      must_keep_confirmed = recovery{simulation}.run_with_arbiter();
+    } else {
+      recovery{simulation}.run();
+    }
+  }
   if (simulation.checks().violation().empty()) {
     for (node_index i = 0; i < simulation.size(); ++i) {
       simulation.checks().check_full_state(i);
-      simulation.checks().check_at_end(i, /*must_keep_confirmed=*/settings.policy == operator_policy::careful);
+      simulation.checks().check_at_end(i, must_keep_confirmed);
     }
   }
 

@@ -12,6 +12,7 @@ struct run_options {
   sabotage defect{sabotage::none};
   bool is_long{false};        ///< the phase with faults lasts six times as long
   std::FILE* trace{nullptr};  ///< the file for the trace; null for none
+  bool has_arbiter{false};    ///< it chooses the master, in place of the operator
 };
 
 /// Simulates one master and its slaves. The same seed and options always give the same run. In the *safety* phase,

@@ -33,10 +33,10 @@ TEST(simulation, commits_many_changes_despite_faults) {
 }
 
 TEST(simulation, produces_every_kind_of_replication_event) {
-  std::vector<std::uint64_t> counts(static_cast<std::size_t>(replication::event_kind::storage_failed) + 1);
+  std::vector<std::uint64_t> counts(static_cast<std::size_t>(replication::event_kind::takeover_trouble) + 1);
   // The rarest event occurs only once in a few hundred seeds.
   for (std::uint64_t seed = 1; seed <= 2000 && std::ranges::count(counts, 0U) != 0; ++seed) {
-    const auto out = run_seed(seed, {});
+    const auto out = run_seed(seed, {.has_arbiter = seed <= 20});
     for (std::size_t kind = 0; kind < out.events_of_kind.size(); ++kind) counts.at(kind) += out.events_of_kind[kind];
   }
   for (std::size_t kind = 0; kind < counts.size(); ++kind) {
@@ -52,10 +52,15 @@ TEST(simulation, final_check_waits_for_the_restart_of_a_master_whose_disk_failed
 class sabotaged_simulation : public ::testing::TestWithParam<sabotage> {};
 
 TEST_P(sabotaged_simulation, is_detected) {
-  const auto out = run_batch({.first = 1, .seeds = 300, .jobs = 2, .run = [](std::uint64_t seed) {
-                                return run_seed(seed, {.defect = GetParam()});
-                              }});
+  const auto out = run_batch(
+      {.first = 1, .seeds = 1000, .jobs = 2, .run = [](std::uint64_t seed) {
+         return run_seed(seed, {.defect = GetParam(), .has_arbiter = GetParam() >= sabotage::stops_waiting_early});
+       }});
   ASSERT_FALSE(out.failures.empty()) << out.seeds_run << " seeds ran and none found it";
+  if (GetParam() >= sabotage::stops_waiting_early) {
+    const auto& found = out.failures.front().violation;
+    EXPECT_TRUE(found.find("has lost") != found.npos || found.find("does not hold it") != found.npos) << found;
+  }
   RecordProperty("seeds", static_cast<int>(out.seeds_run));
   RecordProperty("found", out.failures.front().violation);
 }
@@ -65,7 +70,9 @@ INSTANTIATE_TEST_SUITE_P(every_kind, sabotaged_simulation,
                                          sabotage::forgets_erasures, sabotage::slave_skips_changes,
                                          sabotage::tears_commits, sabotage::tail_is_not_written,
                                          sabotage::clones_a_master, sabotage::swallows_heartbeats,
-                                         sabotage::loses_completions),
+                                         sabotage::loses_completions, sabotage::stops_waiting_early,
+                                         sabotage::lists_early, sabotage::takes_over_unlisted,
+                                         sabotage::candidate_acknowledges, sabotage::restore_keeps_disk_id),
                          [](const auto& info) { return std::string{to_string(info.param)}; });
 
 }  // namespace

@@ -78,6 +78,11 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::clones_a_master: return "clones_a_master";
     case sabotage::swallows_heartbeats: return "swallows_heartbeats";
     case sabotage::loses_completions: return "loses_completions";
+    case sabotage::stops_waiting_early: return "stops_waiting_early";
+    case sabotage::lists_early: return "lists_early";
+    case sabotage::takes_over_unlisted: return "takes_over_unlisted";
+    case sabotage::candidate_acknowledges: return "candidate_acknowledges";
+    case sabotage::restore_keeps_disk_id: return "restore_keeps_disk_id";
   }
   return "?";
 }
@@ -114,6 +119,18 @@ scenario scenario::from_seed(prng& random, bool is_long) {
   out.options = draw_options(random);
   if (random.chance(1, 5)) out.options.active_slaves_min = 1 + random.below(out.nodes - 1);
   return out;
+}
+
+void scenario::add_arbiter(prng& random) {
+  options.has_arbiter = true;
+  options.retry_delay_max = seconds{1};
+  options.takeover_timeout = one_of(random, std::array<duration, 3>{seconds{1}, seconds{2}, seconds{5}});
+  has_hasty_processes = random.chance(1, 3);
+  masters_know_locator = true;
+  policy = operator_policy::reckless;
+  faults.arbiter = 2 * draw_weight(random, 75);
+  faults.empty_disk = draw_weight(random, 15);
+  faults.restore_backup = draw_weight(random, 25);
 }
 
 std::string scenario::describe() const {

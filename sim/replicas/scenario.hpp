@@ -24,9 +24,16 @@ enum class sabotage : std::uint8_t {
   clones_a_master,         ///< a slave gets a copy of the master's disk and starts as master
   swallows_heartbeats,     ///< the network never delivers a heartbeat (an `append` without changes)
   loses_completions,       ///< the replica answers a call, but the caller never gets the answer
+  // Each of these undoes one rule of docs/internals/protocols/takeover.md:
+  stops_waiting_early,     ///< a master is told that a slave is unlisted, although the write has failed
+  lists_early,             ///< the record also lists slaves that are still catching up
+  takes_over_unlisted,     ///< each slave reads its own name in the record
+  candidate_acknowledges,  ///< a replica that has taken over still acknowledges the old master's changes
+  restore_keeps_disk_id,   ///< a restored backup passes for the disk that it has replaced
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
-inline constexpr std::size_t sabotage_count = 10;
+inline constexpr std::size_t sabotage_count = 10;  ///< without an arbiter
+inline constexpr std::size_t sabotage_count_with_arbiter = 15;
 
 /// The relative frequency of each kind of fault; a fault with weight 0 never occurs in the run.
 struct fault_weights {
@@ -44,10 +51,12 @@ struct fault_weights {
   std::uint32_t copy_database{0};  ///< a replica restarts with a copy of another replica's database
   std::uint32_t new_endpoints{0};
   std::uint32_t restore_backup{0};  ///< backs a replica up, or restores its backup as `muster db restore` does
+  std::uint32_t empty_disk{0};
+  std::uint32_t arbiter{0};  ///< it is slow, unreachable, or loses its answers
 
   [[nodiscard]] std::uint32_t total() const noexcept {
     return kill + kill_all + stop + pause + partition + reset_connection + promote + disk_full + disk_broken +
-           disk_slow + stage_fails + copy_database + new_endpoints + restore_backup;
+           disk_slow + stage_fails + copy_database + new_endpoints + restore_backup + empty_disk + arbiter;
   }
 };
 
@@ -79,6 +88,8 @@ struct scenario {
   /// If true, a process handles no input during a commit. The real registry behaves like this.
   bool commit_blocks{true};
   std::int32_t clock_drift_ppm_max{0};
+  /// Some processes find the arbiter's record expired far too early, as if their clocks raced.
+  bool has_hasty_processes{false};
 
   duration change_interval{std::chrono::milliseconds{100}};  ///< the average time between bursts of changes
   std::size_t burst_max{1};
@@ -93,6 +104,7 @@ struct scenario {
   replication::options options;
 
   [[nodiscard]] static scenario from_seed(prng& random, bool is_long);
+  void add_arbiter(prng& random);
   [[nodiscard]] std::string describe() const;
 };
 

@@ -51,12 +51,14 @@ class ApiTest(OperatorTest):
         self.assertTrue(api.post("/applications/diff", XML)["changes"])
         self.assertEqual([api.post(SYNC, XML)["outcome"] for _ in range(2)], ["updated", "unchanged"])
         self.assertEqual(api.call("DELETE", "/applications/app"), [])
+        self.assertEqual(api.post("/replicas/Master/promote")[0]["term"], 1)
         self.slave.stop()
         self.wait_problems("slave_missing slave1")
         self.assertEqual(len(api.call("DELETE", "/replicas/slave1")), 1)
         # Other tests call these.
         self.assertEqual({OPERATIONS[key]["operationId"] for key in OPERATIONS.keys() - api.answered},
-                         {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons"})
+                         {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
+                          "pauseTakeover", "resumeTakeover"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

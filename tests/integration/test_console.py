@@ -200,6 +200,15 @@ class ConsoleTest(ServiceTest):
         self.page.refresh()
         self.page.one("[data-theme=dark]")
 
+    def test_the_master_hands_over(self):
+        self.start_as_admin()
+        self.grid.add("slave1").start()
+        self.open("replicas")
+        self.page.wait_text("Yes:", "tbody")
+        self.assertIn("hands over", self.page.confirm("Promote"))
+        self.page.wait_text("Promote a slave: done")
+        self.page.wait_text("slave1", "[aria-rowindex='2']")
+
     def test_the_cluster_and_the_rates_are_live(self):
         self.start_replicas(joins=True)
         self.open("cluster")

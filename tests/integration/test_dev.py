@@ -94,6 +94,17 @@ class RunTest(DevTest):
         with communicator(f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {port}") as client:
             return locator_of(client).findObjectById(Ice.Identity(name=name))
 
+    def test_with_failover_a_slave_takes_over_and_the_killed_master_returns(self):
+        with Run("--failover", "--data", self.data, "--port", str(free_ports(33))) as run:
+            run.wait_ready()
+            self.assertEqual(run.run_suggestion(1).count(" in_sync"), 3)
+            run.run_suggestion(2)
+            run.wait_line("took_over")
+            wait_until(lambda: "has closed its connection" in run.run_suggestion(3), "the event has the reason")
+            run.wait_error("again")
+            wait_until(lambda: run.run_suggestion(1).count(" in_sync") == 3, "the old master is back")
+            self.assertEqual(run.press_ctrl_c(), 130)
+
     def test_two_replicas_answer_until_ctrl_c_and_keep_their_data_for_the_next_run(self):
         first_port = free_ports(32)
         locator = f"MusterGrid/Locator:tcp -h 127.0.0.1 -p {first_port}:tcp -h 127.0.0.1 -p {first_port + 1}"

@@ -7,6 +7,7 @@ import subprocess
 import unittest
 
 import Ice
+from support.api import Api
 from support.certificates import Authority
 from support.grid import INSTANCE, MUSTER, Grid, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
@@ -52,6 +53,15 @@ class TlsTest(unittest.TestCase):
             with self.client(self.alice) as client:
                 self.assertTrue(ping(client, "hello@HelloAdapter"))
                 self.assertTrue(locator_of(client).findObjectById(Ice.stringToIdentity("added")))
+
+    def test_only_a_listed_certificate_may_take_the_role_of_master(self):
+        self.start_both()
+        self.assertIn("MasterNames", Api(self.master).post("/replicas/slave1/promote", status=409))
+        self.slave.stop()
+        self.master.stop()
+        self.start_both(**{"Muster.Registry.MasterNames": "Master, slave1"})
+        Api(self.master).post("/replicas/slave1/promote")
+        wait_active_slaves(self.slave, 1)
 
     def test_the_user_of_a_secure_connection_is_the_subject_of_its_certificate(self):
         self.start_both(**{"IceGrid.Registry.AdminSSLPermissionsVerifier": f"{INSTANCE}/NullSSLPermissionsVerifier"})

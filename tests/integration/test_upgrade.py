@@ -157,11 +157,12 @@ class RegistryTest(unittest.TestCase):
         names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
-    def test_services_wait_for_the_last_released_replica(self):
+    def test_services_and_handovers_wait_for_the_last_released_replica(self):
         master, slave = self.start("Master", MUSTER), self.start("slave1", RELEASED)
         wait_active_slaves(master, 1)
         register = ("services", "register", "web", "--port", "80", "--locator", self.grid.locator)
         self.assertIn("upgrade replica 'slave1'", muster(*register, status=1))
+        self.assertIn("upgrade", muster("replicas", "promote", "slave1", "--locator", self.grid.locator, status=1))
         self.deploy(master)
         self.assertEqual(self.content(slave), self.content(master))
         slave.stop()

@@ -24,6 +24,7 @@ write_replica_config() { # write_replica_config NAME PORT
     echo "Muster.Registry.Http.Anonymous=register"
     echo "Muster.Registry.Dns.Endpoint=127.0.0.1:$((port + dns_offset))"
     echo "Ice.Default.Locator=$locator"
+    [ -z "$failover" ] || print_arbiter_properties
   } >"$folder/registry.conf"
 }
 
@@ -84,6 +85,7 @@ start_program() { # start_program NAME VERB
 run_registry() { # run_registry REPLICAS PORT
   local replicas=$1 port=$2 names=(master) ports=() name i offset
   for ((i = 1; i < replicas; ++i)); do names+=("slave-$i"); done
+  [ -z "$failover" ] || for ((i = 0; i < replicas; ++i)); do names[i]=replica-$((i + 1)); done
   locator=MusterGrid/Locator
   for ((i = 0; i < replicas; ++i)); do
     ports+=($((port + i)))
@@ -98,6 +100,7 @@ run_registry() { # run_registry REPLICAS PORT
   data=$(readlink -f "$data")
 
   stop_all_on_exit
+  [ -z "$failover" ] || start_etcd $((port + 10))
   for ((i = 0; i < replicas; ++i)); do
     name=${names[i]}
     write_replica_config "$name" "${ports[i]}"
@@ -105,6 +108,7 @@ run_registry() { # run_registry REPLICAS PORT
   done
   for ((i = 0; i < replicas; ++i)); do wait_until_ready "${names[i]}" replica_answers "${ports[i]}"; done
   write_client_config
+  [ -z "$failover" ] || wait_until_ready etcd are_in_sync "$replicas"
   write_node_config
   start_program node-1 node
   wait_until_ready node-1 node_answers
@@ -112,8 +116,13 @@ run_registry() { # run_registry REPLICAS PORT
     "user=$(id -un)" >/dev/null || die "cannot deploy examples/grid/hello.xml"
   echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
   for name in "${names[@]}" node-1; do follow_log "$name"; done
-  print_things_to_try "${ports[-1]}" "${names[@]}"
-  follow_registry
+  if [ -n "$failover" ]; then
+    print_failover_things_to_try
+    keep_replicas_running "${names[@]}"
+  else
+    print_things_to_try "${ports[-1]}" "${names[@]}"
+    follow_registry
+  fi
 }
 
 print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...

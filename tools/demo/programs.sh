@@ -40,9 +40,11 @@ stop_programs() { # stop_programs NAME...
 
 stop_all() {
   trap '' INT TERM HUP
-  local pid
+  local pid name
   # Stop the node first, because its servers call a replica when they exit.
   [ -z "${pid_of[node-1]:-}" ] || stop_programs node-1
+  # A master with an arbiter hands over, so it must not end together with its successor or with etcd.
+  for name in "${!pid_of[@]}"; do [[ $name != replica-* ]] || stop_programs "$name"; done
   stop_programs "${!pid_of[@]}"
   for pid in "${tail_pids[@]}"; do kill "$pid" 2>/dev/null || true; done
   wait

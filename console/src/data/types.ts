@@ -15,6 +15,7 @@ export interface Problem {
   message: string;
 }
 export interface Replica {
+  takeover: "manual" | "in_sync" | "not_in_sync" | "paused";
   name: string;
   role: string;
   state: string;

@@ -1,5 +1,5 @@
 import type { ReactElement } from "react";
-import { path, remove } from "../data/client";
+import { path, post, remove } from "../data/client";
 import { useGrid } from "../data/grid";
 import type { Replica } from "../data/types";
 import { Action } from "../parts/action";
@@ -24,13 +24,62 @@ function takeoverOf(replica: Replica, hasMaster: boolean): string {
   if (replica.role === "master") return "";
   if (replica.state !== "active")
     return replica.state === "behind" ? "No: it is catching up" : "No: it is not connected";
+  if (replica.takeover === "in_sync") return "Yes, by itself";
+  if (replica.takeover === "paused") return "Yes, but takeover is paused";
+  if (replica.takeover === "not_in_sync") return "No: the arbiter does not list it";
   return hasMaster ? "Yes: it has each confirmed change" : "If no other slave has more changes";
 }
 
 export function Replicas(): ReactElement {
   const replicas = useReplicas();
   const hasMaster = replicas.some(({ role }) => role === "master");
-  const { instance } = useGrid().caller;
+  const { instance, replica: own } = useGrid().caller;
+  // Without a master, a replica promotes only itself.
+  const candidates = replicas.filter(
+    ({ name, role, state }) => role === "slave" && (hasMaster ? state === "active" : name === own),
+  );
+  const promotion = candidates.length > 0 && (
+    <Action
+      verb="Promote"
+      subject="a slave"
+      warning={
+        hasMaster
+          ? "The master hands over and becomes a slave. No change is lost, but client sessions and their allocations end."
+          : "Make sure that the old master is not running. Changes that only it has are lost."
+      }
+      run={({ name = "" }) => post(path`replicas/${name}/promote`)}
+    >
+      <label>
+        New master
+        <select name="name">
+          {candidates.map(({ name }) => (
+            <option key={name} value={name}>
+              {name}
+            </option>
+          ))}
+        </select>
+      </label>
+    </Action>
+  );
+  const pause = replicas.some(({ takeover }) => takeover === "paused") ? (
+    <Action
+      key="resume"
+      verb="Resume"
+      subject="takeover"
+      warning="A slave in sync takes over when the master is lost."
+      run={() => post(path`takeover/resume`)}
+    />
+  ) : (
+    replicas.some(({ takeover }) => takeover === "in_sync") && (
+      <Action
+        key="pause"
+        verb="Pause"
+        subject="takeover"
+        warning="No slave takes over by itself until you resume."
+        run={() => post(path`takeover/pause`)}
+      />
+    )
+  );
   const columns: Column<Replica>[] = [
     {
       title: "Replica",
@@ -56,7 +105,17 @@ export function Replicas(): ReactElement {
       />
     ));
   return (
-    <Page title="Replicas" about="The master takes changes. Every replica answers clients." actions={actions}>
+    <Page
+      title="Replicas"
+      about="The master takes changes. Every replica answers clients."
+      actions={
+        <>
+          {actions}
+          {pause}
+          {promotion}
+        </>
+      }
+    >
       <Problems types={["replica"]} />
       <Card>
         <Table noun="replicas" rows={replicas} columns={columns} stateOf={(one) => one.state} keepsOrder isBare />

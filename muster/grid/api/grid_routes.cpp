@@ -9,6 +9,12 @@
 namespace muster::api {
 namespace {
 
+std::string_view takeover_of(const std::string& name, const std::optional<replication::grid_record>& record) {
+  if (!record) return "manual";
+  if (std::ranges::count(record->names(), name) == 0) return "not_in_sync";
+  return record->is_paused ? "paused" : "in_sync";
+}
+
 json::object describe_replica(const call& asked, const problems::replica_view& view,
                               const replication::status& status) {
   constexpr std::array<std::string_view, 3> presence_names{"active", "behind", "missing"};
@@ -22,6 +28,7 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
                    {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
                    {"term", nullptr},
                    {"lag", nullptr},
+                   {"takeover", takeover_of(view.name, status.record)},
                    {"version", text_or_null(view.condition.version)},
                    {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
                    {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
@@ -114,6 +121,20 @@ void list_problems(const call& asked) { asked.answer(problems_of(asked)); }
 
 void list_replicas(const call& asked) {
   with_replicas(asked, [asked](json::array replicas) { asked.answer(std::move(replicas)); });
+}
+
+void promote_replica(const call& asked) {
+  const auto force = asked.flag("force");
+  if (!force) return asked.refuse(force.error());
+  asked.replica.administration->promote_replica(asked.caller, asked.name, *force, asked.then(list_replicas));
+}
+
+void pause_takeover(const call& asked) {
+  asked.replica.administration->pause_takeover(asked.caller, /*pauses=*/true, asked.then(list_replicas));
+}
+
+void resume_takeover(const call& asked) {
+  asked.replica.administration->pause_takeover(asked.caller, /*pauses=*/false, asked.then(list_replicas));
 }
 
 void forget_replica(const call& asked) {

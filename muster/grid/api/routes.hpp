@@ -34,9 +34,10 @@ struct backend {
 };
 
 enum class route_kind : std::uint8_t {
-  local,   ///< any replica answers
-  change,  ///< only the master does
-  stream,  ///< the door subscribes to a `live_feed`
+  local,      ///< any replica answers
+  change,     ///< only the master does
+  promotion,  ///< the master does, if there is one
+  stream,     ///< the door subscribes to a `live_feed`
 };
 
 /// What a door must know of a request before it reads the body.

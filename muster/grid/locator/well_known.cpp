@@ -73,6 +73,16 @@ class builtins_builder {
     add(single_proxy("Locator-" + replica.name, replica.client), locator_type, /*is_listed=*/false);
     add(single_proxy("InternalRegistry-" + replica.name, replica.internal), internal_registry_type);
     if (replica.is_master) {
+      // A master also answers under the names that it has as a slave.
+      const auto add_alias = [&](std::string_view name, const encoded_proxy& adapter, std::string_view type) {
+        add(single_proxy(fmt::format("{}-{}", name, replica.name), adapter), type, /*is_listed=*/false);
+      };
+      add_alias("Registry", replica.client, registry_type);
+      add_alias("AdminSessionManager", replica.admin_session_manager, session_manager_type);
+      add_alias("AdminSSLSessionManager", replica.admin_session_manager, ssl_session_manager_type);
+      if (replica.has_user_account_mapper) {
+        add_alias("RegistryUserAccountMapper", replica.internal, user_account_mapper_type);
+      }
       add(single_proxy("SessionManager", replica.session_manager), session_manager_type);
       add(single_proxy("SSLSessionManager", replica.session_manager), ssl_session_manager_type);
     }

@@ -33,6 +33,12 @@ service::change_done with_object_errors(Ice::Identity id, administration::done a
   };
 }
 
+service::change_done as_admin_outcome(administration::done answer) {
+  return [answer = std::move(answer)](const result<replication::serial>& outcome) {
+    outcome ? answer({}) : answer(refuse(outcome.error()));
+  };
+}
+
 }  // namespace
 
 administration::administration(const config::registry_settings& settings, ports dependencies)
@@ -60,6 +66,24 @@ void administration::propose(const requester& caller, catalog::change change, se
     answer(outcome);
   };
   ports_.service.propose(std::move(change), std::move(log_and_answer));
+}
+
+void administration::promote_replica(const requester& caller, const std::string& name, bool force, done answer) const {
+  if (settings_.require_replica_certificate_name && std::ranges::count(settings_.master_names, name) == 0) {
+    return answer(refuse({errc::conflict, fmt::format("the replicas would refuse the certificate of '{}' as a "
+                                                      "master's; add it to Muster.Registry.MasterNames on each",
+                                                      name)}));
+  }
+  ports_.service.promote_replica(
+      name, force,
+      as_admin_outcome(with_audit({caller, "promote_replica", name, force ? "forced" : ""}, std::move(answer))));
+}
+
+void administration::pause_takeover(const requester& caller, bool pauses, done answer) const {
+  ports_.service.pause_takeover(
+      pauses,
+      as_admin_outcome(with_audit({caller, pauses ? "pause_takeover" : "resume_takeover", settings_.instance_name},
+                                  std::move(answer))));
 }
 
 void administration::forget_replica(const requester& caller, const std::string& name, done answer) const {

@@ -158,6 +158,9 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// See `service::retire_replica`.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
+  /// See `service::promote_replica`.
+  void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
+  void pause_takeover(const requester& caller, bool pauses, done answer) const;
 
   // --- Facets and files. On a slave, these work for all servers and nodes, but not for other replicas. ---
 

@@ -12,6 +12,7 @@
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/view.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::registry {
 
@@ -57,6 +58,11 @@ struct published_state {
   /// healthy servers.
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
+
+  /// As the argument of a client, `Master` means the current master.
+  [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
+    return name == config::master_replica_name && !master_name.empty() ? master_name : name;
+  }
 };
 
 }  // namespace muster::registry

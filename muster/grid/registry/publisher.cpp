@@ -22,7 +22,7 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
   const auto& known_replicas = driver_.replica().known_replicas();
-  // Every master has the same name, so a replica that has ever met a master knows the name of the last one.
+  // The last master is not stored. Unless the role was handed over, it had this name.
   if (std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name) !=
       known_replicas.end()) {
     last_master_name_ = config::master_replica_name;
@@ -42,9 +42,8 @@ void publisher::republish() {
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
   if (state->role == replication::role::master) {
-    // A read-only master counts as the master. A master that has stepped down does not.
-    const auto phase = replica.current_phase();
-    if (phase == replication::phase::serving || phase == replication::phase::read_only) state->master_name = name_;
+    // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
+    if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
   } else if (const auto master = replica.current_master()) {
     state->master_name = master->name;
   }
@@ -70,7 +69,8 @@ void publisher::republish() {
 }
 
 void publisher::republish_if_trouble_changed() {
-  if (driver_.replica().trouble() != trouble_) republish();
+  const auto& replica = driver_.replica();
+  if (replica.trouble() != trouble_ || replica.accepts_changes() != current()->accepts_changes) republish();
 }
 
 void publisher::confirm_services() {
@@ -177,7 +177,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
 
 std::optional<replica_endpoints> publisher::endpoints_of_last_master() const {
   const auto& known_replicas = driver_.replica().known_replicas();
-  const auto found = std::ranges::find(known_replicas, config::master_replica_name, &replication::replica_info::name);
+  const auto found = std::ranges::find(known_replicas, last_master_name_, &replication::replica_info::name);
   if (found == known_replicas.end()) return std::nullopt;
   auto endpoints = decode_replica_endpoints(found->endpoints);
   return endpoints ? std::optional{*std::move(endpoints)} : std::nullopt;

@@ -49,9 +49,13 @@ severity severity_of(replication::event_kind kind) {
     case no_master:
     case apply_failed:
     case tail_saved:
+    case takeover_trouble:
     case storage_refused: return severity::warning;
     case master_serving:
     case term_begun:
+    case became_slave:
+    case took_over:
+    case record_changed:
     case slave_opened:
     case slave_active:
     case master_found:
@@ -71,6 +75,7 @@ replication_driver::replication_driver(ports dependencies, int trace_level, std:
       tails_{dependencies.tails},
       log_{dependencies.log},
       metrics_{dependencies.metrics},
+      arbiter_{dependencies.arbiter},
       trace_level_{trace_level},
       random_{seed} {}
 
@@ -91,6 +96,7 @@ result<void> replication_driver::load(const replication::options& options, hooks
 bool replication_driver::is_serving() const {
   using enum replication::phase;
   const auto phase = replica_->current_phase();
+  if (has_served_) return phase != failed;
   const bool is_started =
       phase != asking && phase != copying && phase != storing_role && phase != start_refused && phase != failed;
   return is_started && replica_->has_database() && !replica_->is_catching_up_after_start();
@@ -128,6 +134,15 @@ void replication_driver::barrier(std::function<void()> done) {
   replica_->handle_barrier(add_waiter({.done = std::move(ignore_outcome), .is_proposal = false}), strand_.now());
 }
 
+void replication_driver::promote(const std::string& successor, bool force, change_done done) {
+  replica_->handle_promotion(add_waiter({.done = std::move(done), .is_proposal = false}), successor, force,
+                             strand_.now());
+}
+
+void replication_driver::pause_takeover(bool pauses, change_done done) {
+  replica_->handle_takeover_pause(add_waiter({.done = std::move(done), .is_proposal = false}), pauses, strand_.now());
+}
+
 void replication_driver::handle_message(replication::peer_id from, replication::message message) {
   trace(message, message_direction::received, from);
   replica_->handle_message(from, std::move(message), strand_.now());
@@ -146,6 +161,7 @@ void replication_driver::perform_effects() {
     perform(effects);
     had_effects = true;
   }
+  has_served_ = is_serving();
   if (!had_effects) return;
   metrics_.measure_catalog(machine_.published());
   metrics_.measure_replica(*replica_, {.is_serving = is_serving(), .changes_waiting = waiters_.size()}, strand_.now());
@@ -173,6 +189,12 @@ void replication_driver::perform(replication::ready& effects) {
   for (const auto& event : effects.events) report(event);
   answer(std::move(effects.completions));
   if (effects.discovery) peers_.discover(std::move(*effects.discovery));
+  // The calls begin on the strand, so a commit that hangs ends the renewals, and the master loses its role.
+  if (effects.arbiter_call) {
+    arbiter_->call(*std::move(effects.arbiter_call), [this](result<arbiter::record> reply) {
+      strand_.post([this, reply = std::move(reply)] { replica_->handle_arbiter_answer(reply, strand_.now()); });
+    });
+  }
   if (effects.tail) {
     auto saved = tails_.save(*effects.tail);
     if (saved) metrics_.count_saved_diverged_tail();

@@ -30,6 +30,7 @@ class replication_driver {
     diverged_tail_files& tails;  ///< saves the changes that this replica must drop because its master lacks them
     event_log& log;
     replica_metrics& metrics;
+    arbiter::port* arbiter;  ///< null without `options::has_arbiter`
   };
 
   struct hooks {
@@ -60,6 +61,9 @@ class replication_driver {
   void propose(const catalog::change& change, change_done done);
   /// Calls `done` once every earlier change is either visible on every active replica or refused.
   void barrier(std::function<void()> done);
+  /// See `replica::handle_promotion`.
+  void promote(const std::string& successor, bool force, change_done done);
+  void pause_takeover(bool pauses, change_done done);
   void handle_message(replication::peer_id from, replication::message message);
 
   void tick(instant now);
@@ -89,6 +93,7 @@ class replication_driver {
   diverged_tail_files& tails_;
   event_log& log_;
   replica_metrics& metrics_;
+  arbiter::port* arbiter_;
   int trace_level_;
   hooks hooks_;
 
@@ -97,6 +102,7 @@ class replication_driver {
   std::unique_ptr<replication::replica> replica_;
   boost::unordered_flat_map<std::uint64_t, waiter> waiters_;  ///< by ticket
   std::uint64_t last_ticket_{0};
+  bool has_served_{false};  ///< a change of role passes the phases of a start, but the data stays good
 };
 
 }  // namespace muster::registry

@@ -39,10 +39,10 @@ service::service(const service_options& options, const ports& dependencies, std:
                  {dependencies.strand, dependencies.log, dependencies.metrics,
                   [this](session::session_id id) { return sessions_.is_open(id); }}},
       metrics_{dependencies.metrics},
-      driver_{
-          {dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log, metrics_},
-          options.replica_trace,
-          seed},
+      driver_{{dependencies.strand, dependencies.store, dependencies.peers, dependencies.tails, dependencies.log,
+               metrics_, dependencies.arbiter},
+              options.replica_trace,
+              seed},
       publisher_{options.instance_name, with_name(options.own_endpoints, name_), driver_, dependencies.log,
                  dependencies.wall_clock_ms},
       nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
@@ -61,6 +61,7 @@ service::~service() = default;
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
   options.replication.endpoints = encode(options.own_endpoints);
   options.replication.format_endpoints = format_endpoints;
+  options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
   if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
@@ -163,6 +164,9 @@ void service::publish_batch() {
 
 void service::handle_event(const replication::event& core_event) {
   if (ends_process(core_event.kind)) listener_.on_exit_required(core_event.message);
+  if (core_event.kind == replication::event_kind::took_over) audit_.add({{}, "take_over", name_, core_event.message});
+  // The names of the registry's own objects depend on the role.
+  if (core_event.kind == replication::event_kind::became_slave) publisher_.set_endpoints(publisher_.own_endpoints());
   publisher_.republish();
 }
 
@@ -176,12 +180,12 @@ void service::propose(catalog::change change, change_done done) {
 }
 
 void service::propose_here(const catalog::change& change, change_done done) {
-  if (const auto checked = check_all_understand(change); !checked) return done(fail(checked.error()));
+  const auto checked = check_all_run(std::string{catalog::version_needed_for(change)});
+  if (!checked) return done(fail(checked.error()));
   driver_.propose(change, std::move(done));
 }
 
-result<void> service::check_all_understand(const catalog::change& change) const {
-  const std::string needed{catalog::version_needed_for(change)};
+result<void> service::check_all_run(const std::string& needed) const {
   if (needed.empty()) return {};
   for (const auto& replica : publisher_.replica_views()) {
     if (replica.name == name_ || ::strverscmp(replica.condition.version.c_str(), needed.c_str()) >= 0) continue;
@@ -263,6 +267,38 @@ void service::announce(const replica_endpoints& endpoints) {
 void service::list_replicas(
     std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done) {
   strand_.post([this, done = std::move(done)] { done(publisher_.replica_views(), driver_.replica().status()); });
+}
+
+void service::promote_replica(const std::string& name, bool force, change_done done) {
+  strand_.post([this, name, force, done = std::move(done)] {
+    if (const auto checked = check_all_run("0.2"); !checked) return done(fail(checked.error()));
+    if (!publisher_.own_endpoints().driven_rollouts.empty()) {
+      return done(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
+    }
+    driver_.promote(name, force, after_turn(done));
+  });
+}
+
+void service::pause_takeover(bool pauses, change_done done) {
+  strand_.post([this, pauses, done = std::move(done)] { driver_.pause_takeover(pauses, after_turn(done)); });
+}
+
+void service::hand_over(std::function<void()> done) {
+  strand_.post([this, done = std::move(done)] {
+    const auto& replica = driver_.replica();
+    const auto record = replica.status().record;
+    if (!record || record->is_paused) return done();
+    const auto successor = std::ranges::find_if(
+        record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
+    if (successor == record->slaves.end()) return done();
+    driver_.promote(successor->name, /*force=*/false, [done](const auto&) { done(); });
+  });
+}
+
+service::change_done service::after_turn(change_done done) {
+  return [this, done = std::move(done)](const result<replication::serial>& outcome) {
+    if (!strand_.post([done, outcome] { done(outcome); })) done(outcome);
+  };
 }
 
 void service::retire_replica(const std::string& name, std::function<void(const result<void>&)> done) {

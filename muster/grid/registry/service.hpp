@@ -72,6 +72,7 @@ class service {
     registry::prober* prober{nullptr};
     /// Called on the strand when `published_state::services` has changed, or is there for the first time.
     std::function<void()> on_services_changed{[] {}};
+    arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
   };
 
   using change_done = replication_driver::change_done;
@@ -129,6 +130,12 @@ class service {
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Passes `publisher::replica_views` and the status of the same moment to `done`.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
+  /// See `replica::handle_promotion`. Also fails during a rollout, and while a replica is too old.
+  void promote_replica(const std::string& name, bool force, change_done done);
+  /// See `replica::handle_takeover_pause`.
+  void pause_takeover(bool pauses, change_done done);
+  /// Before a stop: a master hands over to a slave that would take over anyway. Calls `done` in any case.
+  void hand_over(std::function<void()> done);
   /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
   void retire_replica(const std::string& name, std::function<void(const result<void>&)> done);
 
@@ -158,7 +165,9 @@ class service {
   void turn();
   /// Admits new observers and starts sending them the queued changes.
   void serve_observers();
-  [[nodiscard]] result<void> check_all_understand(const catalog::change& change) const;
+  [[nodiscard]] result<void> check_all_run(const std::string& needed) const;
+  /// The end of the turn publishes the new roles, which the caller must then see.
+  [[nodiscard]] change_done after_turn(change_done done);
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
   void publish_batch();

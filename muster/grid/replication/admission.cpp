@@ -113,6 +113,7 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
   slave.purpose = received.purpose;
   slave.info = {received.from.name, received.from.endpoints};
   slave.incarnation = received.from.incarnation;
+  slave.disk = received.from.disk;
   slave.last_sent = now;
   // If this slave recently failed to keep up, callers must not wait for it while it catches up in the new session.
   if (const auto found = join_not_before_.find(slave.info.name); found != join_not_before_.end()) {

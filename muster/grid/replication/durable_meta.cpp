@@ -4,13 +4,15 @@
 #include <string>
 
 #include "muster/base/codec.hpp"
+#include "muster/base/tagged_codec.hpp"
 
 namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `previous_terms` and `abandoned` at the end. If neither is set, `encode` writes version 1.
-constexpr std::uint8_t meta_version = 2;
+// Version 2 adds `previous_terms` and `abandoned` at the end. Version 3 adds `appointed` and `disk`. `encode` writes
+// the lowest version that holds all that is set.
+constexpr std::uint8_t meta_version = 3;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };
 
@@ -23,8 +25,9 @@ role_byte to_byte(const std::optional<role>& value) {
 
 bytes encode(const durable_meta& meta) {
   byte_writer out;
-  const bool needs_version_2 = meta.previous_terms || meta.abandoned;
-  out.u8(needs_version_2 ? meta_version : 1);
+  const bool needs_version_3 = meta.appointed || !meta.disk.is_none();
+  const bool needs_version_2 = meta.previous_terms || meta.abandoned || needs_version_3;
+  out.u8(needs_version_3 ? 3 : needs_version_2 ? 2 : 1);
   encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
   out.size(meta.known_replicas.size());
@@ -37,6 +40,12 @@ bytes encode(const durable_meta& meta) {
     const auto abandoned = meta.abandoned.value_or(abandoned_history{});
     out.size(abandoned.term);
     out.size(abandoned.last.value());
+  }
+  if (needs_version_3) {
+    const auto appointed = meta.appointed.value_or(appointment{});
+    out.string(appointed.name);
+    out.u8(static_cast<std::uint8_t>(appointed.role));
+    out.id(meta.disk);
   }
   return std::move(out).take();
 }
@@ -71,6 +80,11 @@ result<durable_meta> decode_meta(byte_view input) {
     const abandoned_history abandoned{.term = in.size(), .last = serial{in.size()}};
     if (abandoned.term != 0) out.abandoned = abandoned;
   }
+  if (version > 2) {
+    const appointment appointed{std::string{in.string()}, get_enum(in, role::slave)};
+    if (!appointed.name.empty()) out.appointed = appointed;
+    out.disk = in.id();
+  }
   if (auto finished = in.finish("the database's metadata"); !finished) return fail(finished.error());
   return out;
 }
@@ -79,7 +93,17 @@ result<bytes> mark_restored(byte_view meta) {
   auto decoded = decode_meta(meta);
   if (!decoded) return fail(decoded.error());
   decoded->last_role.reset();
+  decoded->disk = {};
   return encode(*decoded);
+}
+
+role role_at_start(const options& configured, const durable_meta& meta) {
+  if (configured.has_arbiter) return role::slave;
+  // --force and --readonly are for masters, so they say what the operator wants.
+  if (!meta.appointed || meta.appointed->name != configured.name || configured.force || configured.read_only) {
+    return configured.role;
+  }
+  return configured.initdb_from_replica || meta.last_role == role::slave ? role::slave : meta.appointed->role;
 }
 
 }  // namespace muster::replication

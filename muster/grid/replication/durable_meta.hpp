@@ -7,6 +7,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/messages.hpp"
+#include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/position.hpp"
 
 namespace muster::replication {
@@ -18,6 +19,14 @@ struct abandoned_history {
   serial last;
 
   friend bool operator==(const abandoned_history&, const abandoned_history&) = default;
+};
+
+/// A role that a replica has taken while it ran, and that is not the configured one. It lasts as long as the name does.
+struct appointment {
+  std::string name;
+  replication::role role{};
+
+  friend bool operator==(const appointment&, const appointment&) = default;
 };
 
 /// The metadata that a replica stores together with its data and its log. `commit::meta` is the encoded form.
@@ -36,6 +45,10 @@ struct durable_meta {
   /// Set if this master began its term with --force. When the master restarts, the changes that it gave up may still be
   /// on other replicas. This record lets it start without --force.
   std::optional<abandoned_history> abandoned{};
+  std::optional<appointment> appointed{};
+  /// The id under which an arbiter's record lists this copy. It is reset whenever the record can no longer vouch for
+  /// the data: after a restore, and under a master without the arbiter.
+  uuid disk{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
 };
@@ -48,5 +61,7 @@ struct durable_meta {
 /// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
 /// changes of that term that are newer than the backup, and the master would reuse their serials.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
+
+[[nodiscard]] role role_at_start(const options& configured, const durable_meta& meta);
 
 }  // namespace muster::replication

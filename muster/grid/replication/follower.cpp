@@ -27,6 +27,15 @@ void follower::stop() {
   stage_ = stage::stopped;
 }
 
+void follower::stand_for_master() {
+  end_session(refusal::session_unwanted, fmt::format("replica '{}' takes over", shared_.options.name));
+  stage_ = stage::stopped;
+  shared_.phase = phase::searching;
+  startup_deadline_ = instant_never;
+  replicas_without_master_.reset();
+  failures_ = 0;
+}
+
 void follower::back_off(instant now) {
   stage_ = stage::backing_off;
   const unsigned doublings = std::min(failures_++, 16U);
@@ -44,15 +53,20 @@ void follower::search(instant now) {
 void follower::handle_description(peer_id from, const description& received, instant now) {
   if (stage_ != stage::searching) return;
   discovery_.handle_description(from, received, now);
-  // `copy_from_` names the replica whose database is to be copied. But every master is named "Master", so an old master
-  // that has stepped down may answer under that name too. In that case, keep waiting for its successor.
-  const bool is_source = received.from.name == copy_from_ && received.from.phase != phase::stepped_down;
+  // `copy_from_` names the replica whose database is to be copied. An old master that has stepped down or
+  // handed over may answer under that name too. In that case, keep waiting for its successor.
+  const bool is_source = is_copy_source(received.from) && received.from.phase != phase::stepped_down &&
+                         (received.from.role == role::master || copy_from_ != shared_.options.master_name);
   if (copy_from_.empty() ? is_suitable(received.from) : is_source) {
     discovery_.end_by(now + shared_.options.discovery_grace);
     if (!std::exchange(has_found_master_, true) && is_catching_up_after_start()) {
       startup_deadline_ = now + shared_.options.startup_catch_up_timeout;
     }
   }
+}
+
+bool follower::is_copy_source(const self_description& other) const {
+  return other.name == copy_from_ || (copy_from_ == shared_.options.master_name && is_serving_master(other));
 }
 
 bool follower::is_suitable(const self_description& master) const {
@@ -66,6 +80,8 @@ void follower::handle_discovery_complete(std::uint64_t round, instant now) { dis
 
 void follower::finish_search(instant now) {
   discovery_.cancel();
+  search_end_ = now;
+  replicas_without_master_.reset();
   if (auto found = copy_from_.empty() ? choose_master(now) : choose_copy_source(now)) {
     open_session(*found, now);
   } else if (!copy_outcome_) {
@@ -85,6 +101,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
                          [](const discovery::answer& answer) { return answer.replica.phase == phase::read_only; });
   }
   if (masters.empty()) {
+    replicas_without_master_ = discovery_.descriptions();
     set_replica_set_from_discovery();
     const std::string text =
         self.history.has_database()
@@ -137,7 +154,7 @@ std::optional<discovery::answer> follower::choose_copy_source(instant now) {
                       answer.replica.history.last};
   };
   for (const auto& answer : discovery_.answers()) {
-    if (answer.replica.name == copy_from_ && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
+    if (is_copy_source(answer.replica) && (best == nullptr || rank(answer) > rank(*best))) best = &answer;
     names.push_back(fmt::format("'{}'", answer.replica.name));
   }
   if (best != nullptr) return *best;
@@ -211,6 +228,9 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
       if (replica.name != shared_.options.name) shared_.journal.remember_replica(replica, now);
     }
     last_master_ = received.from.name;
+    has_seen_master_end_ = false;
+    // A master without an arbiter does not keep the record true, so this slave gives up its place there.
+    if (shared_.options.has_arbiter && upstream_.replica.disk.is_none()) shared_.disk = uuid::random(shared_.random);
     shared_.set_replicas(received.replicas.master_first, received.replicas.replicas);
     shared_.report(
         event_kind::master_found, received.from.name,
@@ -344,6 +364,12 @@ void follower::observe(const self_description& other, instant now) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
     if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.
+    const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
+    if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {
+      announced_term_ = other.history.terms.current();
+      return search(now);
+    }
     if (stage_ == stage::backing_off) due_ = std::min(due_, now + shared_.options.retry_delay_min);
     return;
   }

@@ -54,6 +54,8 @@ class follower {
   /// Announces this replica's new endpoints.
   void announce_endpoints(instant now);
   void stop();
+  /// Stops, because this replica wants to be the master. `start` resumes.
+  void stand_for_master();
   /// Continues with work that had to wait while the store was busy with another write.
   void begin_steps(instant now);
 
@@ -65,6 +67,14 @@ class follower {
   [[nodiscard]] bool is_catching_up_after_start() const noexcept { return startup_deadline_ != instant_never; }
   /// The last master that this process followed; empty if there was none.
   [[nodiscard]] const std::string& last_master() const noexcept { return last_master_; }
+  /// The replicas that have answered the last search, unless that has found a master.
+  [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
+    return replicas_without_master_;
+  }
+  [[nodiscard]] instant search_end() const noexcept { return search_end_; }
+  /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
+  [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
+  [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
   /// With `copy_from`: the outcome of the copy, once it has ended.
   [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
 
@@ -104,6 +114,7 @@ class follower {
   [[nodiscard]] bool is_suitable(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
+  [[nodiscard]] bool is_copy_source(const self_description& other) const;
   void set_replica_set_from_discovery();
   void open_session(const discovery::answer& upstream, instant now);
   /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
@@ -119,6 +130,8 @@ class follower {
 
   // follower_session.cpp: an open session
   [[nodiscard]] bool in_session(session_id id, peer_id from) const;
+  /// The metadata to store before the first acknowledgement in a session.
+  [[nodiscard]] durable_meta meta_as_slave() const;
   void apply(append received, instant now);
   void update_from_master(const append& received, instant now);
   void acknowledge(instant now);
@@ -147,6 +160,10 @@ class follower {
   unsigned failures_{0};
   std::string last_master_;
   discovery discovery_;
+  std::optional<std::vector<self_description>> replicas_without_master_;
+  instant search_end_{};
+  bool has_seen_master_end_{false};
+  term announced_term_;            // of the last master that has made this slave search at once
   std::uint64_t last_attempt_{0};  // numbers the `open` messages, so that an answer to an older one is recognized
   discovery::answer upstream_;     // the replica that was last asked for a session
   std::optional<session> session_;

@@ -30,8 +30,7 @@ void follower::begin_steps(instant now) {
   } else if (stage_ == stage::adopting) {
     // This replica must store the master's term before it acknowledges any change from that master. Otherwise it could
     // follow a lower term after a restart.
-    durable_meta after = shared_.journal.meta();
-    after.last_role = role::slave;
+    durable_meta after = meta_as_slave();
     after.history.terms = session_->master.history.terms;
     if (after == shared_.journal.meta()) {
       stage_ = stage::following;
@@ -40,6 +39,14 @@ void follower::begin_steps(instant now) {
       begin_write(write_kind::terms, shared_.journal.begin_meta(std::move(after)));
     }
   }
+}
+
+durable_meta follower::meta_as_slave() const {
+  durable_meta out = shared_.journal.meta();
+  out.last_role = role::slave;
+  out.disk = copy_from_.empty() && !upstream_.replica.disk.is_none() ? shared_.disk : uuid{};
+  if (shared_.options.has_arbiter) out.appointed = shared_.appointment_as(role::slave);
+  return out;
 }
 
 void follower::begin_write(write_kind kind, commit next) {
@@ -193,8 +200,7 @@ void follower::finish_snapshot(const snapshot_chunk& last_chunk, instant now) {
                          now);
     return;
   }
-  durable_meta after = shared_.journal.meta();
-  after.last_role = role::slave;
+  durable_meta after = meta_as_slave();
   after.history = last_chunk.history;
   after.previous_terms.reset();  // `previous_terms` and `abandoned` describe the database that is being replaced
   after.abandoned.reset();
@@ -305,6 +311,7 @@ void follower::lose_master(const std::string& text, instant now) {
 
 void follower::handle_closed(peer_id from, const closed& received, instant now) {
   if (!in_session(received.session, from)) return;
+  has_seen_master_end_ = received.reason == refusal::session_unwanted || received.reason == refusal::storage;
   end_session(std::nullopt, received.message);
   lose_master(received.message, now);
 }
@@ -312,6 +319,7 @@ void follower::handle_closed(peer_id from, const closed& received, instant now) 
 void follower::handle_peer_gone(peer_id peer, instant now) {
   discovery_.handle_peer_gone(peer);
   if (session_ && session_->peer == peer) {
+    has_seen_master_end_ = true;
     end_session(std::nullopt, {});
     lose_master("its connection broke", now);
   } else if (stage_ == stage::opening && upstream_.from == peer) {

@@ -60,6 +60,9 @@ struct start_verdict {
   std::optional<std::uint64_t> new_term_number;
   /// Set if --force begins a new term. The master stores it in `durable_meta::abandoned`.
   std::optional<abandoned_history> abandoned{};
+
+  /// The first sentence of `refused`. The advice after it is for a process that ends.
+  [[nodiscard]] std::string cause() const { return refused->substr(0, refused->find(". ")); }
 };
 
 /// Decides whether `self` may start as master. `others` are the replicas that answered, without `self`. The start is

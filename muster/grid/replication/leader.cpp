@@ -149,7 +149,12 @@ void leader::advance(instant now) {
     answer_callers(now);
     return;
   }
+  if (!shared_.doubt.empty()) {
+    return proposals_.release_with_error(shared_.history().last,
+                                         {errc::outcome_unknown, "the change is stored here, but " + shared_.doubt});
+  }
   if (active_slaves >= shared_.options.active_slaves_min) {
+    if (slaves_.lacks_awaited_slave()) return;  // it may take over until the arbiter has unlisted it
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
     // A change is *replicated* once another replica holds it. Without slaves, it is acknowledged but not replicated.
     if (active_slaves > 0) shared_.journal.advance_replicated(held_by_all_slaves, now);
@@ -178,6 +183,9 @@ void leader::observe(const self_description& other, instant now) {
   if (!shared_.is_master_now() && shared_.phase != phase::stepped_down) return;
   const self_description self = shared_.describe_self();
   if (auto reason = reason_to_step_down(self, other); reason && shared_.phase == phase::serving) {
+    if (shared_.options.has_arbiter) {
+      return give_way(fmt::format("'{}' knows term {}", other.name, other.history.terms.current()), now);
+    }
     step_down(other, *reason + shared_.location_suffix(other), now);
     return;
   }
@@ -207,6 +215,12 @@ void leader::step_down(const self_description& other, const std::string& reason,
   shared_.trouble = reason;
   shared_.report(event_kind::stepped_down, other.name, reason);
   stop(phase::stepped_down, refusal::stepped_down, {errc::not_master, reason}, now);
+}
+
+void leader::give_way(const std::string& evidence, instant now) {
+  const auto text = fmt::format("'{}' is not the master any more: {}", shared_.options.name, evidence);
+  shared_.report(event_kind::became_slave, shared_.options.name, text);
+  stop(phase::stepped_down, refusal::not_master, {errc::not_master, text}, now);
 }
 
 void leader::stop(phase next, refusal reason, const error& uncommitted, instant now) {

@@ -16,7 +16,7 @@
 namespace muster::replication {
 
 /// The part of a replica that acts as master. It commits proposals (the changes that callers request) in batches, and
-/// answers callers once the slaves hold their changes. It steps down permanently when it learns that another master has
+/// answers callers once the slaves hold their changes. It steps down when it learns that another master has
 /// taken over.
 class leader {
  public:
@@ -41,6 +41,8 @@ class leader {
   void observe(const self_description& other, instant now);
   void handle_tick(instant now);
   [[nodiscard]] instant next_deadline() const;
+  /// Steps down under an arbiter, after which `succession` makes this replica a slave.
+  void give_way(const std::string& evidence, instant now);
   /// Stops accepting changes and enters phase `next`. Uncommitted proposals get the error `uncommitted`; committed
   /// ones that the slaves have not acknowledged get `outcome_unknown`. Closes each slave's session and sends the
   /// slave `reason`.

@@ -287,11 +287,37 @@ void log_shipper::remove_session(slave_session& slave, std::optional<refusal> re
   if (was_active) refresh_replica_set(now);
 }
 
+void log_shipper::ping_active(instant now) {
+  for (auto& [id, slave] : sessions_) {
+    if (slave.stage == session_stage::active && !slave.sent_through) send_append(slave, {}, now);
+  }
+}
+
+bool log_shipper::has_answered_ping(std::string_view name) const {
+  return std::ranges::none_of(sessions_, [&](const auto& entry) {
+    return entry.second.info.name == name && entry.second.unanswered_heartbeat_at;
+  });
+}
+
+void log_shipper::appoint(std::string_view successor, const std::string& text) {
+  std::erase_if(sessions_, [&](const auto& entry) {
+    const slave_session& slave = entry.second;
+    if (slave.stage != session_stage::active || slave.info.name != successor ||
+        slave.matched != shared_.history().last) {
+      return false;
+    }
+    shared_.send(slave.peer, closed{.session = slave.id, .reason = refusal::handed_over, .message = text},
+                 slave.version);
+    return true;
+  });
+}
+
 void log_shipper::close_all(refusal reason, const std::string& text) {
   for (auto& [id, slave] : sessions_) {
     shared_.send(slave.peer, closed{.session = id, .reason = reason, .message = text}, slave.version);
   }
   sessions_.clear();
+  undelivered_.clear();
 }
 
 serial log_shipper::matched_by_all() const {
@@ -303,7 +329,8 @@ serial log_shipper::matched_by_all() const {
 }
 
 bool log_shipper::answers_wait_for_slaves() const {
-  return std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
+  return !shared_.awaited_slaves.empty() ||
+         std::ranges::any_of(sessions_, [](const auto& entry) { return entry.second.must_acknowledge(); });
 }
 
 std::size_t log_shipper::active_count() const {
@@ -324,6 +351,27 @@ bool log_shipper::is_active(peer_id peer) const {
   return std::ranges::any_of(sessions_, [&](const auto& entry) {
     return entry.second.stage == session_stage::active && entry.second.peer == peer;
   });
+}
+
+bool log_shipper::is_active(const listed_replica& replica) const {
+  return std::ranges::any_of(sessions_, [&](const auto& entry) {
+    const slave_session& slave = entry.second;
+    return slave.stage == session_stage::active && slave.disk == replica.disk && slave.info.name == replica.name;
+  });
+}
+
+bool log_shipper::lacks_awaited_slave() const {
+  return !std::ranges::all_of(shared_.awaited_slaves, [this](const listed_replica& slave) { return is_active(slave); });
+}
+
+std::vector<listed_replica> log_shipper::listable_slaves(serial needed) const {
+  std::vector<listed_replica> out;
+  for (const auto& [id, slave] : sessions_) {
+    if (slave.stage == session_stage::active && !slave.disk.is_none() && slave.matched >= needed) {
+      out.push_back({slave.info.name, slave.disk});
+    }
+  }
+  return out;
 }
 
 std::optional<peer_id> log_shipper::peer_of(std::string_view name) const {

@@ -40,6 +40,11 @@ class log_shipper {
   /// Updates the `replica_set` (the master and its active slaves) and sends it to the slaves. Called when this
   /// replica begins to serve as master, when its endpoints change, and when its active slaves change.
   void refresh_replica_set(instant now);
+  /// Sends each active slave a heartbeat now.
+  void ping_active(instant now);
+  [[nodiscard]] bool has_answered_ping(std::string_view name) const;
+  /// Ends the session of this slave, if it still has one, and makes it the master.
+  void appoint(std::string_view successor, const std::string& text);
   void close_all(refusal reason, const std::string& text);
 
   /// Before the master answers the caller of a change, it waits for the slaves that are *active* (caught up) or
@@ -52,6 +57,11 @@ class log_shipper {
   [[nodiscard]] serial log_needed_after() const;
   [[nodiscard]] std::vector<slave_status> slaves() const;
   [[nodiscard]] bool is_active(peer_id peer) const;
+  [[nodiscard]] bool is_active(const listed_replica& replica) const;
+  /// Whether one of `shared_state::awaited_slaves` is not active.
+  [[nodiscard]] bool lacks_awaited_slave() const;
+  /// The active slaves that have an arbiter, and all changes up to `needed`.
+  [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
   /// The connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> peer_of(std::string_view name) const;
 

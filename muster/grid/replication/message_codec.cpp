@@ -251,8 +251,30 @@ void put(byte_writer& out, const closed& content) {
 
 void get(byte_reader& in, closed& out) {
   out.session = session_id{in.u64()};
-  out.reason = get_enum(in, refusal::cannot_apply);
+  out.reason = get_enum(in, refusal::handed_over);
   out.message = std::string{in.string()};
+}
+
+// The id of the sender's disk is an optional field at the end of a handshake message, where release 0.1.0 ignores it.
+
+template <typename Message>
+concept handshake_message = requires(Message content) {
+  content.from;
+}
+&&!std::is_same_v<Message, opened>;
+
+template <typename Message>
+void put_disk(byte_writer& out, const Message& content) {
+  if constexpr (handshake_message<Message>) {
+    if (!content.from.disk.is_none()) out.id(content.from.disk);
+  }
+}
+
+template <typename Message>
+void get_disk(byte_reader rest, Message& out) {
+  if constexpr (handshake_message<Message>) {
+    if (const uuid disk = rest.id(); !rest.failed()) out.from.disk = disk;
+  }
 }
 
 }  // namespace
@@ -265,7 +287,12 @@ bytes encode(const message& content, std::uint8_t session_version) {
   byte_writer out;
   out.u8(is_handshake ? handshake_version : session_version);
   out.u8(kind);
-  std::visit([&](const auto& fields) { put(out, fields); }, content);
+  std::visit(
+      [&](const auto& fields) {
+        put(out, fields);
+        put_disk(out, fields);
+      },
+      content);
   return std::move(out).take();
 }
 
@@ -283,7 +310,10 @@ result<message> decode(byte_view input) {
     return fail(errc::incompatible, "a replication message of kind {} in version {} is not known here", kind, version);
   }
   message out;
-  if (!get_alternative(in, kind, out, [](byte_reader& from, auto& fields) { get(from, fields); })) {
+  if (!get_alternative(in, kind, out, [](byte_reader& from, auto& fields) {
+        get(from, fields);
+        get_disk(from, fields);
+      })) {
     return fail(errc::incompatible, "a replication message of kind {} in version {} is not known here", kind, version);
   }
   // A later version of the program may add fields at the end of a handshake message.

@@ -41,6 +41,7 @@ std::string_view to_string(refusal value) noexcept {
     case refusal::session_unwanted: return "asked_to_leave";
     case refusal::storage: return "storage";
     case refusal::cannot_apply: return "cannot_apply";
+    case refusal::handed_over: return "handed_over";
   }
   return "unknown";
 }

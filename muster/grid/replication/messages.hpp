@@ -84,6 +84,7 @@ struct self_description {
   replication::phase phase{phase::searching};
   replication::history history;
   bytes endpoints;
+  uuid disk{};  ///< set if the replica has an arbiter; only the handshake carries it
 
   friend bool operator==(const self_description&, const self_description&) = default;
 };
@@ -134,6 +135,7 @@ enum class refusal : std::uint8_t {
   session_unwanted,   ///< e.g. the sender shuts down or rejects a certificate; printed as "asked_to_leave"
   storage,            ///< the sender's storage refused a change; the message says why
   cannot_apply,       ///< the sender cannot apply a change or a snapshot
+  handed_over,  ///< only in `closed`, and from Muster 0.2 on: the master has resigned, and the receiver succeeds it
 };
 
 [[nodiscard]] std::string_view to_string(refusal value) noexcept;

@@ -16,9 +16,9 @@ namespace muster::replication {
 
 /// The operator's settings for one replica, and the limits of the protocol.
 struct options {
-  std::string name;  ///< unique among the replicas; not empty
-  replication::role role{role::master};
-  bytes endpoints;  ///< how others reach this replica, encoded by the registry
+  std::string name;                      ///< unique among the replicas; not empty
+  replication::role role{role::master};  ///< at the start, unless the database has an `appointment`
+  bytes endpoints;                       ///< how others reach this replica, encoded by the registry
   /// Turns encoded endpoints into text for log messages. A replica's name alone is ambiguous there, because an old
   /// master and its successor have the same name. If this function is not set, the messages omit the endpoints.
   std::function<std::string(byte_view endpoints)> format_endpoints;
@@ -27,15 +27,25 @@ struct options {
   bool force{false};
   /// --initdb-from-replica: before anything else, replace the database with a copy from the replica of this name.
   std::optional<std::string> initdb_from_replica;
+  /// The name that gives a replica the `role` of a master, if there is such a name. In `initdb_from_replica` it means
+  /// the current master. A replica with this name starts as a slave if one with another name has succeeded it.
+  std::string master_name{};
   /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
   /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
   bool read_only{false};
   /// The master accepts changes only while at least this many slaves are *active* (caught up).
   std::size_t active_slaves_min{0};
+  /// An arbiter decides who is master. The replica then starts as a slave, whatever its `role`.
+  bool has_arbiter{false};
   version_range versions{supported_versions};
 
   // Time limits and intervals.
 
+  /// A slave takes over when the arbiter's record has not changed for this long. The master renews it five times as
+  /// often.
+  duration takeover_timeout{std::chrono::seconds{5}};
+  /// The limit for each step of a handover: until the successor has all changes, and until it serves.
+  duration handover_timeout{std::chrono::seconds{10}};
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
   /// How long a slave that searches for a master waits for the answers of other replicas.

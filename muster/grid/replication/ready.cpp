@@ -26,8 +26,12 @@ std::string_view to_string(event_kind value) noexcept {
     case event_kind::apply_failed: return "apply_failed";
     case event_kind::tail_saved: return "tail_saved";
     case event_kind::tail_not_saved: return "tail_not_saved";
+    case event_kind::became_slave: return "became_slave";
     case event_kind::storage_refused: return "storage_refused";
     case event_kind::storage_failed: return "storage_failed";
+    case event_kind::took_over: return "took_over";
+    case event_kind::record_changed: return "record_changed";
+    case event_kind::takeover_trouble: return "takeover_trouble";
   }
   return "unknown";
 }

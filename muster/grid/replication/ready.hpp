@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
 #include "muster/base/strong.hpp"
 #include "muster/grid/replication/messages.hpp"
@@ -80,8 +81,13 @@ enum class event_kind : std::uint8_t {
   tail_saved,          ///< a diverged tail was saved; the message names the file
   tail_not_saved,      ///< a diverged tail was not saved: it is not in the log any more, or the file cannot be written
   // On both:
+  became_slave,     ///< this replica has handed over, or has found that it may not be master
   storage_refused,  ///< a commit failed and changed nothing
   storage_failed,   ///< the process must end
+  // With an arbiter:
+  took_over,         ///< this replica has become the master; the message gives the reason
+  record_changed,    ///< the arbiter lists other replicas, or takeover is paused or resumed
+  takeover_trouble,  ///< the arbiter fails, or an operator must decide
 };
 
 [[nodiscard]] std::string_view to_string(event_kind value) noexcept;
@@ -107,13 +113,16 @@ struct ready {
   /// Call `handle_discovery_complete` once each replica has answered or is unreachable. Otherwise this replica
   /// waits for more answers until a timeout.
   std::optional<discover> discovery;
+  /// Pass the answer to `handle_arbiter_answer`. The next call comes only after that.
+  std::optional<arbiter::request> arbiter_call;
   /// Write this file, and pass the outcome to `handle_tail_saved`. The next `tail` comes only after that.
   std::optional<save_tail> tail;
   /// Commit this to the store, and pass the outcome to `handle_committed`. The next `persist` comes only after that.
   std::optional<commit> persist;
 
   [[nodiscard]] bool empty() const noexcept {
-    return messages.empty() && completions.empty() && events.empty() && !replicas && !discovery && !tail && !persist;
+    return messages.empty() && completions.empty() && events.empty() && !replicas && !discovery && !arbiter_call &&
+           !tail && !persist;
   }
 };
 

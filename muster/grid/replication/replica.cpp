@@ -11,6 +11,7 @@
 #include "muster/grid/replication/log_shipper.hpp"
 #include "muster/grid/replication/shared_state.hpp"
 #include "muster/grid/replication/starter.hpp"
+#include "muster/grid/replication/succession.hpp"
 
 namespace muster::replication {
 
@@ -39,7 +40,7 @@ result<void> check_options(const options& options) {
 }  // namespace
 
 /// Routes each input to the parts of a replica. `starter_` runs first, and then either `leader_` (on a master) or
-/// `follower_` (on a slave). `shipper_` sends changes and snapshots to other replicas.
+/// `follower_` (on a slave). `shipper_` sends changes and snapshots to other replicas. `succession_` changes the role.
 class replica::state {
  public:
   state(options options, durable_meta meta, change_log log, state_machine& machine, prng& random)
@@ -77,6 +78,27 @@ class replica::state {
     leader_->handle_barrier(id, now);
   }
 
+  void handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
+    if (refuse_if_halted(id)) return;
+    detect_pause(now);
+    succession_.handle_request(id, successor, force, now);
+    proceed(now);
+  }
+
+  void handle_takeover_pause(ticket id, bool pauses, instant now) {
+    if (refuse_if_halted(id)) return;
+    detect_pause(now);
+    succession_.handle_pause(id, pauses, now);
+    proceed(now);
+  }
+
+  void handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
+    if (is_halted()) return;
+    detect_pause(now);
+    arbitration_->handle_answer(answer, now);
+    proceed(now);
+  }
+
   void handle_message(peer_id from, message received, instant now) {
     if (is_halted()) return;
     detect_pause(now);
@@ -111,6 +133,7 @@ class replica::state {
       case step_owner::none:
       case step_owner::flush: break;
       case step_owner::starter: starter_.handle_committed(outcome); break;
+      case step_owner::succession: succession_.handle_committed(outcome, now); break;
       case step_owner::leader: leader_->handle_committed(outcome, now); break;
       case step_owner::follower: (copier_ ? *copier_ : *follower_).handle_committed(outcome, now); break;
     }
@@ -177,10 +200,11 @@ class replica::state {
 
   [[nodiscard]] instant next_deadline() const {
     if (is_halted()) return instant_never;
-    instant out = std::min(starter_.next_deadline(), shipper_.next_deadline());
+    instant out = std::min({starter_.next_deadline(), shipper_.next_deadline(), succession_.next_deadline()});
     if (copier_) out = std::min(out, copier_->next_deadline());
     if (follower_) out = std::min(out, follower_->next_deadline());
     if (leader_) out = std::min(out, leader_->next_deadline());
+    if (arbitration_) out = std::min(out, arbitration_->next_deadline());
     if (is_replaceable_master()) out = std::min(out, last_input_time_ + shared_.options.master_silence_timeout / 2);
     return has_started() ? std::min(out, shared_.journal.flush_due()) : out;
   }
@@ -221,11 +245,15 @@ class replica::state {
       out.master_name = shared_.options.name;
     }
     out.trouble = trouble();
+    if (arbitration_) out.record = arbitration_->record();
     return out;
   }
 
   [[nodiscard]] const std::string& trouble() const noexcept {
-    return shared_.trouble.empty() ? shared_.storage_trouble : shared_.trouble;
+    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.arbiter_trouble}) {
+      if (!text->empty()) return *text;
+    }
+    return shared_.doubt;
   }
 
  private:
@@ -246,6 +274,10 @@ class replica::state {
   [[nodiscard]] bool is_halted() const noexcept {
     return is_stopped_ || shared_.phase == phase::start_refused || shared_.phase == phase::failed;
   }
+  bool refuse_if_halted(ticket id) {
+    if (is_halted()) shared_.complete(id, fail(errc::unavailable, "replica '{}' has stopped", shared_.options.name));
+    return is_halted();
+  }
   /// `starter_` has finished, and `leader_` or `follower_` has taken over.
   [[nodiscard]] bool has_started() const noexcept { return leader_.has_value() || follower_.has_value(); }
 
@@ -254,7 +286,7 @@ class replica::state {
     if (is_stopped_) {
       return error{errc::unavailable, fmt::format("replica '{}' is shutting down", shared_.options.name)};
     }
-    if (shared_.is_master_now()) return std::nullopt;
+    if (shared_.is_master_now()) return succession_.reason_to_refuse_changes();
     if (shared_.phase == phase::failed) return error{errc::io_error, shared_.trouble};
     if (shared_.options.role == role::slave) {
       // The error begins with the same words as in IceGrid's own registry, because users search for those words.
@@ -319,7 +351,9 @@ class replica::state {
 
   void dispatch(peer_id from, const closed& received, instant now) {
     if (follower* receiver = current_follower(); !shipper_.handle_closed(from, received, now) && receiver != nullptr) {
+      const bool had_master = master_peer().has_value();
       receiver->handle_closed(from, received, now);
+      if (had_master && !master_peer() && received.reason == refusal::handed_over) succession_.handle_appointment(now);
     }
     advance_leader(now);
   }
@@ -351,25 +385,33 @@ class replica::state {
       }
       starter_.start(now);
     }
+    if (leader_) advance_leader(now);
+    succession_.proceed(now);
     starter_.begin_steps();
-    if (starter_.done() && !has_started()) {
+    if (starter_.take_done()) {
       if (shared_.options.role == role::master) {
         leader_.emplace(shared_, shipper_);
         leader_->start(now);
       } else {
-        follower_.emplace(shared_);
+        if (!follower_) follower_.emplace(shared_);
         follower_->start(now);
+        if (shared_.options.has_arbiter && !arbitration_) arbitration_.emplace(shared_, shipper_, *follower_, now);
       }
+      succession_.proceed(now);
+    }
+    if (arbitration_) {
+      arbitration_->proceed(now);
+      advance_leader(now);
     }
     if (copier_) copier_->begin_steps(now);
     if (follower_) follower_->begin_steps(now);
-    if (leader_) advance_leader(now);
     if (has_started() && shared_.current_step_owner == step_owner::none && now >= shared_.journal.flush_due()) {
       shared_.begin_step(step_owner::flush, shared_.journal.begin_meta(shared_.journal.meta()));
     }
   }
 
   void halt(refusal reason, const error& cause, instant now) {
+    succession_.interrupt();
     if (leader_) {
       leader_->stop(shared_.phase, reason, cause, now);
     } else {
@@ -391,7 +433,9 @@ class replica::state {
   starter starter_;
   std::optional<follower> copier_;  ///< exists only while --initdb-from-replica copies a database, before the start
   std::optional<leader> leader_;
-  std::optional<follower> follower_;
+  std::optional<follower> follower_;  ///< a promotion only stops it, because its numbers of attempts must keep rising
+  std::optional<arbitration> arbitration_;
+  succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
   instant last_input_time_{};
   bool is_stopped_{false};
 
@@ -424,6 +468,17 @@ void replica::handle_proposal(ticket id, bytes change, instant now) {
   state_->handle_proposal(id, std::move(change), now);
 }
 void replica::handle_barrier(ticket id, instant now) { state_->handle_barrier(id, now); }
+void replica::handle_promotion(ticket id, const std::string& successor, bool force, instant now) {
+  state_->handle_promotion(id, successor, force, now);
+}
+
+void replica::handle_takeover_pause(ticket id, bool pauses, instant now) {
+  state_->handle_takeover_pause(id, pauses, now);
+}
+void replica::handle_arbiter_answer(const result<arbiter::record>& answer, instant now) {
+  state_->handle_arbiter_answer(answer, now);
+}
+
 void replica::handle_message(peer_id from, message received, instant now) {
   state_->handle_message(from, std::move(received), now);
 }
@@ -452,7 +507,9 @@ phase replica::current_phase() const noexcept { return state_->shared().phase; }
 const history& replica::history() const noexcept { return state_->shared().history(); }
 bool replica::has_database() const noexcept { return history().has_database(); }
 bool replica::is_catching_up_after_start() const noexcept { return state_->is_catching_up_after_start(); }
-bool replica::accepts_changes() const noexcept { return current_phase() == phase::serving; }
+bool replica::accepts_changes() const noexcept {
+  return current_phase() == phase::serving && state_->shared().doubt.empty();
+}
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
 const std::vector<replica_info>& replica::known_replicas() const noexcept {

@@ -68,6 +68,14 @@ class replica {
   /// the answer could depend on a change that only the master has. That change is lost if a slave becomes master.
   void handle_barrier(ticket id, instant now);
 
+  /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
+  /// without a master promotes only itself, after the checks of a start; for `force`, see `options::force`.
+  void handle_promotion(ticket id, const std::string& successor, bool force, instant now);
+  /// Pauses or resumes takeover, and completes once the arbiter has recorded that.
+  void handle_takeover_pause(ticket id, bool pauses, instant now);
+  /// The outcome of the last `ready::arbiter_call`.
+  void handle_arbiter_answer(const result<arbiter::record>& answer, instant now);
+
   void handle_message(peer_id from, message received, instant now);
   /// The connection is gone; no message in either direction will arrive any more.
   void handle_peer_gone(peer_id peer, instant now);

@@ -12,6 +12,7 @@
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/base/uuid.hpp"
+#include "muster/grid/replication/grid_record.hpp"
 #include "muster/grid/replication/journal.hpp"
 #include "muster/grid/replication/message_codec.hpp"
 #include "muster/grid/replication/options.hpp"
@@ -22,7 +23,7 @@ namespace muster::replication {
 
 /// A *step* is one commit to the store. Its owner is the part of the replica that began it and receives its outcome.
 /// A `flush` stores only metadata, and no part waits for its outcome.
-enum class step_owner : std::uint8_t { none, flush, starter, leader, follower };
+enum class step_owner : std::uint8_t { none, flush, starter, leader, follower, succession };
 
 /// The state that all parts of one replica share: the options, the journal, the phase, and the `effects` (messages,
 /// commits, etc.) that the caller of `replica::poll_ready` must carry out. For use inside this folder only.
@@ -33,11 +34,17 @@ struct shared_state {
         machine{replicated_machine},
         random{entropy},
         incarnation{uuid::random(entropy)},
-        journal{std::move(meta), std::move(log), options} {}
+        journal{std::move(meta), std::move(log), options} {
+    options.role = role_at_start(options, journal.meta());
+    if (options.has_arbiter) {
+      disk = journal.meta().disk.is_none() || options.initdb_from_replica ? uuid::random(random) : journal.meta().disk;
+    }
+  }
   shared_state(const shared_state&) = delete;
   shared_state& operator=(const shared_state&) = delete;
 
-  replication::options options;
+  replication::options options;  ///< its `role` is the current one
+  const role configured_role{options.role};
   state_machine& machine;
   prng& random;
   uuid incarnation;  ///< a random id of this process
@@ -52,6 +59,13 @@ struct shared_state {
   step_owner current_step_owner{step_owner::none};
   std::uint64_t last_discovery_round{0};
 
+  // With an arbiter:
+  uuid disk;  ///< becomes `durable_meta::disk` before this replica acknowledges anything
+  /// A master acknowledges nothing while one of these is not active; see `in_sync_set`.
+  std::vector<listed_replica> awaited_slaves;
+  std::string doubt;  ///< set while this master may have been replaced, and refuses changes
+  std::string arbiter_trouble;
+
   [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }
   /// True for a master, even a read-only one, that has finished its start and has not stepped down or failed.
   [[nodiscard]] bool is_master_now() const noexcept { return phase == phase::serving || phase == phase::read_only; }
@@ -63,7 +77,13 @@ struct shared_state {
             .role = options.role,
             .phase = phase,
             .history = history(),
-            .endpoints = options.endpoints};
+            .endpoints = options.endpoints,
+            .disk = disk};
+  }
+
+  /// What the database must hold so that the next start is in this role.
+  [[nodiscard]] std::optional<appointment> appointment_as(role wanted) const {
+    return wanted != configured_role ? std::optional{appointment{options.name, wanted}} : std::nullopt;
   }
 
   /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".

@@ -36,6 +36,7 @@ struct slave_session {
   catch_up_plan plan{catch_up_plan::log};
   replica_info info;
   uuid incarnation;  ///< the random id of the slave's process
+  uuid disk;         ///< none if the slave has no arbiter
 
   session_stage stage{session_stage::waiting};
   serial matched;  ///< the last change that is durable on the slave; while `copying`, the snapshot's last change

@@ -11,17 +11,65 @@
 namespace muster::replication {
 
 void starter::start(instant now) {
+  if (shared_.options.role == role::slave) return start_as_slave();
+  shared_.phase = phase::asking;
+  stage_ = stage::asking;
+  discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
+}
+
+void starter::promote(bool asks_others, instant now) {
+  is_promotion_ = true;
+  shared_.options.role = role::master;
+  asks_others ? start(now) : decide_start_as_master(/*others=*/{});
+}
+
+void starter::take_over(const claim& won) {
+  is_promotion_ = true;
+  shared_.options.role = role::master;
   new_meta_ = shared_.journal.meta();
-  if (shared_.options.role == role::master) {
-    shared_.phase = phase::asking;
-    stage_ = stage::asking;
-    discovery_.begin(shared_, now, shared_.options.startup_check_timeout);
-    return;
-  }
+  history& own = new_meta_.history;
+  own.database = won.record.database;
+  if (own.terms.current() != won.record.term) own.terms.begin(won.record.term, next(own.last));
+  new_meta_.previous_terms.reset();
+  new_meta_.abandoned.reset();
+  term_begun_message_ =
+      fmt::format("'{}' takes over in term {}: {}", shared_.options.name, won.record.term.number, won.reason);
+  store_role_of_master();
+}
+
+bool starter::take_done() noexcept {
+  if (stage_ != stage::done) return false;
+  stage_ = stage::idle;
+  return true;
+}
+
+bool starter::may_yield_to(const self_description& other) const {
+  const auto& options = shared_.options;
+  // An appointed master has no configuration to correct, so a refusal would keep it down for good.
+  if (is_promotion_ || shared_.configured_role == role::slave) return true;
+  const auto& own = shared_.history();
+  return options.name == options.master_name && !options.read_only && other.name != options.name &&
+         is_serving_master(other) && other.history.database == own.database &&
+         other.history.terms.current().number > own.terms.current().number;
+}
+
+void starter::yield(std::string objection) {
+  objection_ = std::move(objection);
+  shared_.options.role = role::slave;
+  shared_.report(
+      event_kind::became_slave, shared_.options.name,
+      fmt::format("'{}' runs as a slave, because it may not be master: {}", shared_.options.name, objection_));
+  start_as_slave();
+}
+
+void starter::start_as_slave() {
+  new_meta_ = shared_.journal.meta();
+  term_begun_message_.clear();
   shared_.phase = phase::storing_role;
   // From now on this is a slave's database, so a later start as master must begin a new term. A slave that has no data
-  // yet stores no role.
-  if (new_meta_.history.has_database()) {
+  // yet stores no role. With an arbiter the role is open until the replica follows a master.
+  if (new_meta_.history.has_database() && !shared_.options.has_arbiter) {
+    new_meta_.disk = {};
     if (new_meta_.last_role == role::master && new_meta_.previous_terms) {
       // This replica began a term as master. `previous_terms` is kept only while a new term has had no change and no
       // slave. Remove this unused term. Otherwise the master of the earlier term would see a higher term and step down.
@@ -30,6 +78,7 @@ void starter::start(instant now) {
     new_meta_.previous_terms.reset();
     new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
     new_meta_.last_role = role::slave;
+    new_meta_.appointed = shared_.appointment_as(role::slave);
   }
   stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
 }
@@ -43,7 +92,9 @@ void starter::handle_discovery_complete(std::uint64_t round) noexcept { discover
 void starter::handle_tick(instant now) {
   if (stage_ == stage::asking && discovery_.is_over(now)) {
     discovery_.cancel();
-    decide_start_as_master();
+    const auto others = discovery_.descriptions();
+    report_silent_replicas(others);
+    decide_start_as_master(others);
   }
 }
 
@@ -51,9 +102,7 @@ instant starter::next_deadline() const noexcept {
   return stage_ == stage::asking ? discovery_.deadline() : instant_never;
 }
 
-void starter::decide_start_as_master() {
-  const auto others = discovery_.descriptions();
-  new_meta_ = shared_.journal.meta();  // The search may have removed known replicas.
+void starter::report_silent_replicas(const std::vector<self_description>& others) {
   std::vector<std::string> silent_names;
   // Report the known replicas that have not answered. A restarting master skips the entry with its own name. A newly
   // promoted slave does not: it may have taken the old master's name, and then the entry stands for the old master.
@@ -69,10 +118,14 @@ void starter::decide_start_as_master() {
                    fmt::format("these known replicas do not answer, and one of them may have newer data: {}",
                                fmt::join(silent_names, ", ")));
   }
+}
 
+void starter::decide_start_as_master(const std::vector<self_description>& others) {
+  new_meta_ = shared_.journal.meta();
   const self_description self = shared_.describe_self();
   const start_verdict verdict = check_start(self, shared_.journal.meta(), others, shared_.options);
   if (verdict.refused) {
+    if (may_yield_to(*verdict.conflicting_replica)) return yield(verdict.cause());
     refuse(
         *verdict.refused + shared_.location_suffix(*verdict.conflicting_replica) +
         (shared_.options.read_only
@@ -105,11 +158,18 @@ void starter::decide_start_as_master() {
     new_meta_.abandoned = verdict.abandoned;
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"
                         : verdict.kind == start_kind::restart ? "the start was forced"
+                        : is_promotion_                       ? "this replica was promoted"
                         : new_meta_.last_role                 ? "a slave's database was started as master"
                                                               : "a restored database was started as master";
     term_begun_message_ = fmt::format("term {} begins after change {}: {}", new_term, new_meta_.history.last, cause);
   }
+  store_role_of_master();
+}
+
+void starter::store_role_of_master() {
   new_meta_.last_role = role::master;
+  new_meta_.disk = shared_.disk;
+  new_meta_.appointed = shared_.appointment_as(role::master);
   shared_.phase = phase::storing_role;
   stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
 }
@@ -132,11 +192,13 @@ void starter::handle_committed(const result<void>& outcome) {
     return;
   }
   if (!outcome) {
-    refuse(fmt::format("the replica cannot store its role: {}", outcome.error().message));
-    return;
+    const auto text = fmt::format("the replica cannot store its role: {}", outcome.error().message);
+    return is_promotion_ ? yield(text) : refuse(text);
   }
   stage_ = stage::done;
-  if (!term_begun_message_.empty()) shared_.report(event_kind::term_begun, shared_.options.name, term_begun_message_);
+  if (term_begun_message_.empty()) return;
+  shared_.report(shared_.options.has_arbiter ? event_kind::took_over : event_kind::term_begun, shared_.options.name,
+                 term_begun_message_);
 }
 
 void starter::refuse(const std::string& text) {

@@ -2,9 +2,11 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "muster/grid/replication/grid_record.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/position.hpp"
 
@@ -32,6 +34,7 @@ struct status {
   /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
   /// changes. Empty while all is well.
   std::string trouble;
+  std::optional<grid_record> record{};  ///< what the arbiter has last said
 };
 
 }  // namespace muster::replication

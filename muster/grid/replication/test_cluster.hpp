@@ -167,6 +167,13 @@ class cluster {
     perform_effects(target);
     return numbers;
   }
+  std::uint64_t promote(const std::string& name, const std::string& successor) {
+    const std::uint64_t number = ++last_ticket_;
+    node& target = nodes_.at(name);
+    deliver(target,
+            [=, this, &target] { target.replica->handle_promotion(ticket{number}, successor, /*force=*/false, now_); });
+    return number;
+  }
   /// Like `propose`, but changes nothing. The answer comes once every earlier proposal is refused or has reached all
   /// active slaves.
   std::uint64_t barrier(const std::string& name) {

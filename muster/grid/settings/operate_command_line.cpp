@@ -31,6 +31,10 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"nodes", "drain", "Withdraw a node's adapters, wait, and stop its servers.", "node1 --delay 30s"},
     {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
+    {"replicas", "promote", "Make a replica the master: a running master hands over, and a dead one is replaced.",
+     "Slave1"},
+    {"replicas", "pause", "With an arbiter: let no slave take over by itself.", "--json"},
+    {"replicas", "resume", "Let slaves take over again.", "--json"},
     {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
     {"services", "list", "List the services of all sources, with the health of their instances.", "--tag http"},
     {"services", "describe", "Show a service's instances, with their checks and their history.", "web"},
@@ -124,8 +128,13 @@ void add_operate_options(CLI::App& parser, operate_command_line& line, std::vect
     add_server_options(parser, line, words);
   } else if (line.noun == "services") {
     add_service_options(parser, line);
-  } else if (line.verb != "list" && line.noun != "cluster") {
+  } else if (line.verb == "promote" || line.verb == "forget" || (line.noun == "nodes" && line.verb != "list")) {
     parser.add_option("NAME", line.name, "Its name.")->type_name("")->required();
+  }
+  if (line.verb == "promote") {
+    parser.add_flag_callback(
+        "--force", [&line] { line.parameters.emplace_back("force", "true"); },
+        "Replace a dead master even if another replica has changes that are then lost.");
   }
   if (line.verb == "drain") {
     add_parameter(parser, line.parameters, "--delay", "TIME", "How long clients may still call (default 5s).")

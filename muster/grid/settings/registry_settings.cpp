@@ -1,9 +1,9 @@
 #include "muster/grid/settings/registry_settings.hpp"
 
 #include <algorithm>
-#include <sstream>
 
 #include "muster/config/endpoint_text.hpp"
+#include "muster/grid/settings/arbiter_settings.hpp"
 #include "muster/grid/settings/common_settings.hpp"
 #include "muster/grid/settings/host_port.hpp"
 #include "muster/grid/settings/process_properties.hpp"
@@ -105,6 +105,7 @@ replication_settings read_replication(value_reader& reader) {
       .snapshot_chunk_bytes = reader.number_as<std::uint64_t>("Muster.Registry.SnapshotChunkBytes"),
       .in_flight_bytes_max = reader.number_as<std::uint64_t>("Muster.Registry.InFlightBytesMax"),
       .batch_changes_max = reader.number_as<std::size_t>("Muster.Registry.BatchMax"),
+      .takeover_timeout = reader.milliseconds("Muster.Registry.TakeoverTimeout"),
   };
 }
 
@@ -123,10 +124,9 @@ std::optional<http_settings> read_http(value_reader& reader) {
   auto parsed = parse_host_port(endpoint);
   if (!parsed) return std::nullopt;  // cannot happen: `reader.text` returns only valid values
   http_settings http{std::move(parsed->host), parsed->port, reader.boolean("Muster.Registry.Http.Tls")};
-  auto names = reader.text("Muster.Registry.Http.Hosts");
-  std::ranges::replace(names, ',', ' ');
-  std::istringstream words{names};
-  for (std::string name; words >> name;) http.host_names.push_back(name.substr(0, name.find(':')));
+  for (const auto& name : reader.list("Muster.Registry.Http.Hosts")) {
+    http.host_names.push_back(name.substr(0, name.find(':')));
+  }
   http.url = reader.text("Muster.Registry.Http.Url");
   http.url.resize(http.url.find_last_not_of('/') + 1);
   return http;
@@ -209,6 +209,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   const auto services = read_service_settings(reader);
   if (!services) return fail(services.error());
   settings.services = *services;
+  settings.master_names = reader.list("Muster.Registry.MasterNames");
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
   if (const auto& right = settings.access.anonymous_right; right != "none" && right != "read" && right != "register") {
@@ -224,6 +225,9 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
                 "Muster.Registry.Http.Tls=1: the replica has no certificate; set IceSSL.CertFile");
   }
   if (auto status = resolve_instance_name(settings); !status) return fail(status.error());
+  const auto arbiter = read_arbiter_settings(reader, settings.instance_name);
+  if (!arbiter) return fail(arbiter.error());
+  settings.arbiter = *arbiter;
   if (auto status = check_settings(properties, settings); !status) return fail(status.error());
   warn_of_suspicious_settings(properties, settings, out.warnings);
   if (start.warns_of_security) warn_of_insecure_settings(properties, settings, out.warnings);

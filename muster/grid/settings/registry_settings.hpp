@@ -10,12 +10,13 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/config/arbiter_options.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::config {
 
-/// As in IceGrid, the replica with exactly this name is the master.
+/// As in IceGrid, the replica with exactly this name is the master, until the role is handed over.
 inline constexpr std::string_view master_replica_name = "Master";
 
 /// Endpoints in Ice's syntax, already validated. If a string is empty, its adapter is not opened.
@@ -105,6 +106,7 @@ struct replication_settings {
   std::uint64_t snapshot_chunk_bytes{};
   std::uint64_t in_flight_bytes_max{};  ///< bytes that may wait to be sent to one peer
   std::size_t batch_changes_max{};      ///< changes in one commit
+  std::chrono::milliseconds takeover_timeout{};
   friend bool operator==(const replication_settings&, const replication_settings&) = default;
 };
 
@@ -182,7 +184,10 @@ struct registry_settings {
   log_settings log;
   start_options start;
   service_settings services{};
+  std::vector<std::string> master_names{};  ///< whose certificates may claim the role
+  arbiter::options arbiter{};
 
+  /// What the configuration says. `published_state::role` is the current role.
   [[nodiscard]] bool is_master() const { return replica_name == master_replica_name; }
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };

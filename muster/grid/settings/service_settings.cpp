@@ -1,7 +1,5 @@
 #include "muster/grid/settings/service_settings.hpp"
 
-#include <algorithm>
-#include <sstream>
 #include "muster/base/ascii.hpp"
 #include "muster/grid/settings/value_reader.hpp"
 
@@ -11,11 +9,8 @@ namespace {
 /// Returns whether the list has `keyword`.
 result<bool> read_networks(value_reader& reader, std::string_view property, std::string_view keyword,
                            std::vector<ip_network>& networks) {
-  auto text = reader.text(property);
-  std::ranges::replace(text, ',', ' ');
-  std::istringstream words{text};
   bool has_keyword = false;
-  for (std::string word; words >> word;) {
+  for (const auto& word : reader.list(property)) {
     if (word == keyword) {
       has_keyword = true;
     } else if (const auto network = parse_ip_network(word)) {

@@ -37,6 +37,29 @@ result<void> check_locator(const registry_settings& settings) {
               settings.replica_name);
 }
 
+result<void> check_arbiter(const registry_settings& settings) {
+  if (settings.arbiter.kind.empty() || settings.start.read_only) return {};
+  if (settings.start.force) {
+    return fail(
+        errc::invalid_argument,
+        "--force: the arbiter decides who is master; start without it, and use `muster replicas promote --force {}`",
+        settings.replica_name);
+  }
+  if (settings.locator.default_locator.empty() && !settings.locator.uses_discovery_plugin) {
+    return fail(errc::invalid_argument,
+                "Ice.Default.Locator is not set: with an arbiter each replica needs it to find the master; set it to "
+                "<instance>/Locator:<endpoints of the replicas>");
+  }
+  if (settings.require_replica_certificate_name &&
+      std::ranges::count(settings.master_names, settings.replica_name) == 0) {
+    return fail(errc::invalid_argument,
+                "Muster.Registry.MasterNames={}: with an arbiter and IceGrid.Registry.RequireReplicaCertCN, it must "
+                "name {} too",
+                fmt::join(settings.master_names, ","), settings.replica_name);
+  }
+  return {};
+}
+
 result<void> check_start_options(const registry_settings& settings) {
   const start_options& start = settings.start;
   const bool is_slave = !settings.is_master();
@@ -202,11 +225,13 @@ result<void> check_settings(const property_map& properties, const registry_setti
   }
   if (auto status = check_ports(properties, settings.endpoints); !status) return status;
   if (auto status = require_database(properties, settings); !status) return status;
+  if (auto status = check_arbiter(settings); !status) return status;
   if (auto status = check_locator(settings); !status) return status;
   if (auto status = check_start_options(settings); !status) return status;
   if (auto status = check_numeric_limits(settings); !status) return status;
   if (auto status = check_admin_endpoints(properties); !status) return status;
-  const bool copies_data = !settings.is_master() || settings.start.initialise_from_replica;
+  const bool copies_data =
+      !settings.is_master() || settings.start.initialise_from_replica || !settings.arbiter.kind.empty();
   if (auto status = check_ice_properties(properties, copies_data); !status) return status;
   return check_discovery(settings.discovery);
 }
@@ -216,7 +241,7 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
   std::string lowercase_name = settings.replica_name;
   std::transform(lowercase_name.begin(), lowercase_name.end(), lowercase_name.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (lowercase_name == "master" && !settings.is_master()) {
+  if (lowercase_name == "master" && !settings.is_master() && settings.arbiter.kind.empty()) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.ReplicaName={} makes this replica a slave: only the one named exactly Master is the master",
         settings.replica_name));

@@ -23,7 +23,7 @@ Usage: muster VERB [ARGUMENTS]
   status          show the grid's problems, replicas, nodes and servers
   servers         list, start, stop and restart servers; read their logs
   nodes           list, drain and resume nodes
-  replicas        list replicas; forget one that is retired
+  replicas        list, promote and forget replicas; pause takeover
   services        list, watch, register and deregister services
   cluster         list the members, keys and singletons of the joined cluster
   app             check, deploy, compare and show applications

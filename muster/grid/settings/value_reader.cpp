@@ -1,5 +1,9 @@
 #include "muster/grid/settings/value_reader.hpp"
 
+#include <algorithm>
+#include <iterator>
+#include <sstream>
+
 #include "muster/base/invariant.hpp"
 #include "muster/config/number_text.hpp"
 
@@ -25,5 +29,12 @@ std::string value_reader::text(std::string_view name) {
 std::int64_t value_reader::number(std::string_view name) { return parse_integer(text(name)).value_or(0); }
 
 result<void> value_reader::outcome() const { return outcome_; }
+
+std::vector<std::string> value_reader::list(std::string_view name) {
+  auto value = text(name);
+  std::ranges::replace(value, ',', ' ');
+  std::istringstream words{value};
+  return {std::istream_iterator<std::string>{words}, {}};
+}
 
 }  // namespace muster::config

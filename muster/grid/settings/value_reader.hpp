@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
@@ -18,6 +19,8 @@ class value_reader {
  public:
   explicit value_reader(const property_map& properties) : properties_{properties} {}
 
+  /// The words of a value, which commas or spaces separate.
+  [[nodiscard]] std::vector<std::string> list(std::string_view name);
   [[nodiscard]] std::string text(std::string_view name);
   [[nodiscard]] bool boolean(std::string_view name) { return number(name) > 0; }
   [[nodiscard]] std::int64_t number(std::string_view name);

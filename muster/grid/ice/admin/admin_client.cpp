@@ -71,7 +71,7 @@ Ice::Context update_context(const char* style, const admin_client::waiting& wait
 /// Finds the `Registry` object of a replica and pings it. Throws if the ping fails. Returns null if the locator does
 /// not know the replica. An empty name means the master.
 std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& locator, const std::string& replica) {
-  const std::string name = replica.empty() || replica == "Master" ? "Registry" : "Registry-" + replica;
+  const std::string name = replica.empty() ? "Registry" : "Registry-" + replica;
   try {
     const auto proxy = locator.findObjectById({name, locator.ice_getIdentity().category});
     if (!proxy) return nullptr;
@@ -82,13 +82,14 @@ std::shared_ptr<IceGrid::RegistryPrx> find_registry_object(IceGrid::LocatorPrx& 
   }
 }
 
-std::shared_ptr<IceGrid::RegistryPrx> find_master_or_any(IceGrid::LocatorPrx& locator) {
+/// An empty `replica` means any.
+std::shared_ptr<IceGrid::RegistryPrx> find_master_or(IceGrid::LocatorPrx& locator, const std::string& replica) {
   try {
     if (auto master = find_registry_object(locator, /*replica=*/"")) return master;
   } catch (const Ice::LocalException&) {
     // The master or the locator is unreachable. If it is the locator, `getLocalRegistry` below throws too.
   }
-  return locator.getLocalRegistry();
+  return replica.empty() ? locator.getLocalRegistry() : find_registry_object(locator, replica);
 }
 
 bool logs_in_by_certificate(Ice::Properties& properties) {
@@ -127,7 +128,9 @@ result<admin_client> admin_client::log_in(const Ice::CommunicatorPtr& communicat
   }
   try {
     const auto locator = default_locator->ice_invocationTimeout(login_timeout_ms);
-    const auto registry = accepts_any_replica ? find_master_or_any(*locator) : find_registry_object(*locator, replica);
+    const auto registry = accepts_any_replica || session_purpose == purpose::for_promoting
+                              ? find_master_or(*locator, replica)
+                              : find_registry_object(*locator, replica == "Master" ? "" : replica);
     if (!registry) return fail(errc::unavailable, "{} cannot be reached: the locator does not know it", peer);
     admin_client client{create_admin_session(*registry, *communicator->getProperties())};
     client.admin_ = client.session_->getAdmin()->ice_invocationTimeout(admin_request_timeout_ms);

@@ -22,8 +22,9 @@ namespace muster::ice {
 class admin_client {
  public:
   enum class purpose {
-    for_writing,  ///< needs the master
-    for_reading,  ///< prefers the master, and otherwise uses the replica behind the default locator
+    for_writing,    ///< needs the master
+    for_reading,    ///< prefers the master, and otherwise uses the replica behind the default locator
+    for_promoting,  ///< prefers the master, and otherwise uses the replica whose name is `IceGridAdmin.Replica`
   };
   /// Whether a change restarts servers. With Muster's registry, a change fails unless each connected node confirms that
   /// the application's servers match the descriptor.

@@ -19,6 +19,7 @@ std::exception_ptr no_such_registry(const std::string& name) {
 
 void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)> response,
                                       exception_callback exception, const Ice::Current&) const {
+  name = snapshot()->replica_meant_by(name);
   if (name == host_->settings().replica_name || snapshot()->replicas->find(name) != nullptr) {
     response(true);
   } else {
@@ -29,6 +30,7 @@ void admin_servant::pingRegistryAsync(std::string name, std::function<void(bool)
 void admin_servant::getRegistryInfoAsync(std::string name, reply<IceGrid::RegistryInfo> response,
                                          exception_callback exception, const Ice::Current&) const {
   const auto state = snapshot();
+  name = state->replica_meant_by(name);
   if (const auto* replica = state->replicas->find(name)) {
     response(IceGrid::RegistryInfo{name, replica->host});
   } else {
@@ -43,6 +45,7 @@ void admin_servant::getRegistryAdminAsync(std::string name, proxy_reply response
 
 void admin_servant::shutdownRegistryAsync(std::string name, done response, exception_callback exception,
                                           const Ice::Current&) {
+  name = snapshot()->replica_meant_by(name);
   host_->service().shut_down_replica(
       session_, name,
       [host = host_, name, response = std::move(response),

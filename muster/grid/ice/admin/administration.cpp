@@ -12,21 +12,31 @@
 namespace muster::ice {
 namespace {
 
-// Even a request for an object that does not exist must keep the caller's sessions alive. This servant locator reports
-// such a request to the `connection_watch` and returns no servant, so Ice refuses the request as usual.
-class missing_object_watch final : public Ice::ServantLocator {
+// Finds the objects that exist only while this replica is the master. When one is gone, Ice's clients ask the locator
+// again, and so reach the new master.
+//
+// Even a request for an object that does not exist must keep the caller's sessions alive, so each is reported.
+class master_objects final : public Ice::ServantLocator {
  public:
-  explicit missing_object_watch(std::shared_ptr<connection_watch> watch) : watch_{std::move(watch)} {}
+  using servants = std::map<std::string, std::shared_ptr<Ice::Object>>;
+
+  master_objects(std::shared_ptr<session_host> host, servants by_name)
+      : host_{std::move(host)}, by_name_{std::move(by_name)} {}
 
   std::shared_ptr<Ice::Object> locate(const Ice::Current& current, std::shared_ptr<void>& /*cookie*/) override {
-    watch_->handle_request(current);
-    return nullptr;
+    host_->connections()->handle_request(current);
+    const auto found = by_name_.find(current.id.name);
+    const bool exists = found != by_name_.end() && current.id.category == host_->settings().instance_name &&
+                        host_->service().current()->role == replication::role::master;
+    if (exists && !current.facet.empty()) throw Ice::FacetNotExistException{__FILE__, __LINE__};
+    return exists ? found->second : nullptr;
   }
   void finished(const Ice::Current&, const std::shared_ptr<Ice::Object>&, const std::shared_ptr<void>&) override {}
   void deactivate(const std::string& /*category*/) override {}
 
  private:
-  const std::shared_ptr<connection_watch> watch_;
+  const std::shared_ptr<session_host> host_;
+  const servants by_name_;
 };
 
 // Wraps the objects that all clients share, such as the locator, so that a request to one of them keeps alive the
@@ -46,7 +56,6 @@ void watch_shared_objects(const servant_context& adapters, const session_host& h
     const auto category = admin_category(instance, kind);
     adapters.client->addDefaultServant(host.with_keep_alive(adapters.client->removeDefaultServant(category)), category);
   }
-  adapters.client->addServantLocator(std::make_shared<missing_object_watch>(host.connections()), "");
 }
 
 }  // namespace
@@ -57,26 +66,28 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
   auto host = std::make_shared<session_host>(adapters, std::move(administration));
   const auto& settings = adapters.settings;
   const auto& instance = settings.instance_name;
-  // The names of a slave's objects end with the replica's name.
-  const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
+  // An object whose name ends with the replica's name exists in any role.
+  const auto suffix = "-" + settings.replica_name;
+  const auto add_for_master = [&](const Ice::ObjectAdapterPtr& adapter, master_objects::servants by_name) {
+    adapter->addServantLocator(std::make_shared<master_objects>(host, std::move(by_name)), /*category=*/"");
+  };
 
-  adapters.client->add(
-      host->with_keep_alive(std::make_shared<registry_servant>(host, std::move(verifiers), adapters.client)),
-      {"Registry" + suffix, instance});
+  const auto login = std::make_shared<registry_servant>(host, std::move(verifiers), adapters.client);
+  adapters.client->add(host->with_keep_alive(login), {"Registry" + suffix, instance});
+  add_for_master(adapters.client, {{"Registry", login}});
   watch_shared_objects(adapters, *host);
-  if (adapters.session_manager && settings.is_master()) {
-    const auto& adapter = adapters.session_manager;
-    adapter->add(std::make_shared<session_manager>(host, session::session_kind::client, adapter),
-                 {"SessionManager", instance});
-    adapter->add(std::make_shared<ssl_session_manager>(host, session::session_kind::client, adapter),
-                 {"SSLSessionManager", instance});
+
+  using enum session::session_kind;
+  if (const auto& adapter = adapters.session_manager) {
+    add_for_master(adapter, {{"SessionManager", std::make_shared<session_manager>(host, client, adapter)},
+                             {"SSLSessionManager", std::make_shared<ssl_session_manager>(host, client, adapter)}});
   }
-  if (adapters.admin_session_manager) {
-    const auto& adapter = adapters.admin_session_manager;
-    adapter->add(std::make_shared<session_manager>(host, session::session_kind::admin, adapter),
-                 {"AdminSessionManager" + suffix, instance});
-    adapter->add(std::make_shared<ssl_session_manager>(host, session::session_kind::admin, adapter),
-                 {"AdminSSLSessionManager" + suffix, instance});
+  if (const auto& adapter = adapters.admin_session_manager) {
+    const master_objects::servants by_name{
+        {"AdminSessionManager", std::make_shared<session_manager>(host, admin, adapter)},
+        {"AdminSSLSessionManager", std::make_shared<ssl_session_manager>(host, admin, adapter)}};
+    for (const auto& [name, servant] : by_name) adapter->add(servant, {name + suffix, instance});
+    add_for_master(adapter, by_name);
   }
   return host;
 }

@@ -28,7 +28,7 @@ session_host::open_done reply_as(std::function<void(const std::shared_ptr<Proxy>
 }  // namespace
 
 bool registry_servant::accepts_client_sessions(const exception_callback& exception) const {
-  if (host_->settings().is_master()) return true;
+  if (host_->service().current()->role == replication::role::master) return true;
   const auto master_name = host_->service().current()->last_master_name;
   exception(to_permission_denied(fmt::format("client session creation is only allowed with the master registry{}",
                                              master_name.empty() ? "." : fmt::format(", replica '{}'.", master_name))));

@@ -11,7 +11,7 @@
 namespace muster::ice {
 
 /// Serves `IceGrid::Registry`, which makes sessions. The object is named `Registry` on the master, and
-/// `Registry-<replica>` on a slave.
+/// `Registry-<replica>` in any role.
 class registry_servant final : public IceGrid::Registry, public std::enable_shared_from_this<registry_servant> {
  public:
   registry_servant(std::shared_ptr<session_host> host, permissions_verifiers verifiers, Ice::ObjectAdapterPtr adapter)

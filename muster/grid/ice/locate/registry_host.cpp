@@ -77,9 +77,9 @@ result<void> registry_host::make_internal_adapter() {
   internal_->add(std::make_shared<stock_refusal_servant>(log_),
                  {"InternalRegistry-" + settings.replica_name, settings.instance_name});
   if (options_.user_accounts) {
-    const auto suffix = settings.is_master() ? std::string{} : "-" + settings.replica_name;
-    internal_->add(std::make_shared<user_account_servant>(*options_.user_accounts),
-                   {"RegistryUserAccountMapper" + suffix, settings.instance_name});
+    const auto mapper = std::make_shared<user_account_servant>(*options_.user_accounts);
+    internal_->add(mapper, {"RegistryUserAccountMapper", settings.instance_name});
+    internal_->add(mapper, {"RegistryUserAccountMapper-" + settings.replica_name, settings.instance_name});
   }
   return {};
 }
@@ -89,7 +89,6 @@ registry::replica_endpoints registry_host::endpoints() const {
   const auto& settings = options_.settings;
   out.host = options_.host_name;
   out.published.name = settings.replica_name;
-  out.published.is_master = settings.is_master();
   out.published.internal = published_endpoints(internal_);
   out.published.has_user_account_mapper = options_.user_accounts.has_value();
   const std::lock_guard lock{mutex_};

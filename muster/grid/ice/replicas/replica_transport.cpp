@@ -210,9 +210,9 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
         "them to be the same",
         sender.name, *name);
   }
-  if (sender.role == replication::role::master && sender.name != config::master_replica_name) {
+  if (sender.role == replication::role::master && std::ranges::count(options_.master_names, sender.name) == 0) {
     return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
-                       config::master_replica_name);
+                       fmt::join(options_.master_names, "' or '"));
   }
   return std::nullopt;
 }
@@ -233,8 +233,7 @@ bool replica_transport::accepts_sender(replica_link& link, const replication::me
                                .message = fmt::format("replica '{}' refuses: {}", options_.replica_name, reason),
                                .from = *sender};
   refusal.from.name = options_.replica_name;
-  refusal.from.role =
-      options_.replica_name == config::master_replica_name ? replication::role::master : replication::role::slave;
+  refusal.from.role = service().current()->role;
   if (const auto* request = std::get_if<replication::open>(&message)) {
     refusal.attempt = request->attempt;
   } else if (!std::holds_alternative<replication::describe>(message)) {

@@ -33,6 +33,7 @@ struct replica_transport_options {
   std::size_t in_flight_bytes_max{std::size_t{64} * 1024 * 1024};
   /// IceGrid.Registry.RequireReplicaCertCN: the CN of a peer's certificate must be the name that the peer claims.
   bool requires_certificate_name{false};
+  std::vector<std::string> master_names{"Master"};  ///< with that: the names that may claim the role
 };
 
 /// Exchanges messages with other replicas over Ice (`Muster::Replica`), for the replication core.

@@ -1,0 +1,164 @@
+#include "muster/grid/replication/arbitration.hpp"
+
+#include <algorithm>
+
+namespace muster::replication {
+
+arbitration::arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower, instant now)
+    : shared_{shared},
+      shipper_{shipper},
+      follower_{own_follower},
+      // A replica with data that starts at the same time can be found only when it serves.
+      founding_not_before_{now + 2 * shared.options.startup_search_timeout} {}
+
+void arbitration::set_order(std::optional<order> next) {
+  order_ = next;
+  is_order_sent_ = false;
+  outcome_.reset();
+  if (next) call_due_ = {};
+}
+
+void arbitration::finish_order(result<void> outcome) {
+  if (is_order_sent_ && std::exchange(order_, std::nullopt)) outcome_ = std::move(outcome);
+}
+
+std::optional<std::string> arbitration::successor() const {
+  if (!in_sync_ || !record() || record()->database != shared_.history().database) return std::nullopt;
+  const auto own = own_record();
+  const bool is_own = record()->term == own.term && record()->holder == own.holder;
+  return is_own || record()->term.number < own.term.number ? std::nullopt : std::optional{record()->holder.name};
+}
+
+void arbitration::stand_by(instant now, duration restraint) {
+  in_sync_.reset();
+  claim_not_before_ = now + restraint;
+}
+
+grid_record arbitration::own_record() const {
+  return {.database = shared_.history().database,
+          .term = shared_.history().terms.current(),
+          .holder = {shared_.options.name, shared_.disk},
+          .renewal = record() ? record()->renewal : 0,
+          .is_paused = record() && record()->is_paused};
+}
+
+void arbitration::call(std::optional<grid_record> replacement, instant now) {
+  is_order_sent_ = order_.has_value();
+  call_due_ = now + shared_.options.takeover_timeout / 5;
+  replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
+}
+
+void arbitration::handle_answer(const result<arbiter::record>& answer, instant now) {
+  using enum record_watch::news;
+  const auto news = watch_.handle_answer(answer, now);
+  may_renew_ = news == read || news == written;
+  if (news != written && std::exchange(claim_, std::nullopt)) follower_.start(now);
+  switch (news) {
+    case written: handle_written(); break;
+    case conflict: call_due_ = now; break;
+    case failed: finish_order(fail(errc::unavailable, "the arbiter has not confirmed it: {}", watch_.failure())); break;
+    case read: in_sync_ ? consider_renewal(now) : consider_claim(now); break;
+  }
+  update_trouble(now);
+}
+
+void arbitration::handle_written() {
+  obstacle_.clear();
+  if (claim_) {
+    won_ = std::exchange(claim_, std::nullopt);
+    in_sync_.emplace(shared_, shipper_, won_->record, watch_.called_at());
+    return;
+  }
+  if (in_sync_) in_sync_->handle_written(record()->slaves, watch_.called_at());
+  finish_order({});
+}
+
+void arbitration::proceed(instant now) {
+  deadline_ = instant_never;
+  if (!in_sync_) {
+    proceed_as_slave(now);
+  } else if (shared_.phase == phase::serving && !successor()) {
+    proceed_as_holder(now);
+  } else {
+    return;  // the role is changing
+  }
+  if (!watch_.is_calling()) deadline_ = std::min(deadline_, call_due_);
+}
+
+void arbitration::proceed_as_holder(instant now) {
+  in_sync_->update_doubt(now);
+  deadline_ = in_sync_->next_deadline(now);
+  if (watch_.is_calling()) return;
+  if (!may_renew_) {
+    if (now >= call_due_) call(std::nullopt, now);
+    return;
+  }
+  auto slaves = in_sync_->wanted(now);
+  if (now < call_due_ && slaves == shared_.awaited_slaves) return;
+  in_sync_->handle_writing(slaves);
+  grid_record next = own_record();
+  next.slaves = std::move(slaves);
+  if (order_ && order_->pauses) next.is_paused = *order_->pauses;
+  call(std::move(next), now);
+}
+
+void arbitration::consider_renewal(instant now) {
+  const auto usable = check_record(record(), shared_.history());
+  // Without the record, a master cannot know whether it has been replaced. Only an operator can tell it.
+  if (usable || (usable.error().code == errc::conflict && order_ && order_->mandate >= mandate::promotion)) {
+    call_due_ = now;
+    return;
+  }
+  may_renew_ = false;
+  obstacle_ = usable.error().message;
+  finish_order(usable);
+}
+
+void arbitration::proceed_as_slave(instant now) {
+  if (const auto& others = follower_.replicas_without_master(); others && follower_.search_end() != last_search_end_) {
+    last_search_end_ = follower_.search_end();
+    call_due_ = now;
+    if (std::ranges::any_of(*others, &history::has_database, &self_description::history)) {
+      founding_not_before_ = instant_never;
+    }
+  }
+  if (!watch_.is_calling() && now >= call_due_) call(std::nullopt, now);
+}
+
+void arbitration::consider_claim(instant now) {
+  if (order_ && order_->pauses) {
+    if (const auto usable = check_record(record(), shared_.history()); !usable) return finish_order(usable);
+    grid_record next = *record();
+    next.is_paused = *order_->pauses;
+    return call(std::move(next), now);
+  }
+  if (follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
+  auto verdict = check_claim({.self = shared_.describe_self(),
+                              .meta = shared_.journal.meta(),
+                              .record = record(),
+                              .others = follower_.replicas_without_master(),
+                              .mandate = order_ ? order_->mandate : mandate::none,
+                              .is_expired = watch_.is_expired(),
+                              .has_seen_master_end = follower_.has_seen_master_end(),
+                              .may_found = last_search_end_ >= founding_not_before_},
+                             shared_.random);
+  if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
+  if (!verdict) {
+    return finish_order(fail(errc::conflict, "'{}' stays a slave: {}", shared_.options.name, verdict.error().message));
+  }
+  claim_ = *std::move(verdict);
+  if (!claim_) return;
+  // The old master waits for this slave, so from here on it cannot acknowledge a change that this one lacks.
+  follower_.stand_for_master();
+  call(claim_->record, now);
+}
+
+void arbitration::update_trouble(instant now) {
+  const auto text = watch_.keeps_failing(now) ? "takeover is not possible: " + watch_.failure() : obstacle_;
+  // One line for each spell of trouble, because the arbiter's errors may vary from call to call.
+  if (std::exchange(shared_.arbiter_trouble, text).empty() && !text.empty()) {
+    shared_.report(event_kind::takeover_trouble, shared_.options.name, text);
+  }
+}
+
+}  // namespace muster::replication

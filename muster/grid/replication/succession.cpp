@@ -1,0 +1,197 @@
+#include "muster/grid/replication/succession.hpp"
+
+#include <utility>
+
+namespace muster::replication {
+
+result<void> succession::check_idle() const {
+  if (stage_ == stage::idle) return {};
+  return fail(errc::conflict, "replica '{}' is busy with a change of roles; try again", shared_.options.name);
+}
+
+result<void> succession::check_request(const std::string& successor) const {
+  const auto& name = shared_.options.name;
+  if (auto idle = check_idle(); !idle) return idle;
+  if (shared_.phase == phase::serving) {
+    if (successor == name || own_.shipper.peer_of(successor)) return {};
+    return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
+  }
+  if (shared_.options.role == role::master || !own_.follower || shared_.phase == phase::storing_role ||
+      !shared_.history().has_database()) {
+    return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
+  }
+  if (const auto master = own_.follower->current_master()) {
+    return fail(errc::not_master, "master '{}' is running; ask it to hand over", master->name);
+  }
+  if (successor == name) return {};
+  return fail(errc::not_master, "'{}' reaches no master that could hand over; ask '{}' itself", name, successor);
+}
+
+void succession::handle_request(ticket id, const std::string& successor, bool force, instant now) {
+  if (const auto allowed = check_request(successor); !allowed) return shared_.complete(id, fail(allowed.error()));
+  caller_ = id;
+  successor_ = successor;
+  if (shared_.options.role == role::slave) return begin_promotion(force ? mandate::forced : mandate::promotion, now);
+  const bool is_self = successor == shared_.options.name;
+  // The successor will need the arbiter, so the master does not resign while that is away.
+  if (own_.arbitration) return ask_arbiter({is_self ? mandate::promotion : mandate::none}, now);
+  is_self ? finish({}) : begin_draining(now);
+}
+
+void succession::handle_pause(ticket id, bool pauses, instant now) {
+  if (!own_.arbitration) {
+    return shared_.complete(
+        id, fail(errc::conflict, "replica '{}' has no arbiter, so nobody takes over; see Muster.Registry.Arbiter",
+                 shared_.options.name));
+  }
+  if (const auto idle = check_idle(); !idle) return shared_.complete(id, fail(idle.error()));
+  caller_ = id;
+  successor_.clear();
+  ask_arbiter({.pauses = pauses}, now);
+}
+
+void succession::handle_appointment(instant now) {
+  // In that stage, the successor has served and hands the role straight back.
+  stage_ == stage::awaiting_successor ? finish({}) : interrupt();
+  successor_ = shared_.options.name;
+  begin_promotion(mandate::handover, now);
+}
+
+void succession::begin_promotion(mandate source, instant now) {
+  if (own_.arbitration) return ask_arbiter({source}, now);
+  own_.follower->stand_for_master();
+  shared_.options.force = source == mandate::forced;
+  stage_ = stage::awaiting_store;
+}
+
+void succession::begin_draining(instant now) {
+  own_.shipper.ping_active(now);  // an idle master would otherwise resign in favour of a slave that has just died
+  stage_ = stage::draining;
+  deadline_ = now + shared_.options.handover_timeout;
+}
+
+void succession::ask_arbiter(arbitration::order order, instant now) {
+  own_.arbitration->set_order(order);
+  stage_ = stage::asking_arbiter;
+  deadline_ = now + shared_.options.handover_timeout;
+}
+
+void succession::await_arbiter(instant now) {
+  const auto outcome = own_.arbitration->take_outcome();
+  if (!outcome) {
+    if (now >= deadline_) finish(fail(errc::outcome_unknown, "the arbiter has not confirmed it in time"));
+    return;
+  }
+  if (!*outcome || successor_.empty() || successor_ == shared_.options.name) return finish(*outcome);
+  if (std::ranges::count(own_.arbitration->record()->names(), successor_) != 0) return begin_draining(now);
+  finish(
+      fail(errc::conflict, "the arbiter does not list '{}' as in sync; check its Muster.Registry.Arbiter", successor_));
+}
+
+void succession::follow_arbiter(instant now) {
+  if (auto won = own_.arbitration->take_won_claim()) {
+    if (successor_ != shared_.options.name) interrupt();
+    own_.arbitration->set_order(std::nullopt);
+    won_ = std::move(won);
+    successor_ = shared_.options.name;
+    stage_ = stage::awaiting_store;
+    deadline_ = instant_never;
+  }
+  if (!own_.leader) return;
+  if (const auto successor = own_.arbitration->successor(); successor && shared_.phase == phase::serving) {
+    own_.leader->give_way(fmt::format("'{}' has taken over", *successor), now);
+  }
+  if (shared_.phase == phase::stepped_down && shared_.current_step_owner == step_owner::none) {
+    interrupt();
+    become_slave(/*restraint=*/{}, now);
+  }
+}
+
+void succession::proceed(instant now) {
+  if (own_.arbitration) follow_arbiter(now);
+  switch (stage_) {
+    case stage::idle:
+    case stage::resigning: return;
+    case stage::asking_arbiter: return await_arbiter(now);
+    case stage::draining: return resign_if_drained(now);
+    case stage::awaiting_successor:
+      if (shared_.phase == phase::active && own_.follower->last_master() == successor_) return finish({});
+      if (now < deadline_) return;
+      return finish(
+          fail(errc::outcome_unknown,
+               "'{}' has resigned, but has not seen '{}' take over; if there is no master now, promote a replica again",
+               shared_.options.name, successor_));
+    case stage::awaiting_store:
+      if (shared_.current_step_owner != step_owner::none) return;
+      stage_ = stage::starting;
+      if (won_) return own_.starter.take_over(*std::exchange(won_, std::nullopt));
+      // After a handover no replica can be ahead, and asking would make callers wait for each one that is silent.
+      return own_.starter.promote(/*asks_others=*/caller_.has_value(), now);
+    case stage::starting:
+      if (own_.leader) return finish({});
+      if (shared_.options.role == role::master) return;
+      // Its disk may be full. Further claims would keep the record from expiring for the others.
+      if (own_.arbitration) own_.arbitration->stand_by(now, 2 * shared_.options.takeover_timeout);
+      return finish(fail(errc::conflict, "'{}' stays a slave: {}", successor_, own_.starter.objection()));
+  }
+}
+
+void succession::resign_if_drained(instant now) {
+  if (!own_.shipper.peer_of(successor_) || now >= deadline_) {
+    return finish(fail(errc::unavailable, "'{}' has not kept up with master '{}', so no role has changed", successor_,
+                       shared_.options.name));
+  }
+  const bool is_drained =
+      own_.leader->unanswered_count() == 0 && own_.shipper.matched_by_all() == shared_.history().last;
+  if (!is_drained || !own_.shipper.has_answered_ping(successor_) || shared_.current_step_owner != step_owner::none) {
+    return;
+  }
+  auto meta = shared_.journal.meta();
+  meta.last_role = role::slave;
+  meta.appointed = shared_.appointment_as(role::slave);
+  meta.abandoned.reset();
+  shared_.begin_step(step_owner::succession, shared_.journal.begin_meta(std::move(meta)));
+  stage_ = stage::resigning;
+  deadline_ = instant_never;
+}
+
+void succession::handle_committed(const result<void>& outcome, instant now) {
+  if (stage_ != stage::resigning) return;  // the replica has stopped
+  if (!outcome) return finish(outcome);
+  const auto text = fmt::format("master '{}' has handed over to '{}'", shared_.options.name, successor_);
+  own_.shipper.appoint(successor_, text);
+  own_.leader->stop(phase::storing_role, refusal::not_master, {errc::not_master, text}, now);
+  shared_.report(event_kind::became_slave, shared_.options.name, text);
+  become_slave(/*restraint=*/shared_.options.takeover_timeout / 2, now);
+  stage_ = stage::awaiting_successor;
+  deadline_ = now + shared_.options.handover_timeout;
+}
+
+void succession::become_slave(duration restraint, instant now) {
+  own_.leader.reset();
+  shared_.options.role = role::slave;
+  if (own_.arbitration) own_.arbitration->stand_by(now, restraint);
+  own_.starter.start(now);
+}
+
+void succession::interrupt() {
+  finish(fail(errc::outcome_unknown, "replica '{}' has stopped or changed its role meanwhile", shared_.options.name));
+}
+
+std::optional<error> succession::reason_to_refuse_changes() const {
+  if (!shared_.doubt.empty()) return error{errc::not_master, shared_.doubt};
+  if (stage_ != stage::draining && stage_ != stage::resigning) return std::nullopt;
+  return error{errc::not_master,
+               fmt::format("master '{}' is handing over to '{}': try again there", shared_.options.name, successor_)};
+}
+
+void succession::finish(const result<void>& outcome) {
+  if (own_.arbitration) own_.arbitration->set_order(std::nullopt);
+  stage_ = stage::idle;
+  deadline_ = instant_never;
+  if (const auto id = std::exchange(caller_, std::nullopt)) {
+    shared_.complete(*id, outcome.map([this] { return shared_.history().last; }));
+  }
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,65 @@
+#include "sim/replicas/arbiter.hpp"
+
+#include <chrono>
+#include <utility>
+#include "sim/faults.hpp"
+
+namespace muster::sim::replicas {
+
+void simulated_arbiter::call(const caller& from, arbiter::request request, const arbiter::port::answer& done) {
+  constexpr duration timeout = std::chrono::seconds{1};
+  disks_[from.listing.name] = from.listing.disk;
+  const fault way = faults_[from.index];
+  const auto delay = [&]() -> duration {
+    if (way != fault::slow) return std::chrono::microseconds{100 + random_.below(5000)};
+    return fault_length(random_, random_.chance(1, 5) ? 8 * timeout : timeout / 2);
+  };
+  const duration there = delay();
+  const duration back = delay();
+  const bool is_answered =
+      way != fault::unreachable && there + back < timeout && (way != fault::loses_answers || random_.chance(1, 2));
+  if (!is_answered) {
+    result<arbiter::record> outcome = fail(errc::outcome_unknown, "the arbiter does not answer");
+    if (defect_ == sabotage::stops_waiting_early && from.is_master && request.replacement) {
+      outcome = *request.replacement;
+    }
+    clock_.after(random_.chance(1, 2) ? timeout : timeout / 1000, [done, outcome] { done(outcome); });
+  }
+  if (way == fault::unreachable) return;
+  clock_.after(there, [=, this, request = std::move(request)] {
+    const auto outcome = apply(from, request);
+    if (is_answered) clock_.after(back, [done, outcome] { done(outcome); });
+  });
+}
+
+result<arbiter::record> simulated_arbiter::apply(const caller& from, const arbiter::request& request) {
+  if (!request.replacement) {
+    if (defect_ != sabotage::takes_over_unlisted || stored_.version.empty()) return stored_;
+    return arbiter::record{stored_.version, with_slaves(stored_.value, {from.listing.name})};
+  }
+  if (request.replacement->version != stored_.version) return fail(errc::conflict, "the record has changed");
+  const arbiter::record written{std::to_string(++writes_), request.replacement->value};
+  stored_ = written;
+  if (defect_ == sabotage::lists_early) stored_.value = with_slaves(stored_.value, from.connected_slaves);
+  const auto content = record();
+  log_.line(clock_.now(), "arbiter", "has term {} and lists {}", content->term,
+            fmt::format("{}", fmt::join(content->names(), " ")));
+  return written;
+}
+
+std::string simulated_arbiter::with_slaves(const std::string& value, const std::vector<std::string>& names) const {
+  auto content = replication::parse_grid_record(value).value();
+  for (const auto& [name, disk] : disks_) {
+    if (std::ranges::count(names, name) != 0 && !disk.is_none() && !content.lists({name, disk})) {
+      content.slaves.push_back({name, disk});
+    }
+  }
+  return to_text(content);
+}
+
+std::optional<replication::grid_record> simulated_arbiter::record() const {
+  if (stored_.version.empty()) return std::nullopt;
+  return replication::parse_grid_record(stored_.value).value();
+}
+
+}  // namespace muster::sim::replicas

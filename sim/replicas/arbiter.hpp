@@ -1,0 +1,61 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <vector>
+#include "muster/base/arbiter.hpp"
+#include "muster/base/prng.hpp"
+#include "muster/grid/replication/grid_record.hpp"
+#include "sim/links.hpp"
+#include "sim/replicas/scenario.hpp"
+#include "sim/scheduler.hpp"
+#include "sim/trace.hpp"
+
+namespace muster::sim::replicas {
+
+/// The arbiter of a grid, and the way from each machine to it. It never loses the record.
+class simulated_arbiter {
+ public:
+  enum class fault : std::uint8_t {
+    none,
+    slow,  ///< a write may arrive long after its caller has given up
+    unreachable,
+    loses_answers,
+  };
+
+  simulated_arbiter(std::size_t nodes, sabotage defect, scheduler& clock, prng& random, trace& log)
+      : defect_{defect}, clock_{clock}, random_{random}, log_{log}, faults_(nodes) {}
+
+  void set_fault(node_index index, fault next) { faults_[index] = next; }
+  void heal() { std::ranges::fill(faults_, fault::none); }
+
+  /// Only the deliberate defects use more than `index`.
+  struct caller {
+    node_index index{};
+    replication::listed_replica listing;
+    bool is_master{};
+    std::vector<std::string> connected_slaves{};
+  };
+  void call(const caller& from, arbiter::request request, const arbiter::port::answer& done);
+
+  [[nodiscard]] std::optional<replication::grid_record> record() const;
+
+ private:
+  [[nodiscard]] result<arbiter::record> apply(const caller& from, const arbiter::request& request);
+  [[nodiscard]] std::string with_slaves(const std::string& value, const std::vector<std::string>& names) const;
+
+  const sabotage defect_;
+  scheduler& clock_;
+  prng& random_;
+  trace& log_;
+  std::vector<fault> faults_;
+  arbiter::record stored_;
+  std::uint64_t writes_{0};
+  std::map<std::string, uuid> disks_;  ///< of the callers
+};
+
+}  // namespace muster::sim::replicas
