@@ -1,0 +1,121 @@
+"""Stands in for a container engine and a kubelet: an image is a folder, and a pod is a process that has it as its root.
+
+Pods share the network of the test, each with its own address on loopback. All of this needs root.
+"""
+
+import glob
+import json
+import os
+import pathlib
+import re
+import shlex
+import shutil
+import signal
+import socket
+import subprocess
+import tempfile
+import urllib.request
+
+from support.program import Program
+
+PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+
+def run(*command, **options):
+    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, **options)
+    assert done.returncode == 0, f"{command}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
+    return done.stdout
+
+
+def write_files(folder, files):
+    folder.mkdir(parents=True, exist_ok=True)
+    for name, text in files.items():
+        (folder / name).write_text(text)
+    return folder
+
+
+class Image:
+    """The result of a Containerfile's steps. `cache` keeps the base between runs."""
+
+    def __init__(self, containerfile, context, root, cache):
+        self.root, self._context, self._cache = root, context, cache
+        self.user, self.entrypoint = "0:0", []
+        for line in containerfile.read_text().replace("\\\n", "").splitlines():
+            if not line.startswith("#"):
+                instruction, argument = line.split(" ", 1)
+                getattr(self, f"_{instruction.lower()}")(argument)
+
+    def _from(self, base):
+        suite = {"debian:12-slim": "bookworm"}[base]
+        if not self._cache.exists():
+            unfinished = tempfile.mkdtemp(dir=self._cache.parent)
+            proxy = run("apt-config", "dump", "--format", "%v", "--no-empty", "Acquire::http::Proxy")
+            run("unshare", "--mount", "env", *([f"http_proxy={proxy}"] if proxy.startswith("http") else []),
+                "debootstrap", "--variant=minbase", suite, unfinished)
+            pathlib.Path(unfinished).rename(self._cache).chmod(0o755)
+        run("cp", "-a", self._cache, self.root)
+        write_files(self.root / "etc/apt/apt.conf.d", {"host": run("apt-config", "dump", "Acquire::http")})
+        for name in ("hosts", "resolv.conf"):
+            shutil.copy(f"/etc/{name}", self.root / "etc")
+
+    def _copy(self, argument):
+        pattern, target = argument.split()
+        [source] = glob.glob(str(self._context / pattern))
+        shutil.copy(source, f"{self.root}{target}")
+
+    def _run(self, line):
+        run("chroot", f"--userspec={self.user}", self.root, "sh", "-c", line)
+
+    def _user(self, user):
+        self.user = user
+
+    def _entrypoint(self, words):
+        self.entrypoint = json.loads(words)
+
+
+class Pod(Program):
+    """Runs a container of a manifest as process 1, on a read-only root. `mounts` maps its paths to the host's."""
+
+    def __init__(self, image, container, fields, mounts, environment):
+        self.address, self._container = fields["status.podIP"], container
+        self._environment = {"PATH": PATH, **environment, **{
+            variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
+            for variable in container["env"]}}
+        steps = [["mount", "--bind", "-o", "ro", image.root, image.root],
+                 ["mount", "-t", "proc", "proc", image.root / "proc"]]
+        for inside, outside in mounts.items():
+            if outside.is_dir():
+                pathlib.Path(f"{image.root}{inside}").mkdir(parents=True, exist_ok=True)
+            steps.append(["mount", "--bind", outside, f"{image.root}{inside}"])
+        script = " && ".join(shlex.join(map(str, step)) for step in steps)
+        self._enter = ["unshare", "--mount", "--pid", "--fork", "sh", "-c", script + ' && exec "$@"', "sh",
+                       "chroot", f"--userspec={image.user}", str(image.root)]
+        words = [re.sub(r"\$\((\w+)\)", lambda name: self._environment[name[1]], word).replace("0.0.0.0", self.address)
+                 for word in container.get("command", image.entrypoint) + container["args"]]
+        super().__init__(*self._enter, *words, env=self._environment)
+
+    def __exit__(self, *exception):
+        self.end(signal.SIGKILL)
+        super().__exit__(*exception)
+
+    def end(self, number):
+        """Sends the signal, and returns the exit code."""
+        if self.process.poll() is None:
+            pid = self.process.pid
+            for child in pathlib.Path(f"/proc/{pid}/task/{pid}/children").read_text().split():
+                os.kill(int(child), number)
+        return self.wait_end()
+
+    def execute(self, *command):
+        return run(*self._enter, *command, env=self._environment)
+
+    def passes_probes(self):
+        """Raises if one fails."""
+        assert self.process.poll() is None, self.errors
+        for probe in (value for name, value in self._container.items() if name.endswith("Probe")):
+            if "tcpSocket" in probe:
+                socket.create_connection((self.address, probe["tcpSocket"]["port"])).close()
+            else:
+                url = "http://{}:{port}{path}".format(self.address, **probe["httpGet"])
+                urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).close()
+        return True
