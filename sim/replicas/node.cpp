@@ -230,6 +230,7 @@ void node::change_endpoints() {
 }
 
 void node::promote(const std::string& successor, bool force) {
+  was_asked_to_promote_ = true;
   world_.log.line(world_.clock.now(), name_, "** is asked to promote {}", successor);
   post([this, successor, force](process& proc) {
     proc.replica->handle_promotion(promotion_ticket, successor, force, local_now());

@@ -113,6 +113,7 @@ class node {
   void change_endpoints();
   /// See `replica::handle_promotion`. Only the trace has the answer.
   void promote(const std::string& successor, bool force = false);
+  [[nodiscard]] bool was_asked_to_promote() const noexcept { return was_asked_to_promote_; }
   void pause_takeover(bool pauses);
   /// How the arbiter's record would list this machine's disk.
   [[nodiscard]] replication::listed_replica listing() const;
@@ -156,6 +157,7 @@ class node {
   std::map<std::string, bytes> files_;
   start_options options_;
   bool paused_{false};
+  bool was_asked_to_promote_{false};
   bool files_fail_{false};
   bool is_hasty_{world_.settings.has_hasty_processes && world_.random.chance(1, 2)};
   duration commit_time_max_;

@@ -24,6 +24,7 @@ constexpr duration change_timeout = seconds{10};
 
 void recovery::run() {
   heal();
+  if (cluster_.at(0).was_asked_to_promote()) let_pending_work_end();
   master_ = choose_master();
   cluster_.on_refused_start([this](node_index index) { force_refused_master(index); });
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end; the operator chooses {} as master",
@@ -45,8 +46,7 @@ bool recovery::run_with_arbiter() {
   heal();
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end");
   const auto has_recovered = [this] { return has_converged_on_holder(); };
-  // The writes and copies that are still under way end within this time.
-  static_cast<void>(wait_until([] { return false; }, change_timeout));
+  let_pending_work_end();
   const bool needs_operator = !wait_until(has_recovered, round_timeout) && !has_listed_disk();
   if (needs_operator) force_takeover();
   if (!wait_until(has_recovered, 3 * round_timeout)) {
@@ -58,6 +58,10 @@ bool recovery::run_with_arbiter() {
   if (cluster_.checks().violation().empty()) check_handover();
   if (cluster_.checks().violation().empty()) check_change_succeeds();
   return !needs_operator;
+}
+
+void recovery::let_pending_work_end() {
+  static_cast<void>(wait_until([] { return false; }, change_timeout));
 }
 
 bool recovery::has_listed_disk() {

@@ -23,6 +23,8 @@ class recovery {
 
  private:
   void heal();
+  /// Waits for handovers, copies and late writes to the arbiter.
+  void let_pending_work_end();
   [[nodiscard]] bool has_listed_disk();
   /// Also sets `master_`.
   [[nodiscard]] bool has_converged_on_holder();

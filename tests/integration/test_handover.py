@@ -1,5 +1,6 @@
 """`muster replicas promote`: the role of master moves between running replicas."""
 
+import shutil
 import unittest
 
 import Glacier2
@@ -76,6 +77,18 @@ class HandoverTest(ServiceTest):
         self.b.start()
         self.a.start(wait=False)
         self.wait_master(self.b, slaves=1)
+
+    def test_an_emptied_former_master_rejoins_and_does_not_promote_itself_later(self):
+        self.promote("a")
+        self.master.kill()
+        shutil.rmtree(self.master.database)
+        self.master.start("--initdb-from-replica", "a", wait=False)
+        self.wait_master(self.a)
+        self.a.kill()
+        self.master.kill()
+        self.master.start(wait=False)
+        wait_equal(lambda: self.master.health()["status"], "serving")
+        self.assertEqual(self.master.health()["role"], "slave")
 
     def test_a_dead_master_is_replaced_only_by_a_slave_that_has_all_and_returns_as_a_slave(self):
         self.assertIn("not an active slave", self.promote("c", status=1))

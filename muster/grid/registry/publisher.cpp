@@ -109,6 +109,9 @@ std::vector<problems::replica_view> publisher::replica_views() const {
     views.push_back(
         {replica.published.name, active, replica.condition, replica.driven_rollouts, replica.pauses_removal});
   }
+  for (auto& view : views) {
+    if (view.name != state->master_name) view.driven_rollouts.clear();  // a former master may still await a server
+  }
   if (!state->accepts_changes) return views;
   for (const auto& known : driver_.replica().known_replicas()) {
     if (known.name == name_ || replicas_->find(known.name) != nullptr) continue;

@@ -237,6 +237,7 @@ const catalog::application* rolling_update::application_in(const published_state
 void rolling_update::store(catalog::change change, done then) {
   auto unless_replaced = [self = shared_from_this(),
                           change = std::move(change)](const published_state& state) -> result<catalog::change> {
+    if (state.term != self->term_) return fail(errc::not_master, "the master has changed meanwhile");
     if (self->application_in(state) != nullptr) return change;
     return fail(errc::conflict, "another change of the application has ended the rollout");
   };

@@ -51,6 +51,7 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
   requester caller_;
   const std::uint64_t row_key_;
   const std::int32_t revision_;
+  const replication::term term_{replica_.current()->term};
   catalog::rollout progress_;
   std::map<std::string, std::int64_t> proven_;  ///< for each server, the time of its last failure before its proof
   std::string culprit_;                         ///< the server whose failure has turned the rollout back

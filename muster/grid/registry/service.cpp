@@ -272,7 +272,7 @@ void service::list_replicas(
 void service::promote_replica(const std::string& name, bool force, change_done done) {
   strand_.post([this, name, force, done = std::move(done)] {
     if (const auto checked = check_all_run("0.2"); !checked) return done(fail(checked.error()));
-    if (!publisher_.own_endpoints().driven_rollouts.empty()) {
+    if (current()->accepts_changes && !publisher_.own_endpoints().driven_rollouts.empty()) {
       return done(fail(errc::conflict, "the master drives a rolling update; wait for its end"));
     }
     driver_.promote(name, force, after_turn(done));

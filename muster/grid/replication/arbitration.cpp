@@ -31,6 +31,7 @@ std::optional<std::string> arbitration::successor() const {
 
 void arbitration::stand_by(instant now, duration restraint) {
   in_sync_.reset();
+  last_search_end_.reset();  // a read that began as holder decides nothing
   claim_not_before_ = now + restraint;
 }
 
@@ -46,6 +47,12 @@ void arbitration::call(std::optional<grid_record> replacement, instant now) {
   is_order_sent_ = order_.has_value();
   call_due_ = now + shared_.options.takeover_timeout / 5;
   replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
+}
+
+void arbitration::observe(const history& other) {
+  const auto progress = [](const history& of) { return std::pair{of.terms.current().number, of.acknowledged}; };
+  if (other.has_database()) founding_not_before_ = instant_never;
+  if (other.database == shared_.history().database && progress(other) >= progress(furthest_)) furthest_ = other;
 }
 
 void arbitration::handle_answer(const result<arbiter::record>& answer, instant now) {
@@ -115,14 +122,10 @@ void arbitration::consider_renewal(instant now) {
 }
 
 void arbitration::proceed_as_slave(instant now) {
-  if (const auto& others = follower_.replicas_without_master(); others && follower_.search_end() != last_search_end_) {
-    last_search_end_ = follower_.search_end();
-    call_due_ = now;
-    if (std::ranges::any_of(*others, &history::has_database, &self_description::history)) {
-      founding_not_before_ = instant_never;
-    }
-  }
-  if (!watch_.is_calling() && now >= call_due_) call(std::nullopt, now);
+  if (watch_.is_calling() || (now < call_due_ && follower_.search_end() == last_search_end_)) return;
+  last_search_end_ = follower_.search_end();
+  furthest_before_call_ = furthest_;
+  call(std::nullopt, now);
 }
 
 void arbitration::consider_claim(instant now) {
@@ -132,15 +135,16 @@ void arbitration::consider_claim(instant now) {
     next.is_paused = *order_->pauses;
     return call(std::move(next), now);
   }
-  if (follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
+  if (!last_search_end_ || follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = record(),
                               .others = follower_.replicas_without_master(),
+                              .furthest = furthest_before_call_,
                               .mandate = order_ ? order_->mandate : mandate::none,
                               .is_expired = watch_.is_expired(),
                               .has_seen_master_end = follower_.has_seen_master_end(),
-                              .may_found = last_search_end_ >= founding_not_before_},
+                              .may_found = *last_search_end_ >= founding_not_before_},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
   if (!verdict) {

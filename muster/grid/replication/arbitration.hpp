@@ -31,6 +31,8 @@ class arbitration {
   /// This replica is a slave again, and leaves the next claim to the others for `restraint`.
   void stand_by(instant now, duration restraint);
 
+  /// Called with what each other replica says about itself.
+  void observe(const history& other);
   void handle_answer(const result<arbiter::record>& answer, instant now);
   /// Call it after each input.
   void proceed(instant now);
@@ -66,7 +68,9 @@ class arbitration {
   std::optional<claim> won_;
   instant claim_not_before_{};
   instant founding_not_before_;
-  instant last_search_end_{};
+  std::optional<instant> last_search_end_;  ///< before the last call
+  history furthest_;
+  history furthest_before_call_;  ///< a later sighting may rightly be newer than the answer
 
   std::optional<in_sync_set> in_sync_;  ///< as the holder
 };

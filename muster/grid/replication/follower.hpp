@@ -71,7 +71,7 @@ class follower {
   [[nodiscard]] const std::optional<std::vector<self_description>>& replicas_without_master() const noexcept {
     return replicas_without_master_;
   }
-  [[nodiscard]] instant search_end() const noexcept { return search_end_; }
+  [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
   /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
   [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
@@ -161,7 +161,7 @@ class follower {
   std::string last_master_;
   discovery discovery_;
   std::optional<std::vector<self_description>> replicas_without_master_;
-  instant search_end_{};
+  std::optional<instant> search_end_;
   bool has_seen_master_end_{false};
   term announced_term_;            // of the last master that has made this slave search at once
   std::uint64_t last_attempt_{0};  // numbers the `open` messages, so that an answer to an older one is recognized

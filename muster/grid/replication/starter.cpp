@@ -50,7 +50,7 @@ bool starter::may_yield_to(const self_description& other) const {
   const auto& own = shared_.history();
   return options.name == options.master_name && !options.read_only && other.name != options.name &&
          is_serving_master(other) && other.history.database == own.database &&
-         other.history.terms.current().number > own.terms.current().number;
+         (options.initdb_from_replica || other.history.terms.current().number > own.terms.current().number);
 }
 
 void starter::yield(std::string objection) {

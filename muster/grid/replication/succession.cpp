@@ -13,6 +13,11 @@ result<void> succession::check_request(const std::string& successor) const {
   const auto& name = shared_.options.name;
   if (auto idle = check_idle(); !idle) return idle;
   if (shared_.phase == phase::serving) {
+    if (!own_.arbitration &&
+        std::ranges::count(own_.shipper.listable_slaves({}), successor, &listed_replica::name) != 0) {
+      return fail(errc::conflict, "'{}' has an arbiter and master '{}' has none; finish adopting or dropping it first",
+                  successor, name);
+    }
     if (successor == name || own_.shipper.peer_of(successor)) return {};
     return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
   }

@@ -54,6 +54,17 @@ TEST_F(a_promotion, of_two_slaves_at_once_makes_no_two_masters) {
   EXPECT_FALSE(grid.is("A", phase::stepped_down) || grid.is("B", phase::stepped_down));
 }
 
+TEST_F(a_promotion, while_an_arbiter_is_being_adopted_does_not_leave_the_grid_without_a_master) {
+  auto adopting = cluster::defaults("A", role::slave);
+  adopting.has_arbiter = true;
+  grid.start(adopting);
+  settle();
+  const auto promotion = grid.promote("M", "A");
+  settle();
+  EXPECT_EQ(grid.answer("M", promotion)->error().code, errc::conflict);
+  EXPECT_EQ(masters(), "M");
+}
+
 struct a_handover : a_promotion, ::testing::WithParamInterface<int> {};
 INSTANTIATE_TEST_SUITE_P(after_half_milliseconds, a_handover, ::testing::Range(0, 16));
 

@@ -58,7 +58,8 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   grid_record next{own.database, own.terms.current(), listing_of(slave.self)};
   // Adoption keeps the term, so that it can be repeated if the master crashes before it has stored its disk's id.
   if (slave.mandate == mandate::none) return claim{next, "the master adopts the arbiter"};
-  const auto highest = std::max(next.term.number, slave.record ? slave.record->term.number : 0);
+  const auto highest =
+      std::max({next.term.number, slave.furthest.terms.current().number, slave.record ? slave.record->term.number : 0});
   next.term = {std::max(highest + 1, verdict.new_term_number.value_or(0)), uuid::random(random)};
   return claim{next, "an operator has promoted it, although the arbiter does not list it"};
 }
@@ -70,9 +71,8 @@ bool may_adopt(const candidacy& slave) {
   return !slave.record || slave.record->term == own || slave.record->term.number < own.number;
 }
 
-claim_verdict check_unlisted_claim(const candidacy& slave, prng& random) {
+claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& usable, prng& random) {
   const auto& record = slave.record;
-  const auto usable = check_record(record, slave.self.history);
   if (slave.self.history.has_database()) {
     if (slave.mandate == mandate::forced || (slave.mandate == mandate::promotion && !usable)) {
       return check_sole_claim(slave, random);
@@ -92,9 +92,21 @@ claim_verdict check_unlisted_claim(const candidacy& slave, prng& random) {
     return std::nullopt;
   }
   return fail(errc::conflict,
-              "only a replica in sync may take over; bring back '{}' with its data, or give up its last changes with "
-              "`muster replicas promote --force NAME`",
+              "only a replica in sync may take over; bring back '{}' with its data, or make sure that it is stopped "
+              "and give up its last changes with `muster replicas promote --force NAME`",
               fmt::join(record->names(), "' or '"));
+}
+
+/// The rules keep the record true, but an operator can go around them, or restore a whole disk or the arbiter.
+result<void> check_against_others(const candidacy& slave) {
+  if (auto usable = check_record(slave.record, slave.furthest); !usable) return usable;
+  const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
+                             slave.furthest.acknowledged > fork_point(slave.self.history, slave.furthest);
+  if (!lacks_changes || !slave.record->lists(listing_of(slave.self))) return {};
+  return fail(
+      errc::conflict,
+      "the arbiter lists this replica, but another has acknowledged changes up to {} that it lacks; promote that one",
+      slave.furthest.acknowledged);
 }
 
 }  // namespace
@@ -103,7 +115,7 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
   if (record && own.has_database() && record->database != own.database) {
     return fail(errc::incompatible,
                 "the arbiter's record is for database {}, and this replica has {}; give each grid its own "
-                "Muster.Registry.Arbiter.Key",
+                "Muster.Registry.Arbiter.Key, or stop the other database's replicas and delete the record",
                 record->database, own.database);
   }
   const term own_term = own.terms.current();
@@ -115,12 +127,13 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
 }
 
 result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
-  const auto usable = check_record(slave.record, slave.self.history);
+  const auto usable =
+      check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
   if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());
   if (usable && (slave.record->lists(listing_of(slave.self)) || slave.record->is_founding)) {
     return check_listed_claim(slave, random);
   }
-  return slave.others ? check_unlisted_claim(slave, random) : std::nullopt;
+  return slave.others ? check_unlisted_claim(slave, usable, random) : std::nullopt;
 }
 
 }  // namespace muster::replication

@@ -21,6 +21,8 @@ struct candidacy {
   const std::optional<grid_record>& record;
   /// The replicas that have answered its last search, if that has found no master.
   const std::optional<std::vector<self_description>>& others;
+  /// The most advanced history of this database that a replica had shown before the read began.
+  const history& furthest;
   replication::mandate mandate{};
   bool is_expired{false};           ///< see `record_watch::is_expired`
   bool has_seen_master_end{false};  ///< see `follower::has_seen_master_end`
