@@ -48,7 +48,7 @@ void await_stop_step(const std::function<void(std::function<void()>)>& begin, ev
 }
 
 os::health to_health(const registry::published_state& state, bool is_open, const std::string& replica) {
-  return {.is_serving = state.is_serving && is_open,
+  return {.is_serving = state.is_serving && is_open && !state.is_stuck,
           .replica = replica,
           .role = std::string{replication::to_string(state.role)},
           .phase = std::string{replication::to_string(state.phase)},
@@ -273,6 +273,7 @@ void registry_process::start() {
   host_->start();
   service_->start();
   has_started_ = true;
+  if (arbiter_) successor_.emplace(*service_, *arbiter_, settings_.replication.takeover_timeout / 5);
   if (http_) service_->set_url(http_url());
   if (cluster_) {
     strand_->post(
@@ -401,13 +402,28 @@ std::string registry_process::locator() const {
   return ice::to_proxy(communicator_, proxy.content()).value()->ice_toString();
 }
 
+void registry_process::pass_role_on() {
+  await_stop_step(
+      [this](const std::function<void()>& done) {
+        // The first choice may have fallen silent just now.
+        service_->hand_over(/*attempts=*/2, [this, done](const result<void>& outcome) {
+          if (!outcome) {
+            log_.write(event{severity::warning, "handover_failed"}.with("message", outcome.error().message));
+          }
+          done();
+        });
+      },
+      log_);
+}
+
 registry_process::~registry_process() {
-  if (arbiter_ && has_started_) await_stop_step(std::bind_front(&registry::service::hand_over, service_.get()), log_);
+  if (arbiter_ && has_started_) pass_role_on();
   if (http_door_) http_door_->stop();
   http_.reset();
   dns_.reset();
   cluster_.reset();
   condition_.reset();
+  successor_.reset();
   if (routes_) routes_->stop();
   // First stop allocating objects to clients. Otherwise, closing one client's connection would pass its objects to a
   // waiting client, whose connection is about to close too.

@@ -13,6 +13,7 @@
 #include "apps/http_door.hpp"
 #include "apps/inspector.hpp"
 #include "apps/service_prober.hpp"
+#include "apps/successor_watch.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
 #include "muster/grid/http/dns_server.hpp"
@@ -67,6 +68,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] result<void> start_dns();
   [[nodiscard]] std::string http_url() const;
   void announce_services();
+  void pass_role_on();
   [[nodiscard]] std::string metrics_text();
   [[nodiscard]] os::health health() const;
 
@@ -103,6 +105,7 @@ class registry_process final : public daemon_process {
   std::unique_ptr<cluster_door> cluster_;
   gateway::view_sink to_gateway_;  ///< belongs to `strand_`
   std::optional<condition_watch> condition_;
+  std::optional<successor_watch> successor_;
   bool has_started_{false};
 };
 

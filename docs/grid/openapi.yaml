@@ -639,7 +639,7 @@ components:
         state: {type: string}
         term: {type: [integer, "null"]}
         lag: {type: [integer, "null"]}
-        takeover: {type: string, enum: [manual, in_sync, not_in_sync, paused]}
+        takeover: {type: string, enum: [manual, in_sync, not_in_sync, paused, unknown]}
         version: {type: [string, "null"]}
         host: {type: [string, "null"]}
         url: {type: [string, "null"]}

@@ -15,7 +15,7 @@ export interface Problem {
   message: string;
 }
 export interface Replica {
-  takeover: "manual" | "in_sync" | "not_in_sync" | "paused";
+  takeover: "manual" | "in_sync" | "not_in_sync" | "paused" | "unknown";
   name: string;
   role: string;
   state: string;

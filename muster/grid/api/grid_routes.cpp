@@ -10,7 +10,7 @@ namespace muster::api {
 namespace {
 
 std::string_view takeover_of(const std::string& name, const std::optional<replication::grid_record>& record) {
-  if (!record) return "manual";
+  if (!record) return "unknown";
   if (std::ranges::count(record->names(), name) == 0) return "not_in_sync";
   return record->is_paused ? "paused" : "in_sync";
 }
@@ -23,15 +23,16 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
   const bool shares_term =
       is_self || (view.presence == problems::replica_presence::active && !status.master_name.empty());
   const auto* endpoints = asked.state->replicas->find(view.name);
-  json::object out{{"name", text(view.name)},
-                   {"role", is_master ? "master" : "slave"},
-                   {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
-                   {"term", nullptr},
-                   {"lag", nullptr},
-                   {"takeover", takeover_of(view.name, status.record)},
-                   {"version", text_or_null(view.condition.version)},
-                   {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
-                   {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
+  json::object out{
+      {"name", text(view.name)},
+      {"role", is_master ? "master" : "slave"},
+      {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
+      {"term", nullptr},
+      {"lag", nullptr},
+      {"takeover", asked.replica.settings.arbiter.kind.empty() ? "manual" : takeover_of(view.name, status.record)},
+      {"version", text_or_null(view.condition.version)},
+      {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
+      {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
   if (shares_term) out["term"] = status.history.terms.current().number;
   if (is_master) out["lag"] = 0;
   if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);

@@ -58,6 +58,7 @@ struct published_state {
   /// healthy servers.
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
+  bool is_stuck{false};                                    ///< see `publisher::show_successor`
 
   /// As the argument of a client, `Master` means the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {

@@ -70,7 +70,26 @@ void publisher::republish() {
 
 void publisher::republish_if_trouble_changed() {
   const auto& replica = driver_.replica();
-  if (replica.trouble() != trouble_ || replica.accepts_changes() != current()->accepts_changes) republish();
+  const auto state = current();
+  if (replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes) republish();
+}
+
+void publisher::show_successor(std::shared_ptr<const published_state> seen, const std::string& successor) {
+  if (successor == name_ || successor == seen->master_name) return;
+  std::vector<locator::active_replica> replicas;
+  for (const auto& replica : seen->replicas->replicas) {
+    replicas.emplace_back(replica.published).is_master = replica.published.name == successor;
+  }
+  auto state = std::make_shared<published_state>(*seen);
+  state->view.builtins = locator::well_known::make(instance_name_, name_, replicas, /*last_master=*/nullptr);
+  state->role = replication::role::slave;
+  state->phase = replication::phase::stepped_down;
+  state->accepts_changes = false;
+  state->is_stuck = true;
+  state->master_name = state->last_master_name = successor;
+  state->trouble =
+      fmt::format("'{}' is stuck, probably in a write to its disk, and '{}' has taken over", name_, successor);
+  current_.compare_exchange_strong(seen, std::move(state));
 }
 
 void publisher::confirm_services() {

@@ -47,6 +47,9 @@ class publisher {
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
   void confirm_services();
+  /// For a master whose strand is stuck, so from any thread: leads clients to the replica that has taken over. Does
+  /// nothing unless `seen` is still the current state.
+  void show_successor(std::shared_ptr<const published_state> seen, const std::string& successor);
   /// Publishes the problems that follow from the published state. Call it once all parts of that state agree.
   void update_problems();
 

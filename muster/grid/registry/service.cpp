@@ -283,15 +283,20 @@ void service::pause_takeover(bool pauses, change_done done) {
   strand_.post([this, pauses, done = std::move(done)] { driver_.pause_takeover(pauses, after_turn(done)); });
 }
 
-void service::hand_over(std::function<void()> done) {
-  strand_.post([this, done = std::move(done)] {
+void service::hand_over(int attempts, std::function<void(const result<void>&)> done) {
+  strand_.post([this, attempts, done = std::move(done)] {
     const auto& replica = driver_.replica();
     const auto record = replica.status().record;
-    if (!record || record->is_paused) return done();
+    if (!record || record->is_paused) return done({});
     const auto successor = std::ranges::find_if(
         record->slaves, [&](const auto& slave) { return replica.slave_peer(slave.name).has_value(); });
-    if (successor == record->slaves.end()) return done();
-    driver_.promote(successor->name, /*force=*/false, [done](const auto&) { done(); });
+    if (successor == record->slaves.end()) return done({});
+    driver_.promote(successor->name, /*force=*/false,
+                    [this, attempts, done](const result<replication::serial>& outcome) {
+                      if (outcome) return done({});
+                      attempts > 1 && driver_.replica().accepts_changes() ? hand_over(attempts - 1, done)
+                                                                          : done(fail(outcome.error()));
+                    });
   });
 }
 

@@ -134,8 +134,12 @@ class service {
   void promote_replica(const std::string& name, bool force, change_done done);
   /// See `replica::handle_takeover_pause`.
   void pause_takeover(bool pauses, change_done done);
-  /// Before a stop: a master hands over to a slave that would take over anyway. Calls `done` in any case.
-  void hand_over(std::function<void()> done);
+  /// Before a stop: a master hands over to a slave that would take over anyway. Succeeds if there is none.
+  void hand_over(int attempts, std::function<void(const result<void>&)> done);
+  /// See `publisher::show_successor`.
+  void show_successor(std::shared_ptr<const published_state> seen, const std::string& successor) {
+    publisher_.show_successor(std::move(seen), successor);
+  }
   /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
   void retire_replica(const std::string& name, std::function<void(const result<void>&)> done);
 

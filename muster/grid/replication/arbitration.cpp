@@ -122,10 +122,19 @@ void arbitration::consider_renewal(instant now) {
 }
 
 void arbitration::proceed_as_slave(instant now) {
+  if (follower_.master_peer() || !last_search_end_) last_followed_at_ = now;
   if (watch_.is_calling() || (now < call_due_ && follower_.search_end() == last_search_end_)) return;
   last_search_end_ = follower_.search_end();
   furthest_before_call_ = furthest_;
+  term_before_call_ = shared_.history().terms.current();
   call(std::nullopt, now);
+}
+
+bool arbitration::has_stranded_quorum(instant now) const {
+  const auto& others = follower_.replicas_without_master();
+  const auto needed = shared_.options.active_slaves_min;
+  return others && needed != 0 && now - last_followed_at_ >= shared_.options.takeover_timeout &&
+         std::cmp_greater_equal(std::ranges::count(*others, phase::searching, &self_description::phase), needed);
 }
 
 void arbitration::consider_claim(instant now) {
@@ -136,6 +145,7 @@ void arbitration::consider_claim(instant now) {
     return call(std::move(next), now);
   }
   if (!last_search_end_ || follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
+  if (shared_.history().terms.current() != term_before_call_) return;
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = record(),
@@ -144,7 +154,8 @@ void arbitration::consider_claim(instant now) {
                               .mandate = order_ ? order_->mandate : mandate::none,
                               .is_expired = watch_.is_expired(),
                               .has_seen_master_end = follower_.has_seen_master_end(),
-                              .may_found = *last_search_end_ >= founding_not_before_},
+                              .may_found = *last_search_end_ >= founding_not_before_,
+                              .has_stranded_quorum = has_stranded_quorum(now)},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
   if (!verdict) {
@@ -158,7 +169,8 @@ void arbitration::consider_claim(instant now) {
 }
 
 void arbitration::update_trouble(instant now) {
-  const auto text = watch_.keeps_failing(now) ? "takeover is not possible: " + watch_.failure() : obstacle_;
+  is_arbiter_away_ = watch_.keeps_failing(now);
+  const auto text = is_arbiter_away_ ? "takeover is not possible: " + watch_.failure() : obstacle_;
   // One line for each spell of trouble, because the arbiter's errors may vary from call to call.
   if (std::exchange(shared_.arbiter_trouble, text).empty() && !text.empty()) {
     shared_.report(event_kind::takeover_trouble, shared_.options.name, text);

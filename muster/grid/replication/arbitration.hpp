@@ -38,12 +38,14 @@ class arbitration {
   void proceed(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return watch_.record(); }
+  [[nodiscard]] bool is_arbiter_away() const noexcept { return is_arbiter_away_; }
 
  private:
   void proceed_as_holder(instant now);
   void proceed_as_slave(instant now);
   void consider_renewal(instant now);
   void consider_claim(instant now);
+  [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void handle_written();
   void call(std::optional<grid_record> replacement, instant now);
   void finish_order(result<void> outcome);
@@ -57,7 +59,8 @@ class arbitration {
   instant call_due_{};
   instant deadline_{};
   bool may_renew_{false};  ///< otherwise the holder reads first
-  std::string obstacle_;   ///< what is wrong with the record
+  bool is_arbiter_away_{false};
+  std::string obstacle_;  ///< what is wrong with the record
 
   std::optional<order> order_;
   bool is_order_sent_{false};  ///< the last call began after `set_order`
@@ -70,7 +73,10 @@ class arbitration {
   instant founding_not_before_;
   std::optional<instant> last_search_end_;  ///< before the last call
   history furthest_;
-  history furthest_before_call_;  ///< a later sighting may rightly be newer than the answer
+  instant last_followed_at_{};
+  // What this replica learns during a call may rightly be newer than the answer.
+  history furthest_before_call_;
+  term term_before_call_;
 
   std::optional<in_sync_set> in_sync_;  ///< as the holder
 };

@@ -47,7 +47,9 @@ void follower::back_off(instant now) {
 void follower::search(instant now) {
   stage_ = stage::searching;
   set_phase(phase::searching);
-  discovery_.begin(shared_, now, shared_.options.discovery_timeout);
+  // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
+  const bool is_urgent = shared_.options.has_arbiter && has_seen_master_end_ && failures_ == 1;
+  discovery_.begin(shared_, now, is_urgent ? 2 * shared_.options.discovery_grace : shared_.options.discovery_timeout);
 }
 
 void follower::handle_description(peer_id from, const description& received, instant now) {

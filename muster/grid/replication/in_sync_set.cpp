@@ -49,12 +49,12 @@ void in_sync_set::handle_written(const std::vector<listed_replica>& slaves, inst
 
 void in_sync_set::update_doubt(instant now) {
   if (now < doubt_due() || !shipper_.lacks_awaited_slave()) return shared_.doubt.clear();
-  if (!shared_.doubt.empty()) return;
-  shared_.doubt = fmt::format(
-      "'{}' has lost a slave and cannot renew the arbiter's record, so another replica may have taken over; changes go "
-      "on when the slave or the record is back",
-      shared_.options.name);
-  shared_.report(event_kind::takeover_trouble, shared_.options.name, shared_.doubt);
+  const auto text = fmt::format(
+      "'{}' has lost a slave and cannot renew the arbiter's record, so another replica may have taken over; {}",
+      shared_.options.name, shared_.arbiter_trouble.empty() ? "the arbiter has not answered" : shared_.arbiter_trouble);
+  if (std::exchange(shared_.doubt, text).empty()) {
+    shared_.report(event_kind::takeover_trouble, shared_.options.name, text);
+  }
 }
 
 // Well before a slave finds the record expired, so that allocations have ended here by then.

@@ -245,15 +245,15 @@ class replica::state {
       out.master_name = shared_.options.name;
     }
     out.trouble = trouble();
-    if (arbitration_) out.record = arbitration_->record();
+    if (arbitration_ && !arbitration_->is_arbiter_away()) out.record = arbitration_->record();
     return out;
   }
 
   [[nodiscard]] const std::string& trouble() const noexcept {
-    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.arbiter_trouble}) {
+    for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt}) {
       if (!text->empty()) return *text;
     }
-    return shared_.doubt;
+    return shared_.arbiter_trouble;
   }
 
  private:

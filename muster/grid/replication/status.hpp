@@ -34,7 +34,7 @@ struct status {
   /// Why the replica is in the phase `refused`, `stepped_down`, `start_refused` or `failed`, or why the store refuses
   /// changes. Empty while all is well.
   std::string trouble;
-  std::optional<grid_record> record{};  ///< what the arbiter has last said
+  std::optional<grid_record> record{};  ///< what the arbiter has last said, unless it is away
 };
 
 }  // namespace muster::replication

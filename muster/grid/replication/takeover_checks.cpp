@@ -42,6 +42,8 @@ claim_verdict check_listed_claim(const candidacy& slave, prng& random) {
                 record.holder.name);
   }
   if (slave.is_expired) return because("has stopped renewing the arbiter's record");
+  // A master with enough slaves would have unlisted this one by now.
+  if (slave.has_stranded_quorum && has_followed_holder) return because("is cut off from the slaves that it needs");
   if (slave.has_seen_master_end && has_followed_holder && slave.others && !is_behind_a_listed_slave(slave)) {
     return because("has closed its connection and does not answer");
   }
@@ -121,7 +123,7 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
   const term own_term = own.terms.current();
   if (record && (record->term == own_term || record->term.number > own_term.number)) return {};
   return fail(errc::conflict,
-              "the arbiter's record is {}, so nobody takes over; if it is the right arbiter, use `muster replicas "
+              "the arbiter's record is {}, so nobody takes over; if arbiter and key are right, use `muster replicas "
               "promote NAME` with the current or last master",
               record ? "older than the data" : "missing");
 }
@@ -133,7 +135,10 @@ result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
   if (usable && (slave.record->lists(listing_of(slave.self)) || slave.record->is_founding)) {
     return check_listed_claim(slave, random);
   }
-  return slave.others ? check_unlisted_claim(slave, usable, random) : std::nullopt;
+  if (slave.others) return check_unlisted_claim(slave, usable, random);
+  // A slave has an id for its disk only under a master with an arbiter, so it should see that master's record.
+  if (!usable && !slave.meta.disk.is_none() && slave.self.phase == phase::active) return fail(usable.error());
+  return std::nullopt;
 }
 
 }  // namespace muster::replication

@@ -27,6 +27,9 @@ struct candidacy {
   bool is_expired{false};           ///< see `record_watch::is_expired`
   bool has_seen_master_end{false};  ///< see `follower::has_seen_master_end`
   bool may_found{false};            ///< it has looked long enough for replicas with data, and has met none
+  /// It has had no master for `takeover_timeout`, and reaches `active_slaves_min` (above 0) slaves that have none
+  /// either.
+  bool has_stranded_quorum{false};
 };
 
 struct claim {

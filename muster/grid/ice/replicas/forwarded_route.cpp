@@ -11,6 +11,9 @@ namespace muster::ice {
 
 void replica_transport::forward_route(const api::credentials& sender, const api::request& asked,
                                       const api::responder& done) {
+  if (const auto state = service().current(); state->is_stuck) {
+    return done(api::to_response({errc::unavailable, state->trouble}));
+  }
   const auto on_reply = [done](int status, std::string answer) {
     done({static_cast<unsigned>(status), std::move(answer)});
   };
