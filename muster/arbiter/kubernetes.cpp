@@ -40,8 +40,8 @@ class kubernetes_back_end final : public back_end {
  public:
   kubernetes_back_end(const options& settings, http_client& client)
       : settings_{settings},
-        leases_path_{fmt::format("/apis/coordination.k8s.io/v1/namespaces/{}/leases", settings.kubernetes_namespace)},
-        lease_path_{leases_path_ + '/' + settings.key},
+        lease_path_{fmt::format("/apis/coordination.k8s.io/v1/namespaces/{}/leases/{}", settings.kubernetes_namespace,
+                                settings.key)},
         client_{client} {}
 
   result<stored_record> read(instant deadline) override {
@@ -53,15 +53,17 @@ class kubernetes_back_end final : public back_end {
   result<stored_record> replace(const stored_record& current, const std::string& value, instant deadline) override {
     const bool is_new = current.content.version.empty();
     // The old metadata keep the labels that others have set. They also have the resourceVersion and the uid, which the
-    // server compares. Without the uid, a PUT would create a deleted Lease again.
-    auto metadata = is_new ? json::object{{"name", settings_.key}} : json::parse(current.precondition).as_object();
+    // server compares. Without a uid, a PUT creates a missing Lease, and no existing one has version 1. A POST would
+    // need the right to create Leases of any name.
+    auto metadata = is_new ? json::object{{"name", settings_.key}, {"resourceVersion", "1"}}
+                           : json::parse(current.precondition).as_object();
     auto& annotations = metadata["annotations"];
     (annotations.is_object() ? annotations.get_object() : annotations.emplace_object())[record_annotation] = value;
     // The time also makes each write a change. Otherwise the server would keep the version for an equal value.
     const json::object spec{{"holderIdentity", holder_in(value)}, {"renewTime", micro_time_now()}};
     const auto lease = json::serialize(json::object{
         {"apiVersion", "coordination.k8s.io/v1"}, {"kind", "Lease"}, {"metadata", metadata}, {"spec", spec}});
-    const auto response = send({is_new ? "POST" : "PUT", is_new ? leases_path_ : lease_path_, lease}, deadline);
+    const auto response = send({"PUT", lease_path_, lease}, deadline);
     if (!response) return fail(response.error());
     if (response->status() == 409 || is_lease_missing(*response)) return fail(errc::conflict, "the record has changed");
     return record_in(*response);
@@ -106,7 +108,6 @@ class kubernetes_back_end final : public back_end {
   }
 
   const options settings_;
-  const std::string leases_path_;
   const std::string lease_path_;
   http_client& client_;
 };
