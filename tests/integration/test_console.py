@@ -7,11 +7,13 @@ from urllib.parse import quote
 
 from selenium.webdriver import ActionChains
 from support.api import Api
+from support.arbiters import Etcd
 from support.browser import Browser
 from support.commands import muster, run
 from support.descriptors import XML, adapter, application, group, member, server
 from support.grid import wait_until
 from support.services import ServiceTest, ttl, wait_equal
+from support.takeover import KEY, PATIENT, arbiter_properties
 
 PAGES = ("overview", "services", "servers", "nodes", "applications", "replicas", "cluster", "events")
 
@@ -208,6 +210,26 @@ class ConsoleTest(ServiceTest):
         self.assertIn("hands over", self.page.confirm("Promote"))
         self.page.wait_text("Promote a slave: done")
         self.page.wait_text("slave1", "[aria-rowindex='2']")
+
+    def test_takeover_is_paused_and_resumed_and_the_page_shows_the_new_master(self):
+        etcd = self.enterContext(Etcd())
+        first, self.master = self.grid.add("first"), self.grid.add("second")
+        self.grid.properties = PATIENT | arbiter_properties(etcd)
+        first.start()
+        self.master.start()
+        self.open("replicas")
+        self.page.click("Log in")
+        self.page.log_in("ann", "any")
+        wait_until(lambda: "slave second" in etcd.get(KEY), "the slave is in sync")
+        self.assertIn("until you resume", self.page.confirm("Pause"))
+        self.page.wait_text("takeover is paused", "tbody")
+        self.page.confirm("Resume")
+        self.page.wait_text("Yes, by itself", "tbody")
+        first.kill()
+        self.page.wait_text("not connected", "tbody")
+        self.page.wait_text("second", "[aria-rowindex='2']")
+        self.open("events")
+        self.page.wait_text("master 'first' has closed its connection")
 
     def test_the_cluster_and_the_rates_are_live(self):
         self.start_replicas(joins=True)

@@ -1,0 +1,177 @@
+"""A slave takes over when the master or the arbiter fails, and no acknowledged change is lost."""
+
+import os
+import unittest
+from pathlib import Path
+
+from support.commands import muster
+from support.descriptors import server
+from support.grid import wait_until
+from support.links import Links
+from support.takeover import HASTY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TakeoverTest, changes_on, last_takeover
+
+HUNG_DISK = Path(os.environ["MUSTER_BUILD"], "tests", "libmuster_hung_disk.so")
+
+
+class LostMasterTest(TakeoverTest):
+    def test_empty_replicas_found_one_grid_whose_master_may_be_killed_or_stopped_under_load(self):
+        master, *slaves = self.found(PATIENT | ONE_SLAVE)
+        self.assertIn("the grid is new", last_takeover(master))
+        self.assertEqual([slave.name for slave in slaves if "took_over" in slave.log()], [])
+        self.start_load()
+        for end, reason in (("kill", "has closed its connection"), ("stop", "has handed over")) * 3:
+            self.assertFalse(getattr(master, end)())
+            successor, _ = self.settle()
+            self.assertIn(f"master '{master.name}' {reason}", last_takeover(successor))
+            self.wait_progress()
+            master, *_ = self.start_all()
+            self.assertIs(master, successor)
+        self.wait_problems()
+
+    def test_all_replicas_may_be_stopped_or_killed_at_once(self):
+        replicas = self.found(HASTY | ONE_SLAVE)
+        self.start_load()
+        for end, status in (("terminate", 0), ("kill", -9)):
+            for replica in replicas:
+                getattr(replica.process, end)()
+            self.assertEqual([replica.wait_end() for replica in replicas], [status] * 3)
+            self.start_all()
+
+    def test_a_suspended_master_is_replaced_and_follows_when_it_wakes(self):
+        master, *slaves = self.found(HASTY | ONE_SLAVE)
+        self.start_load()
+        master.suspend()
+        self.settle(*slaves)
+        self.assertIn(f"'{master.name}' has stopped renewing", "".join(slave.log() for slave in slaves))
+        master.resume()
+        self.wait_progress()
+        self.settle()
+
+    def test_a_master_whose_disk_hangs_loses_its_role(self):
+        for replica in self.add_replicas(HASTY | ONE_SLAVE):
+            replica.start(wait=False, env={
+                "LD_PRELOAD": HUNG_DISK, "HUNG_DISK_TRIGGER": Path(replica.directory, "hang"),
+                "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
+        self.start_load()
+        master, *slaves = self.settle()
+        Path(master.directory, "hang").touch()
+        self.settle(*slaves)
+        self.assertTrue(changes_on(master), "it still answers lookups")
+        wait_until(lambda: (health := master.health())["trouble"] or health["status"] != "serving", "its health tells")
+        Path(master.directory, "hang").unlink()
+        self.wait_progress()
+        self.settle()
+
+
+class PartitionTest(TakeoverTest):
+    def found(self, properties):
+        self.peers, self.arbiter = self.enterContext(Links()), self.enterContext(Links())
+        for number, replica in enumerate(self.add_replicas(properties), 2):
+            replica.host = f"127.0.0.{number}"
+            peer_port = self.peers.add(replica.host, replica.internal_port)
+            arbiter_port = self.arbiter.add(replica.host, self.etcd.members[0].port)
+            replica.properties = {"Ice.Default.SourceAddress": replica.host,
+                                  "IceGrid.Registry.Internal.PublishedEndpoints": replica.endpoint(peer_port),
+                                  "Muster.Registry.Arbiter.Endpoints": f"http://127.0.0.1:{arbiter_port}"}
+        return self.start_all()
+
+    def test_a_master_that_loses_the_arbiter_or_everybody_under_load_is_replaced(self):
+        self.found(HASTY | ONE_SLAVE)
+        self.start_load()
+        for networks in ([self.arbiter], [self.arbiter, self.peers]):
+            master, *_ = self.settle()
+            for network in networks:
+                network.cut(master.host)
+            wait_until(lambda: self.listed()[0] != master.name, "a slave has taken over")
+            self.wait_progress()
+            for network in networks:
+                network.heal()
+        self.settle()
+
+    def test_a_master_that_loses_only_its_slaves_goes_on_alone(self):
+        self.found(HASTY)
+        self.start_load()
+        self.command("pause")
+        master, *_ = self.settle()
+        self.peers.cut(master.host)
+        self.settle(master)
+        self.peers.heal()
+        self.settle()
+
+    def test_a_master_that_is_cut_off_acknowledges_nothing_and_later_saves_its_tail(self):
+        master, *slaves = self.found({})
+        for network in (self.arbiter, self.peers):
+            network.cut(master.host)
+        master.agent.register("unacknowledged", Name="changes", status=504)
+        self.settle(*slaves)
+        self.assertIsNone(self.try_change(master))
+        for network in (self.arbiter, self.peers):
+            network.heal()
+        for replica in self.settle():
+            self.assertNotIn("unacknowledged", changes_on(replica))
+        [tail] = Path(master.database).glob("diverged-*.tail")
+        self.assertIn("unacknowledged", muster("db", "diverged", tail))
+
+
+class LostArbiterTest(TakeoverTest):
+    def test_changes_go_on_without_the_arbiter_while_all_listed_slaves_answer(self):
+        self.found(PATIENT_WITH_PEERS | {"Muster.Registry.Arbiter.Timeout": 1000})
+        self.command("pause")  # a takeover that the loss of the arbiter interrupts would leave no master
+        self.start_load()
+        for lose, bring_back in ((self.etcd.pause, self.etcd.resume), (self.etcd.kill, self.etcd.start)):
+            master, slave, _ = self.settle()
+            lose()
+            self.wait_trouble(master, "takeover is not possible")
+            self.wait_progress()
+            slave.kill()
+            self.assertIsNone(self.try_change(master))
+            slave.start()
+            self.wait_progress()
+            bring_back()
+        self.settle()
+        self.wait_problems()
+
+    def test_lookups_and_starts_on_demand_need_no_arbiter_even_after_a_restart_of_all_replicas(self):
+        replicas = self.found(PATIENT_WITH_PEERS)
+        node = self.start_node()
+        self.command("pause")
+        self.deploy(*map(server, ("first", "a", "b", "c")))
+        self.command("resume")
+        self.settle()
+        self.etcd.kill()
+        self.assertEqual(self.ask("first.Hello"), "first")
+        for replica in replicas:
+            replica.kill()
+        for replica in replicas:
+            replica.start(wait=False)
+        node.wait_up()
+        for replica in replicas:
+            self.assertEqual(self.ask(f"{replica.name}.Hello", replica), replica.name)
+            self.assertLessEqual(self.acknowledged, changes_on(replica))
+            self.wait_trouble(replica, "takeover is not possible")
+            self.assertIsNone(self.try_change(replica))
+        self.etcd.start()
+        self.settle()
+
+
+class SecuredClusterTest(TakeoverTest):
+    etcd_options = {"members": 3, "tls": True, "auth": True}
+
+    def test_takeover_works_with_tls_and_a_password_and_without_one_member_of_etcd(self):
+        names = {"CAs": "ca-file", "CertFile": "cert-file", "KeyFile": "key-file", "User": "user",
+                 "PasswordFile": "password-file"}
+        master, *_ = self.found(ONE_SLAVE | {f"Muster.Registry.Arbiter.{name}": self.etcd.settings[setting]
+                                             for name, setting in names.items()})
+        self.etcd.members[0].kill()
+        master.kill()
+        self.settle()
+        wrong = self.grid.scratch / "password"
+        wrong.write_text("open barley")
+        master.start(**{"Muster.Registry.Arbiter.PasswordFile": wrong})
+        self.wait_trouble(master, "password")
+        for replica in self.grid.replicas:
+            self.assertNotRegex(replica.log(), f"{self.etcd.PASSWORD}|open barley")
+
+
+if __name__ == "__main__":
+    unittest.main()
