@@ -82,7 +82,7 @@ class HandoverTest(ServiceTest):
         self.promote("a")
         self.master.kill()
         shutil.rmtree(self.master.database)
-        self.master.start("--initdb-from-replica", "a", wait=False)
+        self.master.start("--initdb-from-replica", "a", f"--Ice.Default.Locator={self.grid.locator}", wait=False)
         self.wait_master(self.a)
         self.a.kill()
         self.master.kill()

@@ -1,5 +1,6 @@
 """A slave takes over when the master or the arbiter fails, and no acknowledged change is lost."""
 
+import fcntl
 import os
 import unittest
 from pathlib import Path
@@ -7,6 +8,7 @@ from pathlib import Path
 from support.commands import muster
 from support.descriptors import server
 from support.grid import wait_until
+from support.ice_client import IceGrid, communicator
 from support.links import Links
 from support.takeover import HASTY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TakeoverTest, changes_on, last_takeover
 
@@ -47,6 +49,13 @@ class LostMasterTest(TakeoverTest):
         self.wait_progress()
         self.settle()
 
+    def test_a_stopped_master_hands_over_although_its_first_choice_is_silent(self):
+        master, first, second = self.found(PATIENT | {"Muster.Registry.ReplicationTimeout": 2000})
+        first.suspend()
+        master.stop()
+        self.assertIn("has handed over", last_takeover(second))
+        first.resume()
+
     def test_a_master_whose_disk_hangs_loses_its_role(self):
         for replica in self.add_replicas(HASTY | ONE_SLAVE):
             replica.start(wait=False, env={
@@ -54,11 +63,17 @@ class LostMasterTest(TakeoverTest):
                 "ASAN_OPTIONS": os.environ.get("ASAN_OPTIONS", "") + ":verify_asan_link_order=0"})
         self.start_load()
         master, *slaves = self.settle()
-        Path(master.directory, "hang").touch()
+        trigger = self.enterContext(Path(master.directory, "hang").open("w"))
+        fcntl.flock(trigger, fcntl.LOCK_EX)
         self.settle(*slaves)
         self.assertTrue(changes_on(master), "it still answers lookups")
-        wait_until(lambda: (health := master.health())["trouble"] or health["status"] != "serving", "its health tells")
-        Path(master.directory, "hang").unlink()
+        wait_until(lambda: master.health()["status"] == "not serving", "its health tells")
+        self.assertIsNone(self.try_change(master))
+        with communicator(self.grid.locator_of(master)) as client:
+            registry = IceGrid.RegistryPrx.uncheckedCast(client.stringToProxy(f"{self.grid.instance}/Registry"))
+            wait_until(lambda: registry.createAdminSession("ann", "").getReplicaName() == self.listed()[0],
+                       "its locator leads to the new master")
+        trigger.close()
         self.wait_progress()
         self.settle()
 
@@ -75,10 +90,10 @@ class PartitionTest(TakeoverTest):
                                   "Muster.Registry.Arbiter.Endpoints": f"http://127.0.0.1:{arbiter_port}"}
         return self.start_all()
 
-    def test_a_master_that_loses_the_arbiter_or_everybody_under_load_is_replaced(self):
+    def test_a_master_that_loses_the_arbiter_or_its_needed_slaves_or_both_under_load_is_replaced(self):
         self.found(HASTY | ONE_SLAVE)
         self.start_load()
-        for networks in ([self.arbiter], [self.arbiter, self.peers]):
+        for networks in ([self.arbiter], [self.peers], [self.arbiter, self.peers]):
             master, *_ = self.settle()
             for network in networks:
                 network.cut(master.host)

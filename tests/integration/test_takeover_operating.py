@@ -6,17 +6,42 @@ import Ice
 from support import objects
 from support.api import Api
 from support.commands import muster
-from support.descriptors import XML, application, server
+from support.descriptors import GATE, XML, application, server
 from support.grid import INSTANCE, Grid, wait_until
 from support.ice_client import IceGrid
 from support.ports import free_port
 from support.services import ttl, wait_equal
-from support.takeover import (KEY, PATIENT, PATIENT_WITH_PEERS, TakeoverTest, arbiter_properties, changes_on,
+from support.takeover import (HASTY, KEY, PATIENT, PATIENT_WITH_PEERS, TakeoverTest, arbiter_properties, changes_on,
                               last_takeover)
 from test_glacier2 import ADMIN_SESSIONS, CLIENT_SESSIONS, Router
+from test_rolling import server_xml
 
 
 class FollowingTest(TakeoverTest):
+    def test_a_replaced_master_does_not_hide_or_continue_its_interrupted_rollout(self):
+        def file(**properties):
+            path = self.grid.scratch / "app.xml"
+            path.write_text(f"""<icegrid><application name="app"><replica-group id="group"/><node name="node1">
+              {server_xml("a", properties, "test_server", "always")}</node></application></icegrid>""")
+            return str(path)
+
+        self.found(HASTY | {"Muster.Registry.ReplicationTimeout": 5000})
+        self.command("pause")
+        master, successor, _ = self.settle()
+        self.start_node()
+        self.muster("app", "sync", file(), "--wait")
+        update = self.in_background("app", "sync", file(**{"Test.StartGate": GATE}), "--rolling", "--delay", "1ms")
+        wait_equal(lambda: Api(master).get("/servers/a")["state"], "activating")
+        master.suspend()
+        wait_equal(lambda: successor.health()["master"], None)
+        Api(successor).post(f"/replicas/{successor.name}/promote")
+        master.resume()
+        self.settle()
+        self.assertIn("rollout_interrupted app", self.problems())
+        self.command("promote", master.name)
+        self.grid.open_gate("a")
+        self.assertEqual(update.process.wait(), 1)
+
     def test_nodes_ice_clients_routers_and_http_clients_follow_the_new_master(self):
         master, *slaves = self.found(PATIENT | ADMIN_SESSIONS | CLIENT_SESSIONS)
         node = self.start_node()

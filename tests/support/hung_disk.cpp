@@ -1,14 +1,18 @@
-// A library for LD_PRELOAD. While the file that HUNG_DISK_TRIGGER names exists, fdatasync(2) does not return. The
+// A library for LD_PRELOAD. While a test locks the file that HUNG_DISK_TRIGGER names, fdatasync(2) does not return. The
 // program's other threads go on.
 
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
 #include <cstdlib>
 
 extern "C" int fdatasync(int fd) {
-  constexpr useconds_t poll_interval_us = 10'000;
-  const char* const trigger = std::getenv("HUNG_DISK_TRIGGER");
-  while (trigger != nullptr && ::access(trigger, F_OK) == 0) ::usleep(poll_interval_us);
+  const char* const path = std::getenv("HUNG_DISK_TRIGGER");
+  if (const int trigger = path != nullptr ? ::open(path, O_RDONLY | O_CLOEXEC) : -1; trigger >= 0) {
+    ::flock(trigger, LOCK_SH);
+    ::close(trigger);
+  }
   return static_cast<int>(::syscall(SYS_fdatasync, fd));
 }

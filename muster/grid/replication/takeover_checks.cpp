@@ -66,7 +66,7 @@ claim_verdict check_sole_claim(const candidacy& slave, prng& random) {
   return claim{next, "an operator has promoted it, although the arbiter does not list it"};
 }
 
-/// It last ran as a master without an arbiter, and nobody has taken over since.
+/// It last ran as a master without an arbiter, and no slave has taken over since.
 bool may_adopt(const candidacy& slave) {
   if (!slave.meta.disk.is_none() || slave.meta.last_role != role::master) return false;
   const term own = slave.self.history.terms.current();
