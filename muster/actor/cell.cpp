@@ -2,10 +2,9 @@
 
 #include <algorithm>
 #include <exception>
-#include <map>
-#include <unordered_map>
 #include <utility>
 
+#include "muster/actor/activities.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
@@ -66,18 +65,6 @@ turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noe
 }
 
 }  // namespace
-
-/// The watches and timers that the actor has set.
-struct cell::activities {
-  struct timer {
-    timer_key key;
-    duration period{0};
-    std::shared_ptr<envelope> message;
-  };
-
-  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // target -> `notification` of `watch`, or null
-  std::map<std::uint64_t, timer> timers;
-};
 
 cell::cell(init_args args)
     : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
@@ -343,20 +330,6 @@ bool cell::may_restart() {
   return failure_times_.size() <= supervision_.restarts_max;
 }
 
-void cell::cancel_activities() noexcept {
-  if (const auto cancelled = std::move(activities_)) {
-    for (const auto& [number, entry] : cancelled->timers) {
-      kernel_->timers().cancel(entry.key);
-    }
-    for (const auto& [target, notification] : cancelled->watched) {
-      if (target) refs::target(target)->remove_watcher(this);
-    }
-  }
-  for (const auto& child : children_) {
-    child->handle_stop(stop_now_.load(std::memory_order_relaxed) ? stop_when::now : stop_when::drained);
-  }
-}
-
 void cell::begin_stop() noexcept {
   phase_ = phase::stopping;
   cancel_activities();
@@ -417,78 +390,9 @@ void cell::finish_stop() noexcept {
   kernel_->handle_ended(*this);
 }
 
-// --- watches, timers and signals ---
-
-cell::activities& cell::ensure_activities() {
-  if (!activities_) activities_ = std::make_unique<activities>();
-  return *activities_;
-}
+// --- children and stop requests ---
 
 void cell::add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
-
-void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
-  const auto [it, is_new] = ensure_activities().watched.insert_or_assign(target, std::move(notification));
-  if (!is_new) return;
-  if (target) {
-    refs::target(target)->add_watcher(this);
-  } else {
-    handle_terminated(nullptr);  // a null ref counts as stopped
-  }
-}
-
-void cell::unwatch(const any_ref& target) {
-  if (activities_ && activities_->watched.erase(target) != 0 && target) refs::target(target)->remove_watcher(this);
-}
-
-void cell::deliver_terminated(const endpoint_ptr& stopped) {
-  // The actor may have called `unwatch` while this signal was queued.
-  if (!activities_) return;
-  auto entry = activities_->watched.extract(refs::any(stopped));
-  if (entry.empty()) return;
-  if (entry.mapped()) {
-    entry.mapped()->deliver(*this);
-  } else {
-    call_on_terminated(terminated{entry.key()});
-  }
-}
-
-timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
-  const timer_key key{deadline_after(executor_.now(), delay), kernel_->next_unique_number()};
-  ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item)});
-  kernel_->timers().add(key, this);
-  return timer_id{key.number};
-}
-
-bool cell::cancel_timer(timer_id id) {
-  if (!activities_) return false;
-  const auto cancelled = activities_->timers.extract(id.value());
-  if (cancelled.empty()) return false;
-  kernel_->timers().cancel(cancelled.mapped().key);
-  return true;
-}
-
-void cell::deliver_timer(std::uint64_t number) {
-  if (number == backoff_timer_.number && number != 0) {
-    backoff_timer_ = {};
-    return;
-  }
-  if (!activities_) return;
-  auto& timers = activities_->timers;
-  const auto found = timers.find(number);
-  if (found == timers.end()) return;
-  // Hold a reference to the message, because the actor may cancel the timer while handling it.
-  const std::shared_ptr<envelope> item = found->second.message;
-  if (found->second.period == duration{0}) {
-    timers.erase(found);
-  } else {
-    auto& [key, period, message] = found->second;
-    const instant now = executor_.now();
-    key.due += period;
-    if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks
-    kernel_->timers().add(key, this);
-  }
-  item->deliver(*this);
-}
 
 void cell::deliver_stop() {
   stop_requested_ = was_asked_to_stop_ = true;

@@ -1,0 +1,24 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <unordered_map>
+
+#include "muster/actor/cell.hpp"
+
+namespace muster::actor_kernel {
+
+/// The watches and timers that the actor has set.
+struct cell::activities {
+  struct timer {
+    timer_key key;
+    duration period{0};
+    std::shared_ptr<envelope> message;
+  };
+
+  std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // target -> `notification` of `watch`, or null
+  std::map<std::uint64_t, timer> timers;
+};
+
+}  // namespace muster::actor_kernel
