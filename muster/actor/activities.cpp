@@ -11,7 +11,18 @@ cell::activities& cell::ensure_activities() {
   return *activities_;
 }
 
+coroutine_set& cell::coroutines() {
+  if (!has_coroutines_) {
+    ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_);
+    has_coroutines_ = true;
+  }
+  return *activities_->coroutines;
+}
+
 void cell::cancel_activities() noexcept {
+  // Coroutines go first, because the destructors of their variables may use timers and watches.
+  if (has_coroutines_) coroutines().destroy_all();
+  has_coroutines_ = false;
   if (const auto cancelled = std::move(activities_)) {
     for (const auto& [number, entry] : cancelled->timers) {
       kernel_->timers().cancel(entry.key);
@@ -64,6 +75,12 @@ bool cell::cancel_timer(timer_id id) {
   if (cancelled.empty()) return false;
   kernel_->timers().cancel(cancelled.mapped().key);
   return true;
+}
+
+bool cell::timer_overtakes(std::uint64_t number) const noexcept {
+  if (!activities_) return false;
+  const auto found = activities_->timers.find(number);
+  return found != activities_->timers.end() && found->second.message->overtakes(*this);
 }
 
 void cell::deliver_timer(std::uint64_t number) {

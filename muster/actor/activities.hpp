@@ -6,10 +6,11 @@
 #include <unordered_map>
 
 #include "muster/actor/cell.hpp"
+#include "muster/actor/coroutine_set.hpp"
 
 namespace muster::actor_kernel {
 
-/// The watches and timers that the actor has set.
+/// The watches, timers and coroutines of an actor's instance.
 struct cell::activities {
   struct timer {
     timer_key key;
@@ -19,6 +20,7 @@ struct cell::activities {
 
   std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // target -> `notification` of `watch`, or null
   std::map<std::uint64_t, timer> timers;
+  std::unique_ptr<coroutine_set> coroutines;  // set if `has_coroutines_`
 };
 
 }  // namespace muster::actor_kernel

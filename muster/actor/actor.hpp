@@ -6,6 +6,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/actor/cell.hpp"
+#include "muster/actor/request.hpp"
 #include "muster/actor/spawning.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
@@ -15,6 +16,8 @@ namespace muster {
 
 template <typename M>
 class actor_context;
+template <typename T>
+class awaitable;
 
 namespace actor_kernel {
 template <typename M>
@@ -28,6 +31,8 @@ class typed_cell;
 /// If M is a `std::variant`, the actor accepts each alternative, and its ref converts to an `actor_ref` of any one
 /// alternative. An exception from the constructor or from a virtual function below is handled according to the actor's
 /// `supervision`.
+///
+/// `on_start` and `receive` may be coroutines: include coroutine.hpp, and see `awaitable`.
 template <typename M>
 class actor {
  public:
@@ -108,12 +113,30 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
   void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
 
+  // The next four functions start work that a coroutine can await. They are defined in coroutine.hpp.
+
+  /// Sets `request.reply_to`, and sends the request. The outcomes are those of the `ask` with a callback.
+  template <typename Target, request_message Request>
+  awaitable<reply_of<Request>> ask(const actor_ref<Target>& target, Request request, duration timeout);
+  /// Sends `make_request(reply_to)`. Use it for a request that has no typed member `reply_to`.
+  template <typename Reply, typename Target, typename MakeRequest>
+  awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout);
+  /// Starts a timer.
+  awaitable<void> sleep(duration delay);
+  /// Calls `function(args...)` on a thread for blocking work. `co_await` rethrows its exception. The call may outlive
+  /// the coroutine and the actor's object, so `function` cannot capture, and `args` must not point into either. Like a
+  /// child, a running call delays the actor's end or restart.
+  template <typename Function, typename... Args>
+  awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> run_blocking(Function function, Args... args);
+
   /// Records a dead letter for a message of type T that this actor cannot handle.
   template <typename T>
   void unhandled() const;
 
   /// Internal: tells `spawn` where in the tree of actors to create this actor's children.
   [[nodiscard]] actor_kernel::spawn_location here() const;
+  /// Internal: the run-time state of this actor.
+  [[nodiscard]] actor_kernel::cell& kernel_cell() const noexcept { return cell_; }
 
  private:
   actor_kernel::typed_cell<M>& cell_;

@@ -87,6 +87,12 @@ class actor_system : public actor_kernel::spawning<actor_system> {
         [promise = std::move(promise)](result<Reply> reply) mutable { promise.set_value(std::move(reply)); });
     return future;
   }
+  /// Sets `request.reply_to`, and sends the request.
+  template <typename Target, request_message Request>
+  [[nodiscard]] std::future<result<reply_of<Request>>> ask(const actor_ref<Target>& target, Request request,
+                                                           duration timeout) {
+    return ask<reply_of<Request>>(target, actor_kernel::with_reply_to(std::move(request)), timeout);
+  }
 
   [[nodiscard]] const std::string& name() const noexcept;
   [[nodiscard]] instant now() const;

@@ -51,6 +51,7 @@ class pending_ask::answer_signal final : public envelope {
     ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' could not be read", message_->type().log_name)});
   }
   void deliver(cell& to) override { to.decode_in_turn(*message_, *ask_); }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
 
  private:
   const boost::intrusive_ptr<pending_ask> ask_;

@@ -20,10 +20,17 @@ class stop_signal final : public envelope {
   void deliver(cell& to) override { to.deliver_stop(); }
 };
 
+class stop_without_waiting_signal final : public envelope {
+ public:
+  void deliver(cell& to) override { to.deliver_stop_without_waiting(); }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
+};
+
 class child_stopped_signal final : public envelope {
  public:
   explicit child_stopped_signal(endpoint_ptr child) noexcept : child_{std::move(child)} {}
   void deliver(cell& to) override { to.deliver_child_stopped(child_); }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
 
  private:
   const endpoint_ptr child_;
@@ -42,6 +49,7 @@ class timer_signal final : public envelope {
  public:
   explicit timer_signal(std::uint64_t number) noexcept : number_{number} {}
   void deliver(cell& to) override { to.deliver_timer(number_); }
+  [[nodiscard]] bool overtakes(const cell& to) const noexcept override { return to.timer_overtakes(number_); }
 
  private:
   const std::uint64_t number_;
@@ -75,6 +83,7 @@ cell::cell(init_args args)
       lease_{parent_ ? parent_->lease_ : args.run_lease},
       tree_level_{args.tree_level},
       renews_{args.renews},
+      coroutines_max_{args.options.coroutines_max},
       supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
@@ -135,6 +144,8 @@ void cell::handle_stop(stop_when stop_mode) {
   // `stop_when::now` needs the signal too, because the signal wakes an idle actor.
   signal(std::make_unique<stop_signal>());
 }
+
+void cell::stop_without_waiting() { signal(std::make_unique<stop_without_waiting_signal>()); }
 
 void cell::handle_terminated(const endpoint_ptr& stopped) { signal(std::make_unique<terminated_signal>(stopped)); }
 
@@ -210,9 +221,10 @@ void cell::run() noexcept {
         continue;
       }
     }
-    if (inbox_ == nullptr) {
-      inbox_ = mailbox_.take();
-      if (inbox_ == nullptr) {
+    envelope*& next = next_link();
+    if (next == nullptr) {
+      next = mailbox_.take();
+      if (next == nullptr) {
         if (notify_drained()) continue;
         // Touch no member after `try_go_idle` succeeds: a new turn on another thread may destroy the cell.
         if (mailbox_.try_go_idle()) return;
@@ -231,7 +243,8 @@ void cell::run() noexcept {
     // If this actor has woken another actor, that one may be waiting for this thread (see `runnable::is_brief`). We
     // have another message to handle, so move the waiting actor to a different thread.
     if (is_brief()) executor_.hand_over();
-    handle(std::unique_ptr<envelope>{std::exchange(inbox_, inbox_->next)});
+    if (has_coroutines_ && coroutines().try_hold_back(*next, *this)) continue;
+    handle(std::unique_ptr<envelope>{std::exchange(next, next->next)});
     if (on_drained_countdown_ > 1) {
       --on_drained_countdown_;
     } else {
@@ -243,7 +256,9 @@ void cell::run() noexcept {
 bool cell::has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
 
 bool cell::notify_drained() noexcept {
-  if (std::exchange(on_drained_countdown_, 0) == 0 || phase_ != phase::running || has_lost_lease()) return false;
+  if (on_drained_countdown_ == 0 || (has_coroutines_ && coroutines().holds_back())) return false;
+  on_drained_countdown_ = 0;
+  if (phase_ != phase::running || has_lost_lease()) return false;
   run_supervised("on_drained", [&] { call_on_drained(); });
   return true;
 }
@@ -265,15 +280,19 @@ void cell::decode_in_turn(undecoded_message& message, const endpoint& receiver) 
   decoding_thread_.store(nullptr, std::memory_order_relaxed);
 }
 
+envelope*& cell::next_link() noexcept { return has_coroutines_ ? coroutines().next_link(inbox_) : inbox_; }
+
 void cell::put_next(std::unique_ptr<envelope> item) noexcept {
-  item->next = inbox_;
-  inbox_ = item.release();
+  envelope*& next = next_link();
+  item->next = next;
+  next = item.release();
 }
 
 template <typename Function>
 void cell::run_supervised(std::string_view operation, Function&& function) noexcept {
   try {
     function();
+    if (has_coroutines_) resume_coroutines(operation);
   } catch (const std::exception& exception) {
     handle_failure(operation, exception.what());
   } catch (...) {
@@ -281,13 +300,22 @@ void cell::run_supervised(std::string_view operation, Function&& function) noexc
   }
 }
 
+void cell::resume_coroutines(std::string_view& operation) {
+  coroutines().resume_woken(operation);
+  if (!coroutines().empty()) return;
+  is_in_on_start_ = false;
+  if (was_asked_to_stop_) stop_requested_ = true;
+}
+
 void cell::start() noexcept {
   phase_ = phase::running;
   has_handled_message_ = false;
-  has_failed_to_start_ = true;
+  has_failed_to_start_ = false;
+  is_in_on_start_ = true;
   run_supervised("its start", [&] {
     make_instance();
-    has_failed_to_start_ = false;
+    is_in_on_start_ = has_coroutines_;
+    if (has_coroutines_) coroutines().finish_first();
   });
   if (phase_ != phase::running) return;
   // Stashed messages are older than those in the inbox, so they go first.
@@ -299,7 +327,7 @@ void cell::start() noexcept {
 
 void cell::handle_failure(std::string_view operation, std::string_view cause) {
   const bool was_running = phase_ == phase::running;
-  const bool will_restart = was_running && !stop_requested_ && may_restart();
+  const bool will_restart = was_running && !stop_requested_ && !was_asked_to_stop_ && may_restart();
   kernel_->write(event{severity::error, "actor_failed"}
                      .with("actor", address())
                      .with("type", actor_type_)
@@ -307,6 +335,7 @@ void cell::handle_failure(std::string_view operation, std::string_view cause) {
                      .with("cause", cause)
                      .with("then", will_restart ? "restart" : "stop"));
   if (!was_running) return;
+  if (is_in_on_start_) has_failed_to_start_ = true;
   if (!will_restart) {
     stop_requested_ = true;
     return;
@@ -395,7 +424,9 @@ void cell::finish_stop() noexcept {
 void cell::add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
 
 void cell::deliver_stop() {
-  stop_requested_ = was_asked_to_stop_ = true;
+  was_asked_to_stop_ = true;
+  if (has_coroutines_) return coroutines().finish_first();  // `resume_coroutines` then stops the actor
+  stop_requested_ = true;
   // If `stop_when::now` arrives while the children still handle their queued messages, pass it on to them.
   if (phase_ != phase::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
   for (const auto& child : children_) {

@@ -24,6 +24,8 @@ using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 
 namespace actor_kernel {
 
+class coroutine_set;
+
 /// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, and
 /// those instantiations would take a third of the compile time of code that spawns actors.
 template <typename Base, typename T, typename... Args>
@@ -42,8 +44,8 @@ template <typename Envelope, typename... Args>
 /// The actor system keeps the cell alive until the actor has stopped, so the executor needs no reference of its own.
 /// The mailbox holds *envelopes*. Each contains a message or a *signal*: an internal notice, such as a stop request.
 ///
-/// An actor stops in these steps: stop the children, call `on_stop`, destroy the instance, turn queued messages into
-/// dead letters, free the name, notify the watchers, notify the parent.
+/// An actor stops in these steps: destroy the waiting coroutines, stop the children, call `on_stop`, destroy the
+/// instance, turn queued messages into dead letters, free the name, notify the watchers, notify the parent.
 class cell : public endpoint, public runnable {
  public:
   enum class level : std::uint8_t {
@@ -90,6 +92,9 @@ class cell : public endpoint, public runnable {
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run. Any
   /// thread may call this.
   void give_up();
+  /// Like `stop_when::drained`, but the actor stops as soon as it would have to wait for a coroutine. Any thread may
+  /// call this.
+  void stop_without_waiting();
   void run() noexcept final;
   /// True if the current turn runs on the thread of the sender (the *teller*), inside `tell`. `suits_tellers` says
   /// whether this actor may run there at all.
@@ -116,14 +121,17 @@ class cell : public endpoint, public runnable {
   /// A timer with a zero `period` fires once.
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
   bool cancel_timer(timer_id id);
+  [[nodiscard]] coroutine_set& coroutines();
   /// Increases with each restart, so that answers meant for an earlier instance can be dropped.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
 
   // Envelopes call these functions during the actor's turn.
   void deliver_stop();
+  void deliver_stop_without_waiting() noexcept { stop_requested_ = was_asked_to_stop_ = true; }
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_timer(std::uint64_t number);
+  [[nodiscard]] bool timer_overtakes(std::uint64_t number) const noexcept;
   /// Decodes the message for `receiver`. What that sends to this actor comes next, in the place of the current
   /// envelope.
   void decode_in_turn(undecoded_message& message, const endpoint& receiver) noexcept;
@@ -171,7 +179,7 @@ class cell : public endpoint, public runnable {
     running,   ///< an instance handles messages
     stopping,  ///< waits for the children to stop
   };
-  struct activities;  // the actor's watches and timers
+  struct activities;
 
   // Implemented by `typed_cell` and called during a turn. Those without `noexcept` propagate exceptions from user code.
   virtual void make_instance() = 0;  ///< also calls `on_start`
@@ -189,14 +197,18 @@ class cell : public endpoint, public runnable {
     const void* const thread = decoding_thread_.load(std::memory_order_relaxed);
     return thread != nullptr && thread == this_thread();
   }
+  /// The link in `inbox_` to the envelope that comes next.
+  [[nodiscard]] envelope*& next_link() noexcept;
   void put_next(std::unique_ptr<envelope> item) noexcept;
 
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
 
-  /// Calls `function`. If it throws, logs the failure and restarts or stops the actor.
+  /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
+  /// restarts or stops the actor.
   template <typename Function>
   void run_supervised(std::string_view operation, Function&& function) noexcept;
+  void resume_coroutines(std::string_view& operation);
   void handle_failure(std::string_view operation, std::string_view cause);
   /// Records a failure and returns whether `supervision_` allows another restart.
   [[nodiscard]] bool may_restart();
@@ -205,7 +217,7 @@ class cell : public endpoint, public runnable {
   /// True if the actor is running, no stop is requested, and the next message (if any) may be handled inside `tell`.
   [[nodiscard]] bool may_run_on_sender() const noexcept {
     return phase_ == phase::running && !stop_requested_ && !stop_now_.load(std::memory_order_relaxed) &&
-           (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->may_run_inline));
+           !has_coroutines_ && (inbox_ == nullptr || (inbox_->type() != nullptr && inbox_->type()->may_run_inline));
   }
   [[nodiscard]] bool may_start() const noexcept {
     return phase_ == phase::starting && children_.empty() && backoff_timer_ == timer_key{};
@@ -214,7 +226,7 @@ class cell : public endpoint, public runnable {
   void start() noexcept;
   void handle(std::unique_ptr<envelope> item) noexcept;
   [[nodiscard]] activities& ensure_activities();
-  /// Cancels the instance's timers and watches, and asks its children to stop.
+  /// Ends the instance's coroutines, timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;
   void begin_stop() noexcept;
   void end_instance() noexcept;
@@ -232,6 +244,7 @@ class cell : public endpoint, public runnable {
   const std::shared_ptr<const lease> lease_;  // null for most actors; children share their parent's
   const level tree_level_;
   const bool renews_;
+  const std::uint32_t coroutines_max_;
   const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
@@ -252,10 +265,12 @@ class cell : public endpoint, public runnable {
   bool was_asked_to_stop_{false};
   bool has_handled_message_{false};  // the current instance
   bool has_failed_to_start_{false};
+  bool is_in_on_start_{false};  // or in the constructor; lasts until the coroutines of `on_start` have ended
+  bool has_coroutines_{false};  // the current instance has used `coroutines()`
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   std::vector<boost::intrusive_ptr<cell>> children_;
-  std::unique_ptr<activities> activities_;  // null until the first watch or timer; many actors have neither
+  std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
   std::vector<instant> failure_times_;
   timer_key backoff_timer_{};
   std::size_t on_drained_countdown_{0};  // messages left until `on_drained` must be called; 0: not requested

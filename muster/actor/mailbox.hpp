@@ -25,6 +25,8 @@ class envelope {
 
   /// True for a message that is meant for an entity's key, and not for one instance of it.
   [[nodiscard]] virtual bool outlives_instance() const noexcept { return false; }
+  /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
+  [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 
   envelope* next{nullptr};
 };

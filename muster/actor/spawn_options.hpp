@@ -45,6 +45,9 @@ struct spawn_options {
   bool is_brief{false};
   /// The threads that run the actor. An executor without threads (see test_system.hpp) ignores this option.
   actor_threads threads{actor_threads::shared};
+  /// The actor takes its next message only while fewer than this many of its coroutines wait. With the default, it
+  /// finishes one request before it begins the next. A higher value lets requests *interleave*.
+  std::uint32_t coroutines_max{1};
 };
 
 /// Thrown by `spawn` and by the constructor of `actor_system`. `try_spawn` returns the same error as a result.

@@ -48,6 +48,9 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
                 "the actor '{}' sets is_brief, which needs actor_threads::shared, not actor_threads::{}", options.name,
                 options.threads == actor_threads::own ? "own" : "blocking");
   }
+  if (options.coroutines_max == 0) {
+    return fail(errc::invalid_argument, "the actor '{}' needs a coroutines_max of at least 1", options.name);
+  }
   const actor_incarnation incarnation{location.kernel->next_unique_number()};
   return cell::init_args{
       .kernel = location.kernel,

@@ -1,0 +1,70 @@
+#include "muster/actor/coroutine.hpp"
+
+#include <exception>
+#include <variant>
+
+namespace muster::actor_kernel {
+namespace {
+
+/// Signals the owner when it is destroyed, so a coroutine does not wait forever for a call that was never made.
+class blocking_call {
+ public:
+  blocking_call(std::shared_ptr<work_state> state, task function) noexcept
+      : state_{std::move(state)}, function_{std::move(function)} {}
+  blocking_call(blocking_call&&) noexcept = default;
+  ~blocking_call() {
+    if (!state_) return;
+    if (function_) {
+      state_->exception = std::make_exception_ptr(refused{{errc::unavailable, "the blocking call was cancelled"}});
+    }
+    const boost::intrusive_ptr<cell> owner{&state_->owner()};
+    owner->signal(done_signal(std::move(state_)));
+  }
+
+  void run() noexcept {
+    try {
+      std::exchange(function_, {})();
+    } catch (...) {
+      state_->exception = std::current_exception();
+    }
+  }
+
+ private:
+  std::shared_ptr<work_state> state_;
+  task function_;
+};
+
+/// As a child, it shares its owner's lease, and the owner's next instance cannot start while it runs. So an entity does
+/// not load its state while its predecessor still writes it.
+class blocking_caller final : public actor<std::monostate> {
+ public:
+  explicit blocking_caller(blocking_call call) noexcept : call_{std::move(call)} {}
+
+  void on_start(context& self) override {
+    call_.run();
+    self.stop();
+  }
+  void receive(context&, std::monostate) override {}
+
+ private:
+  blocking_call call_;
+};
+
+}  // namespace
+
+awaitable<void> start_sleep(cell& owner, duration delay) {
+  auto state = std::make_shared<typed_work_state<void>>(owner);
+  state->outcome.emplace();
+  owner.set_timer(delay, /*period=*/duration{0}, done_signal(state));
+  return awaitable<void>{std::move(state)};
+}
+
+void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call) {
+  using factory = typed_instance_factory<blocking_caller, blocking_call>;
+  auto spawned = spawn_at(location, {.threads = actor_threads::blocking}, "a blocking call",
+                          make_as<instance_factory<std::monostate>, factory>(
+                              std::in_place, blocking_call{std::move(state), std::move(call)}));
+  if (!spawned) throw refused{std::move(spawned).error()};
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,71 @@
+#pragma once
+
+// Lets the functions of an actor be coroutines, and defines the work that they can await. See `awaitable`.
+
+#include <functional>
+#include <memory>
+#include <type_traits>
+#include <utility>
+
+#include "muster/actor/actor.hpp"
+#include "muster/actor/awaitable.hpp"  // IWYU pragma: export
+#include "muster/actor/promise.hpp"    // IWYU pragma: export
+#include "muster/base/task.hpp"
+
+namespace muster {
+namespace actor_kernel {
+
+awaitable<void> start_sleep(cell& owner, duration delay);
+/// Runs `call` in a child of the state's owner, and then signals that the work is done. Throws `refused` if the owner
+/// is stopping.
+void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call);
+
+}  // namespace actor_kernel
+
+template <typename M>
+template <typename Target, request_message Request>
+awaitable<reply_of<Request>> actor_context<M>::ask(const actor_ref<Target>& target, Request request, duration timeout) {
+  return ask<reply_of<Request>>(target, actor_kernel::with_reply_to(std::move(request)), timeout);
+}
+
+template <typename M>
+template <typename Reply, typename Target, typename MakeRequest>
+awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout) {
+  auto state = std::make_shared<actor_kernel::typed_work_state<Reply>>(cell_);
+  // The ask lives as long as any copy of its `reply_to`, so it gives up the state: it must not keep the answer alive.
+  auto complete = [state, asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}](result<Reply> answer) mutable {
+    state->outcome.emplace(std::move(answer));
+    asker->signal(actor_kernel::done_signal(std::move(state)));
+  };
+  actor_kernel::ask<Reply>(cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
+                           std::move(complete), &cell_);
+  return awaitable<Reply>{std::move(state)};
+}
+
+template <typename M>
+awaitable<void> actor_context<M>::sleep(duration delay) {
+  return actor_kernel::start_sleep(cell_, delay);
+}
+
+template <typename M>
+template <typename Function, typename... Args>
+awaitable<std::decay_t<std::invoke_result_t<Function, Args...>>> actor_context<M>::run_blocking(Function function,
+                                                                                                Args... args) {
+  static_assert(std::is_empty_v<Function> || !std::is_class_v<Function>,
+                "a blocking function may outlive its actor, so it cannot capture: pass what it needs as further "
+                "arguments of run_blocking, which copies them");
+  using value = std::decay_t<std::invoke_result_t<Function, Args...>>;
+  auto state = std::make_shared<actor_kernel::typed_work_state<value>>(cell_);
+  auto call = [state, function, ... copies = std::move(args)]() mutable {
+    if constexpr (std::is_void_v<value>) {
+      std::invoke(function, std::move(copies)...);
+      state->outcome.emplace();
+    } else {
+      state->outcome.emplace(tl::in_place, std::invoke(function, std::move(copies)...));
+    }
+  };
+  actor_kernel::start_blocking_call(here(), state, std::move(call));
+  return awaitable<value>{std::move(state)};
+}
+
+}  // namespace muster

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "muster/actor/cell.hpp"
+#include "muster/actor/coroutine_set.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::actor_kernel {
+
+/// What an `awaitable` shares with its work. The work writes its `outcome` or `exception` on any thread, and then sends
+/// the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
+class work_state {
+ public:
+  explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.generation()} {}
+
+  [[nodiscard]] cell& owner() const noexcept { return *owner_; }
+  /// True if the current instance of this actor has started the work.
+  [[nodiscard]] bool belongs_to(const cell& candidate) const noexcept {
+    return owner_ == &candidate && generation_ == candidate.generation();
+  }
+
+  [[nodiscard]] bool is_done() const noexcept { return is_done_; }
+  void add_waiter(coroutine_set::position waiter) { waiters_.push_back(waiter); }
+  /// Wakes the waiters, unless a stop or restart has destroyed them.
+  void handle_done();
+  void handle_awaited() noexcept { was_awaited_ = true; }
+  /// Throws the work's exception, if any. Before the first `co_await` it throws even if the work is done, so that a
+  /// forgotten `co_await` fails in every run.
+  void check_readable() const;
+
+  std::exception_ptr exception;
+
+ private:
+  const boost::intrusive_ptr<cell> owner_;
+  const std::uint64_t generation_;
+  std::vector<coroutine_set::position> waiters_;
+  bool is_done_{false};
+  bool was_awaited_{false};
+};
+
+template <typename T>
+struct typed_work_state : work_state {
+  using work_state::work_state;
+
+  std::optional<result<T>> outcome;
+};
+
+/// An envelope for the owner, which calls `handle_done`.
+[[nodiscard]] std::unique_ptr<envelope> done_signal(std::shared_ptr<work_state> state);
+
+}  // namespace muster::actor_kernel
