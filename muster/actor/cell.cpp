@@ -434,6 +434,12 @@ void cell::deliver_stop() {
   }
 }
 
+void cell::deliver_stop_without_waiting() {
+  stop_requested_ = was_asked_to_stop_ = true;
+  // The next instance must not wait either.
+  if (may_renew()) stash_.push_back(std::make_unique<stop_without_waiting_signal>());
+}
+
 void cell::deliver_child_stopped(const endpoint_ptr& stopped) {
   std::erase_if(children_, [&](const auto& child) { return child == stopped; });
 }

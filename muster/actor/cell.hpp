@@ -127,7 +127,7 @@ class cell : public endpoint, public runnable {
 
   // Envelopes call these functions during the actor's turn.
   void deliver_stop();
-  void deliver_stop_without_waiting() noexcept { stop_requested_ = was_asked_to_stop_ = true; }
+  void deliver_stop_without_waiting();
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_timer(std::uint64_t number);

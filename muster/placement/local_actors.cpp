@@ -12,7 +12,11 @@ void local_actors::entry::stop() {
 }
 
 local_actors::local_actors(const region_setup& setup, actor_factory factory, actor_ref<actor_ended> region)
-    : setup_{setup}, factory_{std::move(factory)}, region_{std::move(region)}, by_slot_(slot_count(setup.kind)) {}
+    : setup_{setup},
+      factory_{std::move(factory)},
+      region_{std::move(region)},
+      by_slot_(slot_count(setup.kind)),
+      handover_deadlines_(by_slot_.size()) {}
 
 bool local_actors::has_lease() const { return lease_ && !lease_->has_expired(setup_.kernel->executor()); }
 
@@ -72,9 +76,14 @@ bool local_actors::handle_ended(const actor_ended& notice) {
 }
 
 bool local_actors::stop_all(std::size_t slot) {
+  const instant now = setup_.kernel->executor().now();
   if (!all_stopping_[slot]) {
     for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.stop();
     all_stopping_.set(slot);
+    handover_deadlines_[slot] = actor_kernel::deadline_after(now, setup_.options.handover_timeout);
+  } else if (handover_deadlines_[slot] <= now) {
+    for (auto& [key, actor_entry] : by_slot_[slot]) actor_entry.actor->stop_without_waiting();
+    handover_deadlines_[slot] = instant_never;
   }
   return by_slot_[slot].empty();
 }

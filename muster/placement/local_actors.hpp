@@ -38,6 +38,7 @@ class local_actors {
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
 
   /// Asks the slot's actors to handle their queued messages and then stop. Returns true if all have already ended.
+  /// Call it repeatedly: after `handover_timeout` the actors no longer wait for their coroutines.
   [[nodiscard]] bool stop_all(std::size_t slot);
   void stop_idle(std::size_t slot);
 
@@ -59,6 +60,7 @@ class local_actors {
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
   slot_set all_stopping_;                                   // slots whose actors were all asked to stop
+  std::vector<instant> handover_deadlines_;                 // by slot; valid for those in `all_stopping_`
   std::size_t size_{0};
 };
 

@@ -26,6 +26,7 @@ struct placement_options {
   /// A message that has waited this long becomes a dead letter.
   duration waiting_timeout{std::chrono::seconds{30}};
   /// How long a node that leaves the cluster waits for its singleton or entities to handle their queued messages.
+  /// Also how long any move waits for their coroutines.
   duration handover_timeout{std::chrono::seconds{5}};
 
   /// An entity stops after this time without a message, or up to 25% later. Singletons have no idle timeout.
