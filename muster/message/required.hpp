@@ -5,6 +5,7 @@
 #include <utility>
 #include <variant>
 
+#include "muster/actor/request.hpp"
 #include "muster/message/sendable.hpp"
 
 /// Compile-time errors that explain why a type cannot be sent between nodes.
@@ -52,6 +53,12 @@ constexpr void check_members() {
   (std::make_index_sequence<member_count<T>>{});
 }
 
+/// A variant may also have alternatives that never leave the process, such as the messages of the asker's timers.
+template <typename Reply>
+inline constexpr bool has_named_answer = named_message<Reply>;
+template <typename... Alternatives>
+inline constexpr bool has_named_answer<std::variant<Alternatives...>> = (has_named_answer<Alternatives> || ...);
+
 }  // namespace required_detail
 
 /// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
@@ -65,6 +72,11 @@ constexpr void require_sendable() {
     static_assert(
         named_message<T>,
         "a message to other nodes needs a name: static constexpr std::string_view message_name = \"shop.api\";");
+    if constexpr (request_message<T>) {
+      static_assert(required_detail::has_named_answer<reply_of<T>>,
+                    "the type of this request's reply_to has no message_name, so no answer could come from another "
+                    "node: give that type a message_name, or wrap it in a struct that has one");
+    }
     if constexpr (kind_of<T>() == kind::aggregate) {
       required_detail::check_members<T>();
     } else {

@@ -5,6 +5,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 
 #include "muster/placement/region.hpp"
@@ -34,9 +35,16 @@ class entities {
   /// `A(key, args...)`, where `key` is a `std::string` and `args` are copies. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
-    region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
-      return actor_kernel::make_as<actor<typename A::message_type>, A>(key, stored_args...);
-    })});
+    constexpr bool takes_key = std::is_constructible_v<A, const std::string&, const Args&...>;
+    static_assert(takes_key || std::is_abstract_v<A>,
+                  "an entity's constructor must take its key, a std::string, and then the arguments of host");
+    static_assert(!std::is_abstract_v<A>,
+                  "an entity's class must override receive and all other pure virtual functions");
+    if constexpr (takes_key) {
+      region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
+        return actor_kernel::make_as<actor<typename A::message_type>, A>(key, stored_args...);
+      })});
+    }
   }
 
   /// A ref that reaches the key's entity wherever it runs, for `tell`, `try_tell` and `ask`. A watcher of this ref
