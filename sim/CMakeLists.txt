@@ -10,7 +10,7 @@ target_link_libraries(muster_sim PRIVATE muster_warnings)
 muster_compile_together(muster_sim replicas/brief.cpp peers/brief.cpp)
 muster_busy(muster_sim)
 target_include_directories(muster_sim PUBLIC ${PROJECT_SOURCE_DIR})
-muster_link_folders(muster_sim DEPENDS grid/registry grid/node placement routing)
+muster_link_folders(muster_sim DEPENDS grid/registry grid/node testing)
 
 add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)

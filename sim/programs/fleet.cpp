@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "muster/message/inbound.hpp"
+#include "muster/testing/attach.hpp"
 
 namespace muster::sim::programs {
 namespace {
@@ -70,15 +70,9 @@ void fleet::join(process& target) {
   settings.membership.majority_delay = majority_delay;
   settings.membership.removal_timeout = removal_timeout;
   settings.membership.heal_interval = std::chrono::seconds{1};
-  const auto since_start = std::chrono::duration_cast<std::chrono::milliseconds>(run_.clock.now().time_since_epoch());
-  const auto make_transport = [this, name = target.name] { return network_.make_transport(name); };
-  target.node = cluster::join(*target.system, std::move(settings),
-                              {.over = make_transport(),
-                               .codecs = message::inbound_messages(),
-                               .wall_clock_ms = 1'000'000 + static_cast<std::uint64_t>(since_start.count()),
-                               .seed = run_.random(),
-                               .make_transport = make_transport,
-                               .arbiter = workload_.arbiter_of(target)});
+  auto dependencies = attach(network_, target.name, run_.clock.now(), run_.random());
+  dependencies.arbiter = workload_.arbiter_of(target);
+  target.node = cluster::join(*target.system, std::move(settings), std::move(dependencies));
 }
 
 void fleet::stop(process& target) {

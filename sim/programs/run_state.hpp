@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "muster/cluster/node.hpp"
-#include "sim/programs/process_executor.hpp"
+#include "muster/testing/process_executor.hpp"
 #include "sim/trace.hpp"
 
 /// Runs whole programs in virtual time, with real actor systems and nodes on an in-memory network. Each simulation that

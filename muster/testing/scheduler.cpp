@@ -1,4 +1,4 @@
-#include "sim/scheduler.hpp"
+#include "muster/testing/scheduler.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -19,6 +19,12 @@ bool scheduler::run_one() {
   ++events_run_;
   next.action();
   return true;
+}
+
+bool scheduler::run_one_until(instant deadline) {
+  if (!queue_.empty() && queue_.front().due <= deadline) return run_one();
+  if (deadline != instant_never) now_ = std::max(now_, deadline);
+  return false;
 }
 
 }  // namespace muster::sim

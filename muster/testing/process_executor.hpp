@@ -3,12 +3,13 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <vector>
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/prng.hpp"
-#include "sim/scheduler.hpp"
+#include "muster/testing/scheduler.hpp"
 
-namespace muster::sim::programs {
+namespace muster::sim {
 
 /// Runs the actors of one process in virtual time. A *turn* is one run of an actor, in which it handles some messages.
 /// Each turn starts after a random delay, as on a thread pool. The executor must exist while `clock` runs events.
@@ -16,9 +17,12 @@ class process_executor final : public actor_executor {
  public:
   process_executor(scheduler& clock, std::uint64_t seed) noexcept : clock_{clock}, random_{seed} {}
 
-  /// Freezes the process for `length`, as SIGSTOP and a later SIGCONT would.
+  /// Stops the process for `length`, as SIGSTOP and a later SIGCONT would.
   void pause(duration length) noexcept { paused_until_ = clock_.now() + length; }
   [[nodiscard]] bool is_paused() const noexcept { return clock_.now() < paused_until_; }
+  /// Nothing runs until `thaw`. That is how a killed process looks, whose actors must still be destroyed in the end.
+  void freeze() noexcept { is_frozen_ = true; }
+  void thaw();
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
   void set_clock_back(duration length) noexcept { clock_lag_ += length; }
 
@@ -29,13 +33,16 @@ class process_executor final : public actor_executor {
   void notify() override {}
 
  private:
+  void run_turn(runnable& work);
   void fire_alarm(const std::shared_ptr<runnable>& work);
 
   scheduler& clock_;
   prng random_;
   instant paused_until_{};
+  bool is_frozen_{false};
+  std::vector<task> frozen_work_;
   duration clock_lag_{0};
   std::map<const runnable*, instant> alarms_;  // the deadline of the latest `wake_at` for each runnable
 };
 
-}  // namespace muster::sim::programs
+}  // namespace muster::sim

@@ -1,4 +1,4 @@
-#include "sim/scheduler.hpp"
+#include "muster/testing/scheduler.hpp"
 
 #include <gtest/gtest.h>
 

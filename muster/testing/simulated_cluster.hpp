@@ -1,0 +1,98 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <deque>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/test_system.hpp"
+#include "muster/cluster/node.hpp"
+#include "muster/cluster/test_transport.hpp"
+#include "muster/testing/process_executor.hpp"
+
+namespace muster::testing {
+
+/// One process of a `simulated_cluster`. A restart makes a new one; the old object lives as long as the cluster.
+struct simulated_node {
+  simulated_node(std::string node_name, std::shared_ptr<sim::process_executor> runs_on)
+      : name{std::move(node_name)}, executor{std::move(runs_on)}, system{name, {.runs_on = executor, .log = &log}} {}
+
+  const std::string name;  ///< also its address
+  recording_log log;
+  const std::shared_ptr<sim::process_executor> executor;
+  actor_system system;
+  std::shared_ptr<muster::cluster::node> cluster;  ///< what `cluster::join` has returned
+};
+
+struct simulation_options {
+  std::uint64_t seed{1};  ///< decides the delays of all turns and frames
+  /// The options of each node. `name` is ignored. By default the seeds are the nodes that the cluster begins with.
+  cluster::options nodes{};
+};
+
+/// Real actor systems and nodes on the caller's thread, in virtual time and on a network in memory. Actors run only
+/// inside `advance`, `run_until`, `ask` and the destructor. A name that no node has throws `refused`. See
+/// docs/actors/guide-testing.md.
+class simulated_cluster {
+ public:
+  /// Does what the program's `main` does after `cluster::join`. It is called at each start of a node.
+  using program = std::function<void(simulated_node&)>;
+
+  /// Starts the nodes. The first is the oldest.
+  simulated_cluster(const std::vector<std::string>& names, program on_start, simulation_options options = {});
+  simulated_cluster(const simulated_cluster&) = delete;
+  simulated_cluster& operator=(const simulated_cluster&) = delete;
+  /// Shuts down all actors, even those of killed nodes. What they use must still exist.
+  ~simulated_cluster();
+
+  /// The latest process with this name.
+  [[nodiscard]] simulated_node& operator[](std::string_view name);
+
+  void advance(duration period);
+  /// Returns false if `done` has not become true within `timeout`.
+  [[nodiscard]] bool run_until(const std::function<bool()>& done, duration timeout);
+  /// Like `actor_system::ask` on the node `from`, to which `target` must belong. Runs until the ask has ended.
+  template <typename Target, request_message Request>
+  [[nodiscard]] result<reply_of<Request>> ask(std::string_view from, const actor_ref<Target>& target, Request request,
+                                              duration timeout) {
+    auto answer = (*this)[from].system.ask(target, std::move(request), timeout);
+    const auto has_ended = [&] { return answer.wait_for(duration{0}) == std::future_status::ready; };
+    if (run_until(has_ended, timeout)) return answer.get();
+    return fail(errc::timed_out, "the node '{}' has not run, so it has no answer from {}", from, target);
+  }
+
+  /// Starts a node with a new name.
+  void add(const std::string& name);
+  /// As `kill -9`: the node's actors run no more, not even `on_stop`, and its peers see their connections break.
+  void kill(std::string_view name);
+  /// Kills the node if it still runs, and starts a new process with its name.
+  void restart(std::string_view name);
+  /// As SIGSTOP, and SIGCONT after `length`.
+  void pause(std::string_view name, duration length) { (*this)[name].executor->pause(length); }
+  /// Silently drops all frames between these nodes and the others that exist now.
+  void partition(const std::vector<std::string>& side);
+  /// Ends all partitions.
+  void heal() { network_.heal_all(); }
+  /// For other faults, such as lost frames or one broken link.
+  [[nodiscard]] cluster::testing::memory_network& network() noexcept { return network_; }
+
+ private:
+  simulated_cluster(std::in_place_t, program on_start, simulation_options options);
+  void start(const std::string& name);
+
+  const program on_start_;
+  cluster::options node_options_;
+  prng random_;
+  sim::scheduler clock_;
+  cluster::testing::memory_network network_;
+  // Events in `clock_` point to the executors, and each node's destructor runs events. So they outlive all nodes.
+  std::vector<std::shared_ptr<sim::process_executor>> executors_;
+  std::deque<simulated_node> nodes_;  // oldest first
+};
+
+}  // namespace muster::testing
