@@ -5,10 +5,8 @@
 //   example-hello ask --name bert --seed "tcp -h 127.0.0.1 -p PORT"
 #include <chrono>
 #include <future>
-#include <memory>
 #include <string>
 #include <utility>
-#include <variant>
 
 #include "examples/program.hpp"
 #include "examples/services.hpp"
@@ -39,50 +37,36 @@ void offer(muster::actor_system& system, const receptionist::handle& services, c
   wait_for_end_of_input();
 }
 
-// Subscribes to `hello_key` and greets the first greeter that appears. A listing holds the actors registered for a key.
-class consumer : public muster::actor<std::variant<muster::listing<hello>, greeting>> {
+// Greets the greeters until one answers. A listing holds the actors registered for a key.
+class consumer : public muster::actor<muster::listing<hello>> {
  public:
-  consumer(receptionist::handle services, std::string name, std::shared_ptr<std::promise<void>> answered)
-      : services_{std::move(services)}, name_{std::move(name)}, answered_{std::move(answered)} {}
+  consumer(std::string name, std::promise<void> answered) : name_{std::move(name)}, answered_{std::move(answered)} {}
 
-  void on_start(context& self) override { services_.tell(receptionist::subscribe{hello_key, self.self()}); }
-
-  void receive(context& self, message_type message) override {
-    if (const auto* listing = std::get_if<muster::listing<hello>>(&message)) {
-      print_line("a listing: {} greeters", listing->refs.size());
-      // The first listing may be empty, so check before using `refs[0]`.
-      if (listing->refs.empty() || has_asked_) return;
-      has_asked_ = true;
-      services_.tell(receptionist::unsubscribe{hello_key, self.self()});
-      listing->refs[0].tell({name_, self.self()});
-    } else {
-      print_line("an answer: {}", std::get<greeting>(message).text);
-      answered_->set_value();
+  void receive(context& self, muster::listing<hello> listing) override {
+    print_line("a listing: {} greeters", listing.refs.size());
+    for (const auto& service : listing.refs) {
+      auto answer = self.ask(service, hello{name_}, 10s);
+      co_await answer;  // later listings wait in the mailbox
+      if (!answer) continue;
+      print_line("an answer: {}", answer->text);
+      answered_.set_value();
+      co_return self.stop();  // also ends the subscription
     }
   }
 
  private:
-  receptionist::handle services_;
   std::string name_;
-  std::shared_ptr<std::promise<void>> answered_;
-  bool has_asked_{false};
+  std::promise<void> answered_;
 };
 
 int ask(muster::actor_system& system, const receptionist::handle& services, const std::string& name) {
-  // `find` returns the greeters that this node knows now. It may know none yet, because it is still joining.
-  const auto listing = system
-                           .ask<muster::listing<hello>>(
-                               services.ref(),
-                               [](auto reply_to) {
-                                 return receptionist::find{hello_key, reply_to};
-                               },
-                               1s)
-                           .get();
-  print_line("found at once: {} greeters", listing ? listing->refs.size() : 0);
+  // `lookup` returns the greeters that this node knows now. It may know none yet, because it is still joining.
+  print_line("found at once: {} greeters", services.lookup(hello_key).refs.size());
   // To wait for a service, subscribe.
-  const auto answered = std::make_shared<std::promise<void>>();
-  system.spawn<consumer>("consumer", services, name, answered);
-  if (answered->get_future().wait_for(60s) == std::future_status::ready) return 0;
+  std::promise<void> answered;
+  const auto done = answered.get_future();
+  services.tell(receptionist::subscribe{hello_key, system.spawn<consumer>("consumer", name, std::move(answered))});
+  if (done.wait_for(60s) == std::future_status::ready) return 0;
   print_line("no greeter has answered within 60 s");
   return 1;
 }

@@ -20,7 +20,7 @@ struct greeting {
 struct hello {
   static constexpr std::string_view message_name = "example.hello";
   std::string from;
-  muster::actor_ref<greeting> reply_to;  // refs work across nodes, so the answer reaches the sender
+  muster::actor_ref<greeting> reply_to{};  // refs work across nodes, so the answer reaches the sender
 };
 
 inline const muster::cluster_key<hello> hello_key{"hello"};

@@ -81,6 +81,7 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/actor/ask.hpp"
 #include "muster/actor/conflated_ref.hpp"
+#include "muster/actor/coroutine.hpp"
 #include "muster/actor/room.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/message/codec.hpp"
