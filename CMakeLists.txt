@@ -63,7 +63,7 @@ endif()
 set(folders
     slice muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
-    muster/placement muster/routing muster/discovery muster/os muster/arbiter)
+    muster/placement muster/routing muster/discovery muster/testing muster/os muster/arbiter)
 if(NOT MUSTER_CORES_ONLY)
   list(APPEND folders muster/ice/base muster/ice/cluster muster/runtime)
 endif()

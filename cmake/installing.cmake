@@ -45,6 +45,7 @@ install(DIRECTORY muster/ ${MUSTER_FORWARDING_DIR}/muster/ DESTINATION ${CMAKE_I
         FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE PATTERN dns EXCLUDE)
 # For users' tests of their actors.
 install(FILES muster/actor/test_system.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/actor COMPONENT dev)
+install(FILES muster/cluster/test_transport.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/cluster COMPONENT dev)
 install(DIRECTORY ${PROJECT_BINARY_DIR}/slice/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/slice COMPONENT dev
         FILES_MATCHING PATTERN "*.h" PATTERN ice EXCLUDE PATTERN CMakeFiles EXCLUDE)
 install(DIRECTORY slice/Muster DESTINATION ${CMAKE_INSTALL_DATADIR}/muster/slice COMPONENT dev

@@ -10,7 +10,7 @@ import unittest
 
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 # These test headers are installed, because users need them for their own tests.
-PUBLIC_TEST_HEADERS = {"actor/test_system.hpp"}
+PUBLIC_TEST_HEADERS = {"actor/test_system.hpp", "cluster/test_transport.hpp"}
 # The headers that the reference named at commit d0d1d53. Users include them, so never remove one.
 RELEASED_HEADERS = (
     "actor/actor.hpp", "actor/actor_address.hpp", "actor/actor_ref.hpp", "actor/actor_system.hpp",
