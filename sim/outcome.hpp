@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "muster/base/instant.hpp"
-#include "sim/scheduler.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim {

@@ -5,8 +5,8 @@
 
 #include "muster/base/event.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/nodes/scenario.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::nodes {

@@ -11,12 +11,12 @@
 #include <fmt/format.h>
 
 #include "muster/cluster/node_core.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/peers/ledger.hpp"
 #include "sim/peers/listing_checker.hpp"
 #include "sim/peers/message_checker.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/peers/watch_checker.hpp"
-#include "sim/scheduler.hpp"
 
 namespace muster::sim::peers {
 

@@ -11,9 +11,9 @@
 #include <fmt/format.h>
 
 #include "muster/actor/actor_address.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
 #include "sim/peers/scenario.hpp"
-#include "sim/scheduler.hpp"
 
 namespace muster::sim::peers {
 

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "muster/cluster/transport.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
-#include "sim/scheduler.hpp"
 
 namespace muster::sim::peers {
 

@@ -8,12 +8,12 @@
 
 #include "muster/base/prng.hpp"
 #include "muster/cluster/node_core.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/checker.hpp"
 #include "sim/peers/network.hpp"
 #include "sim/peers/receptionist_driver.hpp"
 #include "sim/peers/scenario.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::peers {

@@ -7,11 +7,11 @@
 #include <vector>
 
 #include "muster/base/prng.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/peers/checker.hpp"
 #include "sim/peers/network.hpp"
 #include "sim/peers/node.hpp"
 #include "sim/peers/scenario.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::peers {

@@ -11,10 +11,10 @@
 
 #include "muster/cluster/node_core.hpp"
 #include "muster/membership/member_pool.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/peers/network.hpp"
 #include "sim/peers/scenario.hpp"
 #include "sim/plot.hpp"
-#include "sim/scheduler.hpp"
 
 namespace muster::sim::peers {
 

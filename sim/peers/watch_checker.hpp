@@ -11,10 +11,10 @@
 
 #include <fmt/format.h>
 
+#include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
 #include "sim/peers/actors.hpp"
 #include "sim/peers/scenario.hpp"
-#include "sim/scheduler.hpp"
 
 namespace muster::sim::peers {
 

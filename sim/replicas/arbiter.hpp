@@ -10,9 +10,9 @@
 #include "muster/base/arbiter.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/grid/replication/grid_record.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
 #include "sim/replicas/scenario.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::replicas {

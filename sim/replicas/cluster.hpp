@@ -5,12 +5,12 @@
 #include <string>
 #include <vector>
 
+#include "muster/testing/scheduler.hpp"
 #include "sim/replicas/checker.hpp"
 #include "sim/replicas/network.hpp"
 #include "sim/replicas/node.hpp"
 #include "sim/replicas/scenario.hpp"
 #include "sim/replicas/workload.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::replicas {

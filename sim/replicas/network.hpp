@@ -8,8 +8,8 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/grid/replication/messages.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::replicas {

@@ -11,12 +11,12 @@
 
 #include "muster/base/prng.hpp"
 #include "muster/grid/replication/replica.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/replicas/arbiter.hpp"
 #include "sim/replicas/disk.hpp"
 #include "sim/replicas/faulty_machine.hpp"
 #include "sim/replicas/network.hpp"
 #include "sim/replicas/scenario.hpp"
-#include "sim/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::replicas {

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/services/monitor.hpp"
 #include "muster/grid/services/view_builder.hpp"
-#include "sim/scheduler.hpp"
+#include "muster/testing/scheduler.hpp"
 #include "sim/trace.hpp"
 
 namespace muster::sim::services {

@@ -1,3 +1,0 @@
-#pragma once
-
-#include "muster/testing/scheduler.hpp"  // IWYU pragma: export
