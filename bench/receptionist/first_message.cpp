@@ -1,12 +1,11 @@
 #include "bench/receptionist/first_message.hpp"
 
 #include <chrono>
-#include <future>
-#include <memory>
 #include <stdexcept>
 #include <string_view>
 #include <vector>
 
+#include "bench/receptionist/await_actor.hpp"
 #include "bench/receptionist/followed_keys.hpp"
 #include "bench/report.hpp"
 
@@ -24,19 +23,6 @@ struct clock_request {
 
 constexpr std::string_view clock_key = "clock";
 
-actor_ref<clock_request> await_clock(muster_node& node) {
-  const auto promise = std::make_shared<std::promise<actor_ref<clock_request>>>();
-  auto future = promise->get_future();
-  const auto subscriber =
-      node.system().spawn<listing<clock_request>>("", [promise](auto& self, const listing<clock_request>& current) {
-        if (current.refs.empty()) return;
-        promise->set_value(current.refs[0]);
-        self.stop();
-      });
-  node.services().tell(receptionist::subscribe{service_key<clock_request>{clock_key}, subscriber});
-  return future.get();
-}
-
 }  // namespace
 
 void register_clock_actor(muster_node& node) {
@@ -47,7 +33,7 @@ void register_clock_actor(muster_node& node) {
 
 message_times time_messages(muster_node& node) {
   constexpr int messages = 101;
-  const auto clock = await_clock(node);
+  const auto clock = await_actor(node, service_key<clock_request>{clock_key});
   const auto make_request = [](const actor_ref<arrival>& reply_to) { return clock_request{reply_to}; };
   std::vector<double> one_way;
   std::vector<double> round_trip;

@@ -26,6 +26,8 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
       {"first-message", "a newcomer's first message, compared with a known peer's", measure_first_message},
+      {"remote-messages", "round trips and a stream of messages between two processes", measure_remote_messages},
+      {"threads", "threads of an idle node beyond its pool", measure_threads},
       {"reads", "lookup and find of a key with 100 remote actors", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},
       {"loss", "kill -9 of a node with 10 and 200,000 registrations", measure_loss},

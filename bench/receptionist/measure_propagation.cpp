@@ -77,7 +77,7 @@ void measure_one_change(receptionist_context& env) {
     rows.push_back({.measurement = "one-change",
                     .label = fmt::format("register → listing at a remote subscriber, {}", percentile),
                     .unit = "µs",
-                    .targets = {at_most(1, times_stock), at_most(3, times_constant)}});
+                    .targets = {at_most(0.9, times_stock), at_most(3, times_constant)}});
   }
   // The transport alone is a second baseline (`row::constant`). Its runs alternate with those of pg and Muster.
   interleaved(env.rounds, env.sides.size() + 1, [&](std::size_t n) {

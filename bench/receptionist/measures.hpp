@@ -20,6 +20,9 @@ struct receptionist_measurement {
 void measure_one_change(receptionist_context& env);
 void measure_many_changes(receptionist_context& env);
 void measure_first_message(receptionist_context& env);
+// measure_transport.cpp
+void measure_remote_messages(receptionist_context& env);
+void measure_threads(receptionist_context& env);
 // measure_reads.cpp
 void measure_reads(receptionist_context& env);
 void measure_throughput(receptionist_context& env);

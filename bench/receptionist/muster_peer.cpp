@@ -14,6 +14,7 @@
 #include <fmt/format.h>
 
 #include "bench/receptionist/first_message.hpp"
+#include "bench/receptionist/remote_messages.hpp"
 
 namespace muster::bench {
 
@@ -133,6 +134,11 @@ muster_peer::muster_peer(muster_node& node) : node_{node}, followed_{std::make_s
       {"lookup", [=, this](const words& args) { return lookup(args.at(1), to_number(args.at(2))); }},
       {"find", [=, this](const words& args) { return find(args.at(1), to_number(args.at(2))); }},
       {"churn", [=, this](const words& args) { return churn(to_number(args.at(1)), to_number(args.at(2))); }},
+      {"echo", [this](const words&) { return register_echo_actor(node_), numbers{}; }},
+      {"bursts",
+       [=, this](const words& args) {
+         return numbers{time_bursts(node_, {to_number(args.at(1)), to_number(args.at(2)), to_number(args.at(3))})};
+       }},
       {"clock", [this](const words&) { return register_clock_actor(node_), numbers{}; }},
       {"first",
        [this](const words&) {

@@ -31,6 +31,9 @@ namespace muster::bench {
 ///     lookup KEY N       does N lookups; returns nanoseconds and the number of actors
 ///     find KEY N         sends N find messages, one at a time; returns nanoseconds
 ///     churn N M          registers and deregisters an actor N times, under M keys in parallel; returns nanoseconds
+///     echo               registers an actor for `bursts`
+///     bursts N M K       sends N bursts of M messages to the `echo` actor of another node, which answers each burst;
+///                        at most K bursts are unanswered; returns nanoseconds
 ///     settle             releases free heap memory to the operating system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)

@@ -103,6 +103,13 @@ do([<<"churn">>, Count, Outstanding], State) ->
     Keys = list_to_tuple([key(<<"churn-">>, I) || I <- lists:seq(0, Outstanding - 1)]),
     Actor = element(1, State#state.actors),
     {apart(fun() -> churn(Keys, Actor, Count) end), State};
+do([<<"echo">>], State) ->
+    ok = pg:join(?SCOPE, echo, spawn(fun() -> echo(0) end)),
+    {[], State};
+do([<<"bursts">>, Count, Size, UnansweredMax], State) ->
+    until(fun() -> pg:get_members(?SCOPE, echo) =/= [] end),
+    [Echo] = pg:get_members(?SCOPE, echo),
+    {apart(fun() -> bursts(Echo, Size, Count, 0, UnansweredMax) end), State};
 do([<<"settle">>], State) ->
     [erlang:garbage_collect(Process) || Process <- processes()],
     {[], State};
@@ -158,6 +165,24 @@ churn(Keys, Actor, Left) ->
     ok = pg:join(?SCOPE, Key, Actor),
     ok = pg:leave(?SCOPE, Key, Actor),
     churn(Keys, Actor, Left - 1).
+
+echo(Count) ->
+    receive
+        {echo, _} -> echo(Count + 1);
+        {echo, _, From} -> From ! {work, Count + 1}, echo(0)
+    end.
+
+bursts(_, _, 0, 0, _) -> ok;
+bursts(Echo, Size, Left, Unanswered, Max) when Left > 0, Unanswered < Max ->
+    burst(Echo, 1, Size),
+    bursts(Echo, Size, Left - 1, Unanswered + 1, Max);
+bursts(Echo, Size, Left, Unanswered, Max) ->
+    receive {work, Size} -> bursts(Echo, Size, Left, Unanswered - 1, Max) end.
+
+burst(Echo, Size, Size) -> Echo ! {echo, Size, self()};
+burst(Echo, Number, Size) ->
+    Echo ! {echo, Number},
+    burst(Echo, Number + 1, Size).
 
 remaining(Prefix, Count) ->
     [Key || I <- lists:seq(0, Count - 1), Key <- [key(Prefix, I)], pg:get_members(?SCOPE, Key) =/= []].
