@@ -110,6 +110,8 @@ void actor_pool::hand_over() {
   if (runnable* const successor = turn_chain::take_successor(this)) submit(*successor);
 }
 
+result<std::shared_ptr<socket_poller>> actor_pool::poller() { return parts_->shared.poller(); }
+
 instant actor_pool::now() const { return os::now(); }
 
 void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {

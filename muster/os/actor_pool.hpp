@@ -12,6 +12,8 @@
 
 namespace muster::os {
 
+class socket_poller;
+
 /// The threads that run actor systems. A *turn* is one call of `runnable::run`, in which an actor handles queued
 /// messages. *System actors* are those directly under /system; all others are *user actors*.
 ///
@@ -59,6 +61,8 @@ class actor_pool final : public actor_executor {
   void notify() override;
 
   [[nodiscard]] std::size_t threads() const noexcept { return thread_count_; }
+  /// From the first call on, the pool's idle threads also wait for sockets. Fails like `socket_poller::make`.
+  [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:
   struct parts;

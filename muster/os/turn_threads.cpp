@@ -61,6 +61,7 @@ turn_threads::~turn_threads() {
     const std::lock_guard lock{mutex_};
     is_stopping_ = true;
     while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
+    if (poller_) poller_->interrupt();
   }
   threads_.join();
 }
@@ -71,14 +72,14 @@ void turn_threads::drain() {
 }
 
 void turn_threads::execute(runnable& turn) {
-  const thread_parker* to_wake = nullptr;
+  wake_up wake;
   {
     const std::lock_guard lock{mutex_};
     schedule_.push(turn);
-    to_wake = on_schedule_changed();
+    wake = on_schedule_changed();
   }
   // Touch no member from here on: the turn may have run, and the pool may be destroyed.
-  if (to_wake != nullptr) thread_parker::wake(to_wake);
+  wake();
 }
 
 const thread_parker* turn_threads::release_idle_thread() {
@@ -88,10 +89,18 @@ const thread_parker* turn_threads::release_idle_thread() {
   return &idle.parker;
 }
 
-const thread_parker* turn_threads::on_schedule_changed() {
+void turn_threads::wake_up::operator()() const noexcept {
+  if (parker != nullptr) thread_parker::wake(parker);
+  if (poller) poller->interrupt();
+}
+
+turn_threads::wake_up turn_threads::on_schedule_changed() {
   // Waking one thread is enough, because that thread calls this function again when it starts a turn.
-  const thread_parker* const to_wake =
-      idle_workers_ != nullptr && waking_ < schedule_.startable() ? release_idle_thread() : nullptr;
+  wake_up wake;
+  if (waking_ < schedule_.startable()) {
+    if (idle_workers_ != nullptr) wake.parker = release_idle_thread();
+    if (polling_ != 0 && !std::exchange(is_interrupting_, true)) wake.poller = poller_;
+  }
   const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
                                : schedule_.lacks_slots() ? monitor_state::check_scheduled
                                                          : monitor_state::idle;
@@ -99,7 +108,7 @@ const thread_parker* turn_threads::on_schedule_changed() {
     monitor_state_ = monitor_state::wake_requested;
     wake_monitor_();
   }
-  return to_wake;
+  return wake;
 }
 
 void turn_threads::work() noexcept {
@@ -121,13 +130,15 @@ void turn_threads::work() noexcept {
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     if (self.current_slot == slot::shared) ++shared_turns_started_;
-    const thread_parker* const to_wake = on_schedule_changed();
+    const wake_up wake = on_schedule_changed();
     const auto kind =
         self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
     lock.unlock();
-    if (to_wake != nullptr) thread_parker::wake(to_wake);
+    wake();
     successor = turn_chain::run(pool_, *turn, kind, chain_length);
     lock.lock();
+    // A pool without an idle thread must read too, or its node would miss probes.
+    if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
     if (std::exchange(self.lent_while_computing, false)) --computing_lenders_;
     if (successor != nullptr && chain_length < turn_chain::length_max) {
@@ -140,16 +151,18 @@ void turn_threads::work() noexcept {
   }
   std::erase(workers_, &self);
   schedule_.remove_thread();
+  if (is_stopping_ && poller_) poller_->interrupt();  // the next thread may have to exit too
 }
 
 bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   if (is_stopping_) return false;
+  const auto timeout = schedule_.has_spare_threads() ? std::optional{idle_timeout_} : std::nullopt;
+  if (poller_) return poll(lock, spin_, timeout) || !schedule_.has_spare_threads();
   self.parker.prepare();
   self.next_idle = std::exchange(idle_workers_, &self);
-  const bool is_spare = schedule_.has_spare_threads();
   lock.unlock();
   self.parker.spin(spin_);
-  self.parker.sleep(is_spare ? std::optional{idle_timeout_} : std::nullopt);
+  self.parker.sleep(timeout);
   lock.lock();
   if (self.parker.is_released()) {
     --waking_;
@@ -160,6 +173,35 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
   return !schedule_.has_spare_threads();
+}
+
+// --- sockets ---
+
+result<std::shared_ptr<socket_poller>> turn_threads::poller() {
+  const std::lock_guard lock{mutex_};
+  if (poller_) return poller_;
+  auto made = socket_poller::make();
+  if (!made) return made;
+  poller_ = *made;
+  while (idle_workers_ != nullptr) thread_parker::wake(release_idle_thread());
+  return made;
+}
+
+bool turn_threads::poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout) {
+  ++polling_;
+  lock.unlock();
+  socket_poller::events found;
+  if (spin != duration{0}) {
+    const instant deadline = now() + spin;
+    while ((found = poller_->wait(duration{0})).empty() && now() < deadline) sched_yield();
+  }
+  if (found.empty()) found = poller_->wait(timeout);
+  lock.lock();
+  --polling_;
+  if (found.empty()) return false;
+  if (found.was_interrupted) is_interrupting_ = false;
+  while (!found.turns.empty()) schedule_.push(found.turns.pop());
+  return true;
 }
 
 // --- starting threads and lending slots ---
@@ -231,7 +273,7 @@ bool turn_threads::lend_slots(std::unique_lock<std::mutex>& lock) {
     candidate->current_slot = slot::lent;
     schedule_.lend();
     has_lent = true;
-    if (const auto* const to_wake = on_schedule_changed()) thread_parker::wake(to_wake);
+    on_schedule_changed()();
   }
   return has_lent;
 }

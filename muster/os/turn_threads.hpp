@@ -7,12 +7,15 @@
 #include <cstddef>
 #include <cstdint>
 #include <functional>
+#include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/os/socket_poller.hpp"
 #include "muster/os/thread_group.hpp"
 #include "muster/os/thread_parker.hpp"
 #include "muster/os/turn_schedule.hpp"
@@ -50,6 +53,8 @@ class turn_threads {
   void drain();
   /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
   [[nodiscard]] instant check_threads();
+  /// Makes the poller at the first call. From then on idle threads wait in it, instead of on their parkers.
+  [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
  private:
   /// The state of one thread. It lives on that thread's stack.
@@ -64,15 +69,22 @@ class turn_threads {
   };
   /// When the monitor calls `check_threads` next, in order of urgency: never, at `next_check_`, or as soon as it can.
   enum class monitor_state : std::uint8_t { idle, check_scheduled, wake_requested };
+  /// Wakes an idle thread, if any was chosen. It may be called after unlocking, even if the pool is gone by then.
+  struct wake_up {
+    const thread_parker* parker{nullptr};
+    std::shared_ptr<const socket_poller> poller{};
+    void operator()() const noexcept;
+  };
 
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
+  /// Waits in the poller, and queues the turns of the sockets that have input. Returns false if nothing happened.
+  bool poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_parker* release_idle_thread();
-  /// Call this after each change of the schedule. It wakes the monitor if needed. It returns the parker of an idle
-  /// thread that the caller must wake, or null.
-  [[nodiscard]] const thread_parker* on_schedule_changed();
+  /// Call this after each change of the schedule. It wakes the monitor if needed. The caller must call the result.
+  [[nodiscard]] wake_up on_schedule_changed();
   /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
   /// Lends the slots of long turns to waiting turns. Returns whether it lent any.
@@ -89,6 +101,9 @@ class turn_threads {
   std::vector<worker*> workers_;
   worker* idle_workers_{nullptr};  // a stack, to reuse the thread with the warmest caches and let spare ones sleep
   std::size_t waking_{0};          // threads that were woken and have not taken the lock yet
+  std::shared_ptr<socket_poller> poller_;  // never changes once it is set
+  std::size_t polling_{0};                 // threads in `poll`
+  bool is_interrupting_{false};            // the poller was interrupted, and no thread has come back with that yet
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};
   int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks

@@ -1,0 +1,52 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <unordered_map>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+#include "muster/os/file.hpp"
+#include "muster/os/turn_schedule.hpp"
+
+namespace muster::os {
+
+/// Lets the idle threads of an `actor_pool` wait for sockets. All of them wait in one epoll(7) instance, and the kernel
+/// wakes one for each event. That thread may go on to run user code, because the others still wait.
+///
+/// Thread-safe. It may outlive its pool; no callback runs then.
+class socket_poller {
+ public:
+  /// Fails with `limit_exceeded` if the process has too many open files.
+  [[nodiscard]] static result<std::shared_ptr<socket_poller>> make();
+
+  /// Runs `callback` once, as a system turn, when the socket has input or has failed. It must not block, and may find
+  /// nothing to read. Returns false if the kernel watches no more sockets.
+  [[nodiscard]] bool when_readable(int socket, task callback);
+  /// Call this before closing the socket. A callback that is already queued still runs.
+  void forget(int socket);
+
+  struct events {
+    turn_queue turns{};  ///< each must be run, and then deletes itself
+    bool was_interrupted{false};
+
+    [[nodiscard]] bool empty() const noexcept { return turns.empty() && !was_interrupted; }
+  };
+  /// For the pool's threads. May return early without events.
+  [[nodiscard]] events wait(std::optional<duration> timeout);
+  /// Ends one `wait`, or the next one if no thread waits. Calls before that `wait` has ended count as one.
+  void interrupt() const noexcept;
+
+ private:
+  socket_poller();
+
+  const file_descriptor epoll_;
+  const file_descriptor interrupter_;
+  std::mutex mutex_;
+  /// An entry for each socket that `epoll_` knows; null if no callback waits.
+  std::unordered_map<int, std::unique_ptr<runnable>> callbacks_;
+};
+
+}  // namespace muster::os
