@@ -19,18 +19,6 @@ namespace {
 constexpr std::size_t threads_max = 1024;
 constexpr std::chrono::microseconds spin_max{1'000'000};
 
-/// If a thread sends again within this time, `execute_here` does not run the receiver on that thread. It leaves the
-/// message to the pool, which then handles many messages in one turn.
-constexpr duration send_pause_min{std::chrono::microseconds{15}};
-/// When this thread last entered or left `execute_here`.
-thread_local instant last_send_time{};
-
-/// Records a send, and returns whether this thread had paused for `send_pause_min` before it.
-bool record_send_and_check_pause() noexcept {
-  const instant now = os::now();
-  return std::exchange(last_send_time, now) <= now - send_pause_min;
-}
-
 }  // namespace
 
 struct actor_pool::parts {
@@ -95,13 +83,12 @@ void actor_pool::execute(runnable& turn) {
 }
 
 void actor_pool::execute_here(runnable& turn) {
-  // If this thread is already in a turn, only schedule the new one, so that turns do not nest on the stack.
-  if (!tellers_help_ || turn_chain::is_running() || !record_send_and_check_pause()) return execute(turn);
+  if (!tellers_help_ || !turn_chain::record_send()) return execute(turn);
   int chain_length = 0;
   runnable* const successor = turn_chain::run(this, turn, turn_chain::thread_kind::sender, chain_length);
   if (successor != nullptr) submit(*successor);
   // Touch no member from here on: once all turns have finished, another thread may destroy the pool.
-  last_send_time = os::now();
+  (void)turn_chain::record_send();  // the pause begins now
 }
 
 bool actor_pool::is_at_teller() const noexcept { return turn_chain::is_on_sender_thread(this); }

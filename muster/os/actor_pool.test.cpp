@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "muster/actor/actor_system.hpp"
+#include "tests/support/eventually.hpp"
 
 namespace muster::os {
 namespace {
@@ -166,6 +167,23 @@ TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_tell) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   EXPECT_TRUE(is_eventually_handled_by_sender(system.spawn_system<inline_message>(brief_options, report_thread)));
   EXPECT_TRUE(system.shutdown(test_timeout));
+}
+
+TEST(actor_pool, lets_a_brief_system_actor_handle_a_message_inside_the_tell_of_a_user_actor) {
+  std::promise<bool> was_inside;
+  actor_system system{"pool", {.runs_on = pool_of(2)}};
+  const auto target = system.spawn_system<inline_message>(brief_options, report_thread);
+  const auto sender = system.spawn<int>("sender", [&](int) {
+    was_inside.set_value(tests::eventually([&] {
+      std::promise<std::thread::id> handler_thread;
+      auto future = handler_thread.get_future();
+      target.tell({&handler_thread});
+      return future.get() == std::this_thread::get_id();
+    }));
+  });
+  auto outcome = was_inside.get_future();
+  sender.tell(0);
+  EXPECT_TRUE(outcome.get());
 }
 
 TEST(actor_pool, uses_the_senders_thread_only_if_message_type_actor_and_pool_all_allow_it) {

@@ -30,6 +30,7 @@ struct function_turn final : runnable {
       : runnable{is_brief ? turn_kind::brief : turn_kind::plain}, body_{std::move(body)} {}
   void run() noexcept override { body_(); }
 
+ private:
   const std::function<void()> body_;
 };
 

@@ -1,6 +1,9 @@
 #include "muster/os/turn_chain.hpp"
 
+#include <chrono>
 #include <utility>
+
+#include "muster/os/clock.hpp"
 
 namespace muster::os {
 namespace {
@@ -14,6 +17,9 @@ struct chain_state {
 };
 thread_local chain_state current_chain;
 
+constexpr duration send_pause_min{std::chrono::microseconds{15}};
+thread_local instant last_send_time{};
+
 bool needs_separate_thread(const runnable& turn) noexcept {
   const turn_kind kind = turn.turns();
   return kind == turn_kind::blocking || kind == turn_kind::own_thread;
@@ -22,6 +28,7 @@ bool needs_separate_thread(const runnable& turn) noexcept {
 }  // namespace
 
 runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, int& length) noexcept {
+  const chain_state outer = current_chain;
   runnable* next = &first;
   do {
     current_chain = {
@@ -29,23 +36,28 @@ runnable* turn_chain::run(const void* pool, runnable& first, thread_kind kind, i
     // The runnable may be destroyed during this call.
     next->run();
     next = current_chain.successor;
-    ++length;
+    // A turn that schedules itself wants the queued turns to go first.
+    length = next == current_chain.running ? length_max : length + 1;
     // `suits_tellers` is true only for system turns, which may run on any kind of thread.
   } while (next != nullptr && length < length_max && (kind == thread_kind::user_slot || next->suits_tellers()));
-  current_chain = {};
+  current_chain = outer;
   return next;
 }
 
-bool turn_chain::is_running() noexcept { return current_chain.pool != nullptr; }
+bool turn_chain::record_send() noexcept {
+  if (current_chain.is_brief) return false;
+  const instant time = now();
+  return std::exchange(last_send_time, time) <= time - send_pause_min;
+}
+
+void turn_chain::record_pause() noexcept { last_send_time = {}; }
 
 bool turn_chain::is_on_sender_thread(const void* pool) noexcept {
   return current_chain.pool == pool && current_chain.is_on_sender;
 }
 
 bool turn_chain::try_set_successor(const void* pool, runnable& turn) noexcept {
-  if (current_chain.pool != pool || !current_chain.is_brief || current_chain.successor != nullptr ||
-      current_chain.running == &turn)
-    return false;
+  if (current_chain.pool != pool || !current_chain.is_brief || current_chain.successor != nullptr) return false;
   if (current_chain.is_on_sender ? !turn.suits_tellers() : needs_separate_thread(turn)) return false;
   current_chain.successor = &turn;
   return true;

@@ -156,6 +156,7 @@ void turn_threads::work() noexcept {
 
 bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   if (is_stopping_) return false;
+  turn_chain::record_pause();
   const auto timeout = schedule_.has_spare_threads() ? std::optional{idle_timeout_} : std::nullopt;
   if (poller_) return poll(lock, spin_, timeout) || !schedule_.has_spare_threads();
   self.parker.prepare();
