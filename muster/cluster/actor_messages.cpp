@@ -109,6 +109,9 @@ std::string_view to_string(delivery_failure value) noexcept {
 
 bytes encode(const actor_envelope& envelope) {
   byte_writer writer;
+  if (const auto* const told = std::get_if<tell>(&envelope.message)) {
+    writer.reserve(told->content.size() + tell_overhead_bytes_max(told->to.path, told->name));
+  }
   writer.u8(envelope_version);
   writer.size(envelope.to);
   writer.size(envelope.sequence);

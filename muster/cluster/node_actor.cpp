@@ -18,7 +18,8 @@ namespace {
 
 /// After inputs of this size, the node polls its core even if more inputs wait. So each poll has little to do.
 constexpr std::size_t unpolled_bytes_max = std::size_t{64} * 1024;
-constexpr std::size_t bytes_per_change = 64;  // what a change of a local registration counts as
+constexpr std::size_t bytes_per_change = 64;    // what a change of a local registration counts as
+constexpr std::size_t bytes_per_message = 512;  // what the effects of a message take besides its content
 constexpr std::size_t lost_names_max = 1024;
 
 /// Represents a remote actor in a dead letter. It accepts no messages.
@@ -142,7 +143,7 @@ void node_actor::handle(context& self, const node_input::connection_failed& inpu
 void node_actor::handle(context&, node_input::wake_up&) {}
 
 void node_actor::handle(context& self, node_input::frame_received& input) {
-  unpolled_bytes_ += input.frame.size();
+  unpolled_bytes_ += input.frame.size() + bytes_per_message;
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
@@ -156,6 +157,7 @@ void node_actor::handle(context&, node_input::frame_lost& input) {
 }
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
+  unpolled_bytes_ += input.content.size() + bytes_per_message;
   unsent_.push_back(std::move(input.queued_bytes));
   unsent_.push_back(std::move(input.reserved_bytes));
   core_->handle_tell(input.to, input.type_name, std::move(input.content));
@@ -361,10 +363,16 @@ void node_actor::apply_effects(context& self, ready effects) {
 
 void node_actor::send(const std::vector<outgoing>& frames) {
   for (const outgoing& frame : frames) {
-    if (state_->transport->send(frame.address, frame.channel, frame.content) == send_outcome::refused &&
+    if (state_->transport->enqueue(frame.address, frame.channel, frame.content) == send_outcome::refused &&
         frame.recipient) {
       core_->handle_refused(*frame.recipient);
     }
+  }
+  const outgoing* flushed = nullptr;
+  for (const outgoing& frame : frames) {
+    if (flushed != nullptr && flushed->channel == frame.channel && flushed->address == frame.address) continue;
+    state_->transport->flush(frame.address, frame.channel);
+    flushed = &frame;
   }
 }
 

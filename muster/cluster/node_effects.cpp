@@ -161,6 +161,8 @@ bool node_core::poll_gossip(instant now) {
 
 void node_core::poll_actors(instant now) {
   remote_actors::effects effects = actors_.take_effects();
+  out_.frames.reserve(out_.frames.size() + effects.payloads.size());
+  out_.deliveries.reserve(out_.deliveries.size() + effects.deliveries.size());
   for (auto& payload : effects.payloads) {
     if (const known_node* const to = peers_.find(payload.to)) {
       if (payload.recipient) {

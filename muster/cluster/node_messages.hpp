@@ -22,9 +22,9 @@
 /// The messages of the actor that runs a cluster node. Internal to this folder.
 ///
 /// The actor may handle a message marked `may_run_inline` inside `tell`, on the sender's thread. Only messages that
-/// change registrations have this mark. Handling the other messages there is unsafe: it may call user code, or stop the
-/// transport from one of the transport's own threads. Any message may be queued when the node ends. Only
-/// `remote_tell`, which carries a user's message, then becomes a dead letter.
+/// change registrations or go to other nodes have this mark. Handling the other messages there is unsafe: it may call
+/// user code, or stop the transport from one of the transport's own threads. Any message may be queued when the node
+/// ends. Only `remote_tell`, which carries a user's message, then becomes a dead letter.
 namespace muster::cluster {
 
 class node_core;
@@ -94,6 +94,7 @@ struct undelivered {
   delivery_failure reason{};
 };
 struct remote_tell {
+  static constexpr bool may_run_inline = true;
   actor_address to;
   std::string type_name;  ///< the `message_name` of the message's type
   bytes content;

@@ -12,6 +12,8 @@ namespace {
 /// A gossip frame up to this size holds only a few changes, so the transport's thread may handle it directly.
 constexpr std::size_t small_gossip_bytes = 1024;
 
+/// A message up to this size is encoded with one allocation.
+constexpr std::size_t small_message_bytes = 64;
 constexpr std::size_t message_overhead_bytes = frame_overhead_bytes_max + transport_overhead_bytes_max;
 
 /// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
@@ -52,6 +54,7 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
   if (!peer) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
   if (!peer->is_reachable) return fail(errc::unavailable, "the node of {} cannot be reached now", to);
   byte_writer writer;
+  writer.reserve(small_message_bytes);
   message.write(writer);
   bytes content = std::move(writer).take();
   const std::string_view name = message.name();
@@ -143,6 +146,12 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     }
   }
   if (!is_accepted) state_->dropped_frames.fetch_add(1, std::memory_order_relaxed);
+}
+
+bool frame_receiver::wants_pause_after(byte_view frame) const {
+  // Slow the senders long before their frames would be dropped. Probes never wait.
+  return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(channel::actors) &&
+         state_->arrived_bytes->load(std::memory_order_relaxed) > state_->arrived_bytes_max / 16;
 }
 
 void frame_receiver::handle_connection_lost(std::string_view address) {

@@ -55,6 +55,9 @@ class transport_receiver {
     (void)address;
     (void)frame;
   }
+  /// Whether the receiver is behind with frames like this one. A transport may then leave the further input of that
+  /// connection unread for a moment, which slows the sender.
+  [[nodiscard]] virtual bool wants_pause_after(byte_view /*frame*/) const { return false; }
 };
 
 /// The interface that carries frames between the nodes of a cluster. Frames may be silently lost, duplicated or
@@ -74,6 +77,11 @@ class transport {
 
   /// Queues a frame, and connects if there is no connection yet. Thread-safe; never blocks.
   [[nodiscard]] virtual send_outcome send(const std::string& address, channel channel, const shared_frame& frame) = 0;
+  /// Like `send`, but the frame may wait for `flush`, so that many frames share one system call.
+  [[nodiscard]] virtual send_outcome enqueue(const std::string& address, channel channel, const shared_frame& frame) {
+    return send(address, channel, frame);
+  }
+  virtual void flush(const std::string& /*address*/, channel) {}
   /// Whether `send` would accept this many bytes now. Thread-safe.
   [[nodiscard]] virtual bool has_room(const std::string& address, channel channel, std::size_t frame_bytes) const = 0;
   /// How much `send` has accepted and not sent yet, for metrics. Thread-safe.
