@@ -61,11 +61,14 @@ endif()
 
 # The folders are in dependency order: each comes after all folders that it may include.
 set(folders
-    slice muster/base muster/config
+    muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
-    muster/placement muster/routing muster/discovery muster/os muster/arbiter)
-if(NOT MUSTER_CORES_ONLY)
-  list(APPEND folders muster/ice/base muster/ice/cluster muster/runtime)
+    muster/placement muster/routing muster/discovery muster/os muster/net muster/runtime muster/arbiter)
+if(TARGET muster_ice_runtime)
+  list(APPEND folders slice)
+  if(NOT MUSTER_CORES_ONLY)
+    list(APPEND folders muster/ice/base muster/ice/cluster muster/ice/runtime)
+  endif()
 endif()
 if(MUSTER_REGISTRY)
   set(grid
@@ -95,6 +98,6 @@ foreach(folder IN LISTS folders)
 endforeach()
 include(released_names)
 
-if(PROJECT_IS_TOP_LEVEL AND MUSTER_REGISTRY AND NOT MUSTER_CORES_ONLY)
+if(PROJECT_IS_TOP_LEVEL AND NOT MUSTER_CORES_ONLY)
   include(installing)
 endif()

@@ -2,16 +2,25 @@
 
 find_package(Threads REQUIRED)
 find_package(fmt REQUIRED)
+find_package(OpenSSL 3 REQUIRED)
 find_package(Boost 1.81 REQUIRED)
 find_path(TL_EXPECTED_INCLUDE_DIR tl/expected.hpp REQUIRED)
 
-# Ice 3.7 in the C++11 mapping.
-find_path(ICE_INCLUDE_DIR Ice/Ice.h REQUIRED)
-find_library(ICE_LIBRARY Ice++11 REQUIRED)
-find_library(ICESSL_LIBRARY IceSSL++11 REQUIRED)
-find_program(SLICE2CPP_PROGRAM slice2cpp REQUIRED)
-find_path(ICE_SLICE_DIR Ice/Identity.ice PATH_SUFFIXES share/ice/slice share/slice REQUIRED
+# Ice 3.7 in the C++11 mapping. Without it there is muster::actors, but no muster::runtime and no registry.
+set(ice_need "")
+if(MUSTER_REGISTRY)
+  set(ice_need REQUIRED)
+endif()
+find_path(ICE_INCLUDE_DIR Ice/Ice.h ${ice_need})
+find_library(ICE_LIBRARY Ice++11 ${ice_need})
+find_library(ICESSL_LIBRARY IceSSL++11 ${ice_need})
+find_program(SLICE2CPP_PROGRAM slice2cpp ${ice_need})
+find_path(ICE_SLICE_DIR Ice/Identity.ice PATH_SUFFIXES share/ice/slice share/slice ${ice_need}
           HINTS ${ICE_INCLUDE_DIR}/.. NO_CMAKE_FIND_ROOT_PATH)
+if(NOT (ICE_INCLUDE_DIR AND ICE_LIBRARY AND ICESSL_LIBRARY AND SLICE2CPP_PROGRAM AND ICE_SLICE_DIR))
+  message(STATUS "Ice 3.7 was not found, so Muster defines muster::actors but not muster::runtime")
+  return()
+endif()
 
 add_library(muster_ice_runtime INTERFACE)
 target_compile_definitions(muster_ice_runtime INTERFACE ICE_CPP11_MAPPING)
@@ -24,7 +33,6 @@ endif()
 find_package(PkgConfig REQUIRED)
 find_package(spdlog REQUIRED)
 find_package(Boost 1.81 REQUIRED COMPONENTS json)
-find_package(OpenSSL REQUIRED)
 find_package(EXPAT REQUIRED)
 pkg_check_modules(LMDB REQUIRED IMPORTED_TARGET lmdb)
 pkg_check_modules(PROMETHEUS REQUIRED IMPORTED_TARGET prometheus-cpp-core)

@@ -55,18 +55,22 @@ function(muster_link_folders target)
   endforeach()
 endfunction()
 
+# In release 0.1.0 these targets brought Ice with them. released_names.cmake keeps their names for that.
+set(MUSTER_RELEASED_WITH_ICE message receptionist placement routing)
+
 # muster_folder(<name> [DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
-#               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [THREADS])
+#               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [THREADS] [SHARED_TESTS file...])
 #
 # Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
 # <name>_test from its *.test.cpp. Programs link by that name, so it stays when the folder moves.
 # - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
+# - SHARED_TESTS: test files of another folder that this folder's test program runs too.
 # - THREADS: the folder starts threads, so ThreadSanitizer runs all its tests. Of other folders it runs only the test
 #   files that include <thread>, and it builds only the libraries that those tests link.
 function(muster_folder name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE")
+  cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE;SHARED_TESTS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "muster_folder(${name}): unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
   endif()
@@ -84,8 +88,12 @@ function(muster_folder name)
       muster_keep_threaded(tests)
     endif()
   endif()
-  add_library(muster::${name} ALIAS ${target})
-  set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
+  set(public_name ${name})
+  if(name IN_LIST MUSTER_RELEASED_WITH_ICE)
+    set(public_name ${name}_without_ice)
+  endif()
+  add_library(muster::${public_name} ALIAS ${target})
+  set_target_properties(${target} PROPERTIES EXPORT_NAME ${public_name})
   target_include_directories(${target} PUBLIC
       $<BUILD_INTERFACE:${PROJECT_SOURCE_DIR}> $<INSTALL_INTERFACE:${CMAKE_INSTALL_INCLUDEDIR}>)
   target_compile_features(${target} PUBLIC cxx_std_20)
@@ -109,7 +117,8 @@ function(muster_folder name)
     if(arg_BUSY_TESTS)
       set(busy BUSY)
     endif()
-    muster_test(${name}_test ${busy} LABEL ${name} SOURCES ${tests} LIBRARIES ${target} ${arg_TEST_LIBRARIES})
+    muster_test(${name}_test ${busy} LABEL ${name} SOURCES ${tests} ${arg_SHARED_TESTS}
+        LIBRARIES ${target} ${arg_TEST_LIBRARIES})
     if(arg_TOGETHER)
       muster_compile_together(${name}_test ${arg_ALONE})
     endif()

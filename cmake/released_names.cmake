@@ -34,6 +34,15 @@ if(NOT PROJECT_IS_TOP_LEVEL)
   target_include_directories(muster_base INTERFACE $<BUILD_INTERFACE:${MUSTER_FORWARDING_DIR}>)
 endif()
 
+if(TARGET muster_ice_cluster)
+  foreach(name IN LISTS MUSTER_RELEASED_WITH_ICE)
+    add_library(muster_${name}_with_ice INTERFACE)
+    add_library(muster::${name} ALIAS muster_${name}_with_ice)
+    set_target_properties(muster_${name}_with_ice PROPERTIES EXPORT_NAME ${name})
+    target_link_libraries(muster_${name}_with_ice INTERFACE muster_${name} muster_ice_cluster)
+  endforeach()
+endif()
+
 # muster_group(<name> part...): defines muster_<name> (alias muster::<name>), which links each muster_<name>_<part>.
 function(muster_group name)
   add_library(muster_${name} INTERFACE)

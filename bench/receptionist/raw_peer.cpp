@@ -12,7 +12,8 @@
 
 #include "bench/receptionist/followed_keys.hpp"
 #include "muster/base/event.hpp"
-#include "muster/ice/cluster/cluster_transport.hpp"
+#include "muster/net/socket_transport.hpp"
+#include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::bench {
@@ -59,9 +60,8 @@ class silent_log final : public event_log {
 
 int serve_as_raw_peer() {
   silent_log log;
-  ice::cluster_transport_options options;
-  options.now = [] { return os::now(); };
-  const auto transport = ice::cluster_transport::make(options, log).value();
+  const auto pool = os::actor_pool::make({}).value();
+  const auto transport = net::make_socket_transport({.now = os::now}, log, pool->poller().value()).value();
   const auto counter = std::make_shared<frame_counter>();
   const auto address = transport->start(counter).value();
   const auto frame = std::make_shared<const bytes>(frame_bytes);

@@ -1,7 +1,6 @@
-# A parent project without these packages gets no muster::arbiter. The registry requires them.
+# A parent project without Boost.JSON gets no muster::arbiter. The registry requires it.
 find_package(Boost 1.81 QUIET COMPONENTS json)
-find_package(OpenSSL QUIET)
-if(NOT TARGET Boost::json OR NOT TARGET OpenSSL::SSL)
+if(NOT TARGET Boost::json)
   return()
 endif()
 

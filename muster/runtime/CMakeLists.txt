@@ -1,4 +1,5 @@
-muster_folder(runtime TOGETHER DEPENDS routing placement discovery ice/cluster os TEST_LIBRARIES muster_test_slice)
-if(TARGET runtime_test)
-  target_compile_definitions(runtime_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
+# The target muster::runtime is in ice/runtime, and adds Ice to this one.
+muster_folder(actors TOGETHER DEPENDS routing placement discovery net)
+if(TARGET actors_test)
+  target_compile_definitions(actors_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
 endif()

@@ -7,12 +7,12 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/config/arbiter_connector.hpp"
-#include "muster/ice/cluster/cluster_transport.hpp"
-#include "muster/ice/cluster/message_streams.hpp"
 #include "muster/message/inbound.hpp"
+#include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/entropy.hpp"
 #include "muster/os/name_resolver.hpp"
+#include "muster/runtime/ice_support.hpp"
 #include "muster/runtime/join_plan.hpp"
 #include "muster/runtime/named_seeds.hpp"
 
@@ -52,6 +52,13 @@ result<std::unique_ptr<arbiter::port>> connect_arbiter(const arbiter::options& s
   return port;
 }
 
+/// Returns null for an executor of the user's own.
+result<std::shared_ptr<os::socket_poller>> poller_of(actor_system& system) {
+  auto* const pool = dynamic_cast<os::actor_pool*>(&system.kernel()->executor());
+  if (pool == nullptr) return nullptr;
+  return pool->poller();
+}
+
 }  // namespace
 
 result<std::shared_ptr<node>> try_join(actor_system& system, join_options settings) {
@@ -63,17 +70,26 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                       .host = os::host_name(),
                                       .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
   if (!plan) return fail(std::move(plan).error());
+  const ice_support* const ice = &muster_ice_support != nullptr ? muster_ice_support() : nullptr;
+  if (ice == nullptr) {
+    if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
+  }
+  const auto poller = poller_of(system);
+  if (!poller) return fail(poller.error());
   auto arbiter_port = connect_arbiter(plan->arbiter);
   if (!arbiter_port) return fail(std::move(arbiter_port).error());
   auto log = std::make_shared<system_log>(system.kernel());
   if (codecs == nullptr) {
-    codecs = message::inbound_messages(std::make_shared<ice::message_streams>(plan->transport_options.properties, log));
+    codecs = message::inbound_messages(ice != nullptr ? ice->make_streams(plan->transport_options.properties, log)
+                                                      : nullptr);
   }
-  auto make_transport = [log, options = std::move(plan->transport_options), names = plan->seed_names,
+  auto make_transport = [log, ice, readers = *poller, options = std::move(plan->transport_options),
+                         names = plan->seed_names,
                          look_up = make_lookup(!plan->seed_names.empty())]() -> result<std::shared_ptr<transport>> {
-    auto ice_transport = ice::cluster_transport::make(options, *log);
-    if (!ice_transport) return fail(std::move(ice_transport).error());
-    return std::make_shared<named_seeds>(log, *std::move(ice_transport), names, look_up);
+    auto made = ice != nullptr ? ice->make_transport(options, *log, readers)
+                               : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
+    if (!made) return fail(std::move(made).error());
+    return std::make_shared<named_seeds>(log, *std::move(made), names, look_up);
   };
   auto first_transport = make_transport();
   if (!first_transport) return fail(std::move(first_transport).error());

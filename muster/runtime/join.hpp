@@ -18,7 +18,7 @@ namespace muster::cluster {
 /// Options for joining a cluster:
 ///
 ///     muster::actor_system system{"shop", {.runs_on = *muster::os::actor_pool::make({})}};
-///     auto cluster = muster::cluster::join(system, {.seeds = {"tcp -h 10.0.0.1 -p 4070"}});
+///     auto cluster = muster::cluster::join(system, {.seeds = {"10.0.0.1:4070"}});
 ///
 /// Most options can also be set through `properties`. If both are set, the option wins. The comments below omit the
 /// prefix of a property's name: `node-name` stands for `cluster.node-name`. docs/actors/configuration.md lists all
@@ -29,8 +29,8 @@ struct join_options {
   std::string name{};
   /// The cluster's name (`name`). The default is the actor system's name. Nodes of other clusters are refused.
   std::string cluster{};
-  /// The Ice endpoints on which this node listens, such as "tcp -h 10.0.0.1 -p 4070" or "ssl -p 4070" (`listen`). The
-  /// default is any free port of the loopback address.
+  /// Where this node listens (`listen`); by default at any free port of the loopback address. An address is written
+  /// "10.0.0.1:4070", which uses TLS if an `IceSSL.*` property is set, or as endpoints: "ssl -h 10.0.0.1 -p 4070".
   std::string listen{};
   /// The endpoints at which other nodes reach this one, if they differ from `listen` (`published`).
   std::string published{};
@@ -57,8 +57,8 @@ struct join_options {
   /// All other node settings. Properties and the options above override them.
   options more{};
 
-  /// Decodes messages from other nodes. The default decodes all message types that are registered in this process. It
-  /// creates an Ice communicator of its own to decode proxies and Slice class instances.
+  /// Decodes messages from other nodes. The default decodes all message types that are registered in this process.
+  /// With muster::runtime it creates an Ice communicator of its own to decode proxies and Slice class instances.
   std::shared_ptr<const inbound_codecs> codecs{};
   /// `rejoin`: if the node is forced to leave, it joins again by itself, unless another process has taken its name.
   std::optional<bool> rejoin{};
@@ -69,7 +69,7 @@ struct join_options {
   std::optional<duration> arbiter_lease{};  ///< `arbiter.lease`; see `options::arbiter_lease`
 };
 
-/// Makes the system a cluster node, over Ice. The call returns as soon as the node listens, and the node is usable from
+/// Makes the system a cluster node. The call returns as soon as the node listens, and the node is usable from
 /// then on. Joining continues in the background until it succeeds; `node::subscribe` reports the success. A system may
 /// join again, under the same name, after its node has left the cluster.
 ///

@@ -305,6 +305,26 @@ TEST(join, a_node_of_another_cluster_is_refused_and_logs_both_names) {
   EXPECT_EQ(a.member_count(), 1U);
 }
 
+TEST(join, takes_addresses_as_host_and_port) {
+  const std::string address = fmt::format("127.0.0.1:{}", free_port());
+  const program a{"a", {.listen = address}};
+  const program b{"b", {.properties = {{"cluster.seeds", address}}}};
+  EXPECT_TRUE(are_one_cluster(a, b));
+}
+
+TEST(join, without_ice_refuses_by_name_what_would_have_no_effect) {
+  actor_system system{"shop", {.runs_on = make_pool()}};
+  const auto expect_refused = [&](join_options settings, std::string_view start) {
+    const auto joined = try_join(system, std::move(settings));
+    ASSERT_FALSE(joined) << start;
+    EXPECT_TRUE(joined.error().message.starts_with(start)) << joined.error().message;
+  };
+  expect_refused({.seeds = {"ws -h 127.0.0.1 -p 1"}}, "the seed 'ws -h 127.0.0.1 -p 1' needs Ice");
+  expect_refused({.properties = {{"Ice.SOCKSProxyHost", "localhost"}}}, "the property Ice.SOCKSProxyHost needs Ice");
+  expect_refused({.properties = {{"IceSSL.CAs", "ca.pem"}}},
+                 "IceSSL.CAs is set, but the node would listen without TLS");
+}
+
 TEST(join, fails_if_the_system_is_already_a_node) {
   const program a{"a"};
   const auto second_join = try_join(*a.system, join_options{.name = "again"});

@@ -14,8 +14,8 @@
 #include "muster/cluster/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/property_reader.hpp"
-#include "muster/ice/cluster/cluster_address.hpp"
 #include "muster/membership/messages.hpp"
+#include "muster/net/cluster_address.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
@@ -59,9 +59,17 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
   return out;
 }
 
+/// The name of a property that asks for TLS; empty if there is none.
+std::string_view tls_property_in(const config::property_map& properties) {
+  for (const auto& [name, value] : properties) {
+    if (!value.empty() && (name.starts_with("IceSSL.") || (name == "Ice.Override.Secure" && value != "0"))) return name;
+  }
+  return {};
+}
+
 /// Adds each endpoint of `seed` to the plan as a separate seed, and records the host names that need resolving.
 result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& plan) {
-  const auto parsed = ice::parse_cluster_address(seed);
+  const auto parsed = net::parse_cluster_address(seed);
   if (!parsed) return fail(errc::invalid_argument, "the seed {}", parsed.error().message);
   if (parsed->is_encrypted != is_encrypted) {
     return fail(errc::invalid_argument, "the seed '{}' does not match this node, which listens {} TLS; use {}", seed,
@@ -69,7 +77,7 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
   }
   const auto endpoints = config::parse_endpoints(parsed->text);
   for (const auto& endpoint : *endpoints) {
-    auto address = ice::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port);
+    auto address = net::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port);
     if (std::ranges::find(plan.node.seeds, address) != plan.node.seeds.end()) continue;
     if (!os::is_numeric_host(*endpoint.host)) {
       plan.seed_names.push_back({address, endpoint.transport, *endpoint.host, endpoint.port});
@@ -79,7 +87,7 @@ result<void> add_seed(const std::string& seed, bool is_encrypted, join_plan& pla
   return {};
 }
 
-void read_settings(config::property_reader& reader, options& node, ice::cluster_transport_options& transport) {
+void read_settings(config::property_reader& reader, options& node, net::transport_options& transport) {
   std::string roles;
   reader.text("roles", roles);
   if (!roles.empty()) node.roles = split_trimmed(roles, ',');
@@ -253,8 +261,11 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   const auto option_or_property = [](std::string& option, std::string& property) {
     return option.empty() ? std::move(property) : std::move(option);
   };
-  out.transport_options.listen = option_or_property(settings.listen, listen);
-  out.transport_options.published = option_or_property(settings.published, published);
+  const auto to_endpoints = [&](const std::string& address) {
+    return net::expand_host_and_port(address, tls_property_in(settings.properties).empty() ? "tcp" : "ssl");
+  };
+  out.transport_options.listen = to_endpoints(option_or_property(settings.listen, listen));
+  out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;
@@ -296,13 +307,28 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
     std::ranges::move(*file_seeds, std::back_inserter(all_seeds));
   }
   for (const auto& seed : all_seeds) {
-    if (auto added = add_seed(seed, is_encrypted, out); !added) return fail(std::move(added).error());
+    if (auto added = add_seed(to_endpoints(seed), is_encrypted, out); !added) return fail(std::move(added).error());
   }
   if (auto valid = check_dependent_settings(out.node); !valid) return fail(std::move(valid).error());
   if (auto valid = complete_arbiter_settings(out, arbiter_setting); !valid) return fail(std::move(valid).error());
 
   out.transport_options.properties = std::move(settings.properties);
   return out;
+}
+
+result<void> check_without_ice(const join_plan& plan) {
+  if (const auto seed = std::ranges::find_if(plan.node.seeds, net::has_websocket); seed != plan.node.seeds.end()) {
+    return fail(errc::invalid_argument,
+                "the seed '{}' needs Ice; remove it, or link muster::runtime, not muster::actors", *seed);
+  }
+  // With Ice, such a property may be meant for the proxies in messages.
+  const net::transport_options& transport = plan.transport_options;
+  if (const auto name = tls_property_in(transport.properties); !name.empty() && !net::uses_tls(transport)) {
+    return fail(errc::invalid_argument,
+                "{} is set, but the node would listen without TLS, at '{}'; set cluster.listen to host:port", name,
+                transport.listen);
+  }
+  return {};
 }
 
 }  // namespace muster::cluster

@@ -5,7 +5,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/cluster/options.hpp"
-#include "muster/ice/cluster/cluster_transport.hpp"
+#include "muster/net/transport_options.hpp"
 #include "muster/runtime/join.hpp"
 
 namespace muster::cluster {
@@ -23,7 +23,7 @@ struct seed_name {
 /// The final settings of a node and its transport. Internal to this folder.
 struct join_plan {
   options node;
-  ice::cluster_transport_options transport_options;
+  net::transport_options transport_options;
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
   muster::arbiter::options arbiter;
 };
@@ -39,5 +39,9 @@ struct joining_process {
 /// Combines and checks the options, the properties and the seeds file. Fails with `invalid_argument` for a bad setting,
 /// or with the error of `os::read_file`.
 [[nodiscard]] result<join_plan> plan_join(join_options settings, const joining_process& process);
+
+/// For a program without Ice: refuses the seeds and properties that would have no effect in it. The transport checks
+/// its own settings.
+[[nodiscard]] result<void> check_without_ice(const join_plan& plan);
 
 }  // namespace muster::cluster

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "muster/config/endpoint_text.hpp"
-#include "muster/ice/cluster/cluster_address.hpp"
+#include "muster/net/cluster_address.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::cluster {
@@ -43,7 +43,7 @@ void named_seeds::add_own_addresses(const std::string& address) {
   for (const auto& endpoint : *endpoints) {
     {
       const std::lock_guard lock{mutex_};
-      own_addresses_.insert(ice::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port));
+      own_addresses_.insert(net::format_endpoint(endpoint.transport, *endpoint.host, endpoint.port));
     }
     if (os::is_numeric_host(*endpoint.host)) continue;
     look_up_(*endpoint.host, [weak = weak_from_this(), transport = endpoint.transport,
@@ -51,7 +51,7 @@ void named_seeds::add_own_addresses(const std::string& address) {
       const auto self = weak.lock();
       if (!self || !hosts) return;
       const std::lock_guard lock{self->mutex_};
-      for (const auto& host : *hosts) self->own_addresses_.insert(ice::format_endpoint(transport, host, port));
+      for (const auto& host : *hosts) self->own_addresses_.insert(net::format_endpoint(transport, host, port));
     });
   }
 }
@@ -68,6 +68,10 @@ void named_seeds::stop() {
 
 send_outcome named_seeds::send(const std::string& address, channel channel, const shared_frame& frame) {
   return queue_for_lookup(address, channel, frame) ? send_outcome::accepted : inner_->send(address, channel, frame);
+}
+
+send_outcome named_seeds::enqueue(const std::string& address, channel channel, const shared_frame& frame) {
+  return queue_for_lookup(address, channel, frame) ? send_outcome::accepted : inner_->enqueue(address, channel, frame);
 }
 
 bool named_seeds::has_room(const std::string& address, channel channel, std::size_t frame_bytes) const {
@@ -118,7 +122,7 @@ void named_seeds::handle_resolved(const std::string& address, const result<std::
       std::set<bool> versions_of_self;
       std::set<bool> versions_of_others;
       for (const auto& host : *hosts) {
-        auto numeric_address = ice::format_endpoint(seed.name.transport, host, seed.name.port);
+        auto numeric_address = net::format_endpoint(seed.name.transport, host, seed.name.port);
         const bool is_self = own_addresses_.contains(numeric_address);
         (is_self ? versions_of_self : versions_of_others).insert(/*is version 6:*/ host.find(':') != std::string::npos);
         if (!is_self) targets.push_back(std::move(numeric_address));

@@ -3,7 +3,7 @@
 #include <cstdio>
 #include <semaphore>
 
-#include "muster/ice/cluster/cluster_transport.hpp"
+#include "muster/net/socket_transport.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
 
@@ -50,7 +50,7 @@ double one_way_us() {
   const auto reflector = std::make_shared<echo>();
   std::string peer_address;  // first the sender's address, then the reflector's
   for (const auto& side : {sender, reflector}) {
-    side->own_transport = *ice::cluster_transport::make({.now = os::now}, log);
+    side->own_transport = *net::make_socket_transport({.now = os::now}, log, /*poller=*/nullptr);
     const auto address = side->own_transport->start(side);
     if (side == sender) {
       peer_address = *address;

@@ -25,7 +25,7 @@ add_executable(consumer main.cpp)
 target_link_libraries(consumer PRIVATE muster::runtime)
 """
 WITHOUT_REGISTRY_DEPENDENCIES = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
-                                 for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
+                                 for name in ("spdlog", "EXPAT")]
 
 
 def run(*command, **options):
@@ -176,9 +176,11 @@ class PackagesTest(unittest.TestCase):
             self.assertTrue(providers & names, f"{library} belongs to {providers}")
 
     def test_libmuster_dev_depends_on_the_packages_that_its_pkg_config_and_cmake_files_require(self):
-        self.assert_depends("libmuster-dev", "pkg-config", "libzeroc-ice-dev", "libexpected-dev", r"libboost1\.\d+-dev")
+        self.assert_depends("libmuster-dev", "pkg-config", "libssl-dev", "libexpected-dev", r"libboost1\.\d+-dev")
+        self.assertIn("libzeroc-ice-dev", self.dependencies("libmuster-dev", "Recommends"))
         self.assertNotIn("liblmdb-dev", self.dependencies("libmuster-dev"))
-        for our_module, relation, example in (("muster", "Depends", "fmt"), ("muster-registry", "Recommends", "lmdb")):
+        for our_module, relation, example in (("muster-actors", "Depends", "fmt"),
+                                              ("muster-registry", "Recommends", "lmdb")):
             required = set(self.pkg_config("--print-requires", our_module)) - {"muster"}
             self.assertIn(example, required)
             for module in required:
@@ -208,7 +210,8 @@ class PackagesTest(unittest.TestCase):
 
     def test_each_pkg_config_module_lists_all_libraries_that_its_archives_need(self) -> None:
         folder = self.write_consumer()
-        for module, archive in (("muster", "-lmuster_runtime"), ("muster-registry", "-lmuster_registry")):
+        for module, archive in (("muster-actors", "-lmuster_actors"), ("muster", "-lmuster_runtime"),
+                                ("muster-registry", "-lmuster_registry")):
             run(os.environ["MUSTER_CXX"], "main.cpp", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
                 *self.pkg_config("--cflags", "--libs", module), "-o", module, cwd=folder)
             run(os.path.join(folder, module))

@@ -112,7 +112,7 @@ class SubprojectTest(unittest.TestCase):
         url = commit_sources(os.path.join(cls.folder, "muster.git"))
         # Hide the packages that only the registry needs.
         disable_package_options = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
-                                   for name in ("spdlog", "EXPAT", "OpenSSL", "PkgConfig")]
+                                   for name in ("spdlog", "EXPAT")]
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", cls.folder, "-B", cls.build, "-G", "Ninja", f"-DMUSTER_URL={url}",
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *launcher, *disable_package_options)

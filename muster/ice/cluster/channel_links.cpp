@@ -2,8 +2,6 @@
 
 #include <utility>
 
-#include "muster/ice/cluster/cluster_address.hpp"
-
 namespace muster::ice {
 
 using cluster::send_outcome;
@@ -25,9 +23,7 @@ send_outcome channel_links::send(const std::string& address, const cluster::shar
 }
 
 bool channel_links::has_room(const std::string& address, std::size_t frame_bytes) const {
-  const auto link = find(address);
-  return link ? link->has_room(frame_bytes)
-              : cluster_link::has_room(/*in_flight=*/0, frame_bytes, in_flight_bytes_max_);
+  return net::has_room(in_flight_bytes(address), frame_bytes, in_flight_bytes_max_);
 }
 
 std::size_t channel_links::in_flight_bytes(const std::string& address) const {
@@ -70,16 +66,8 @@ std::shared_ptr<cluster_link> channel_links::find(const std::string& address) co
 
 std::shared_ptr<cluster_link> channel_links::find_or_make(const std::string& address) {
   if (auto existing = find(address)) return existing;
-  // Addresses come from other nodes, so validate them before they reach Ice.
-  const auto parsed = parse_cluster_address(address);
-  if (!parsed || parsed->is_encrypted != context_->is_secure) {
-    ++context_->counters.unusable_addresses;
-    context_->log_failure("node_address_not_usable", address,
-                          !parsed               ? parsed.error().message
-                          : context_->is_secure ? "this node uses only TLS"
-                                                : "this node cannot connect with TLS because it listens without it");
-    return nullptr;
-  }
+  const auto parsed = context_->usable_address(address);
+  if (!parsed) return nullptr;
   const std::lock_guard lock{mutex_};
   auto& link = links_[address];
   if (!link) {

@@ -1,9 +1,6 @@
 #include "muster/ice/cluster/cluster_link.hpp"
 
-#include <algorithm>
 #include <utility>
-
-#include <fmt/format.h>
 
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -40,12 +37,6 @@ bool is_refusal(const std::exception_ptr& exception) {
   } catch (...) {
     return false;
   }
-}
-
-/// True for a numeric address other than the wildcard.
-bool is_specific_ip_address(const std::string& host) {
-  if (host.empty() || host == "0.0.0.0" || host == "::") return false;
-  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
 }
 
 void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose mode) noexcept {
@@ -151,14 +142,7 @@ bool cluster_link::leads_to_self(const Ice::ConnectionPtr& connection) const {
   auto info = connection->getInfo();
   while (info->underlying) info = info->underlying;
   const auto ip = std::dynamic_pointer_cast<Ice::IPConnectionInfo>(info);
-  if (!ip) return false;
-  // Only one process can listen on a given address and port, so compare the remote end with where this process listens.
-  // A listener with a wildcard or a host name is assumed to cover every address of this host. It matches if the port
-  // is the same and the connection stays on this host, which means that the remote and local addresses are equal.
-  return std::ranges::any_of(context_->listeners, [&](const link_context::listener& listener) {
-    return listener.port == ip->remotePort &&
-           ip->remoteAddress == (is_specific_ip_address(listener.host) ? listener.host : ip->localAddress);
-  });
+  return ip && context_->leads_to_self({ip->remoteAddress, ip->remotePort}, ip->localAddress);
 }
 
 cluster_link::close_reason cluster_link::reason_to_reject(const std::string& expected_name) const {
@@ -170,16 +154,9 @@ cluster_link::close_reason cluster_link::reason_to_reject(const std::string& exp
 void cluster_link::reject(const Ice::ConnectionPtr& connection, close_reason reason, const std::string& peer_name,
                           const std::string& expected_name) {
   if (reason == close_reason::own_address) {
-    context_->log_failure(
-        "node_address_is_own", address_,
-        fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
-                    "one that is unique (cluster.published)",
-                    expected_name));
+    context_->report_own_address(address_, expected_name);
   } else {
-    ++context_->counters.misnamed;
-    context_->log_failure("node_misnamed", address_,
-                          fmt::format("the peer's certificate names '{}', but '{}' is expected at this address",
-                                      peer_name, expected_name));
+    context_->report_misnamed(address_, peer_name, expected_name);
   }
   close_connection(connection, Ice::ConnectionClose::Forcefully);
 }

@@ -36,14 +36,6 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   /// `refused`: there is no room for the frame. `retired`: see `try_retire`; the caller needs a new link.
   enum class send_result : std::uint8_t { accepted, refused, retired };
   [[nodiscard]] send_result send(const cluster::shared_frame& frame);
-  /// Whether a frame of this size fits under the in-flight limit, with a sixteenth of the limit to spare. The spare
-  /// room is for the frames that a node sends without asking, such as those of watches.
-  [[nodiscard]] bool has_room(std::size_t frame_bytes) const noexcept {
-    return has_room(in_flight_bytes_, frame_bytes, in_flight_bytes_max_);
-  }
-  [[nodiscard]] static bool has_room(std::size_t in_flight, std::size_t frame_bytes, std::size_t bytes_max) noexcept {
-    return in_flight + frame_bytes + flight_overhead_bytes + bytes_max / 16 <= bytes_max;
-  }
   [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
 

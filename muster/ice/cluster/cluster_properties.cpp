@@ -1,106 +1,21 @@
 #include "muster/ice/cluster/cluster_properties.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <string>
 
 #include <fmt/format.h>
 
-#include "muster/config/endpoint_text.hpp"
-
 namespace muster::ice {
-namespace {
-
-// The transport's communicators inherit only the properties with these prefixes from the program. The other properties
-// configure the program's own adapters, thread pools and logs, which the transport must not open a second time.
-constexpr std::array<std::string_view, 14> inherited_by_transport{"Ice.Default.Host",
-                                                                  "Ice.Default.SourceAddress",
-                                                                  "Ice.Default.Timeout",
-                                                                  "Ice.HTTPProxy",
-                                                                  "Ice.IPv4",
-                                                                  "Ice.IPv6",
-                                                                  "Ice.Plugin.IceSSL",
-                                                                  "Ice.PreferIPv6Address",
-                                                                  "Ice.SOCKSProxy",
-                                                                  "Ice.TCP.",
-                                                                  "Ice.Trace.",
-                                                                  "Ice.Warn.",
-                                                                  "Ice.Override.Timeout",
-                                                                  "IceSSL."};
-
-result<void> check_tls_properties(const config::property_map& properties) {
-  const auto verify_peer = config::value_of(properties, "IceSSL.VerifyPeer");
-  if (!verify_peer.empty() && verify_peer != "2") {
-    return fail(
-        errc::invalid_argument,
-        "IceSSL.VerifyPeer is '{}'; it must be 2, because the nodes of a cluster verify each other's certificates",
-        verify_peer);
-  }
-  if (config::value_of(properties, "IceSSL.CertFile").empty() &&
-      config::value_of(properties, "IceSSL.FindCert").empty()) {
-    return fail(errc::invalid_argument,
-                "IceSSL.CertFile is not set; set it to this node's certificate file, because the nodes of a cluster "
-                "verify each other's certificates");
-  }
-  const auto use_platform_cas = config::value_of(properties, "IceSSL.UsePlatformCAs");
-  if (config::value_of(properties, "IceSSL.CAs").empty() && (use_platform_cas.empty() || use_platform_cas == "0")) {
-    return fail(errc::invalid_argument,
-                "IceSSL.CAs is not set; set it to the file of the CA that issued the cluster's certificates");
-  }
-  return {};
-}
-
-result<void> check_limits_and_timeouts(const cluster_transport_options& options) {
-  constexpr std::size_t frame_bytes_limit = std::size_t{512} * 1024 * 1024;
-  if (options.frame_bytes_max < 1024 || options.frame_bytes_max > frame_bytes_limit) {
-    return fail(errc::invalid_argument, "the transport's frame_bytes_max is {}; it must be from 1024 to {}",
-                options.frame_bytes_max, frame_bytes_limit);
-  }
-  if (options.in_flight_bytes_max < 2 * options.frame_bytes_max) {
-    return fail(errc::invalid_argument, "the transport's in_flight_bytes_max is {}; it must be {} (two frames) or more",
-                options.in_flight_bytes_max, 2 * options.frame_bytes_max);
-  }
-  if (options.connect_timeout <= std::chrono::milliseconds{0} || options.stop_timeout <= std::chrono::milliseconds{0}) {
-    return fail(errc::invalid_argument, "the transport's timeouts are {} ms and {} ms; both must be above 0",
-                options.connect_timeout.count(), options.stop_timeout.count());
-  }
-  if (options.silence_timeout < std::chrono::seconds{1}) {
-    return fail(errc::invalid_argument, "the transport's silence_timeout is {} s; it must be 1 s or more",
-                options.silence_timeout.count());
-  }
-  return {};
-}
-
-}  // namespace
 
 result<config::property_map> cluster_properties(const cluster_transport_options& options) {
-  if (auto valid = check_limits_and_timeouts(options); !valid) return fail(std::move(valid).error());
-  const auto endpoints = config::parse_endpoints(options.listen, config::cluster_transports);
-  if (!endpoints) {
-    return fail(errc::invalid_argument, "a node cannot listen at '{}': {}", options.listen, endpoints.error().message);
-  }
-  const bool is_encrypted = endpoints->front().is_encrypted();
-  for (const auto& endpoint : *endpoints) {
-    if (endpoint.is_encrypted() != is_encrypted) {
-      return fail(errc::invalid_argument,
-                  "a node cannot listen at '{}', which mixes endpoints with and without TLS; use TLS on all "
-                  "endpoints or on none",
-                  options.listen);
-    }
-  }
-
+  if (auto valid = net::check(options); !valid) return fail(std::move(valid).error());
   config::property_map out;
   for (const auto& [name, value] : options.properties) {
-    const std::string_view name_view{name};
-    if (std::ranges::any_of(inherited_by_transport,
-                            [&](std::string_view prefix) { return name_view.starts_with(prefix); })) {
-      out.emplace(name, value);
-    }
+    if (net::is_transport_property(name)) out.emplace(name, value);
   }
-  if (is_encrypted) {
-    if (auto trusted = check_tls_properties(out); !trusted) return fail(std::move(trusted).error());
+  if (net::uses_tls(options)) {
     out["IceSSL.VerifyPeer"] = "2";
     out["Ice.Plugin.IceSSL"] = "IceSSL:createIceSSL";
   } else {

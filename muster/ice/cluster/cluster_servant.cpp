@@ -43,16 +43,7 @@ void cluster_servant::deliver(std::pair<const Ice::Byte*, const Ice::Byte*> fram
     return;
   }
   const auto name = current.con ? names_->name_of(current.con) : nullptr;
-  if (name == nullptr) {
-    // Drop the frame. If it were passed on with an empty name, the receiver would not check who sent it.
-    if (++context_->counters.unnamed == 1) {
-      context_->log.write(event{severity::warning, "node_unnamed"}.with(
-          "why",
-          "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
-          "dropped"));
-    }
-    return;
-  }
+  if (name == nullptr) return context_->report_unnamed();
   context_->receiver.handle_frame({content.begin(), content.end()}, *name);
 }
 

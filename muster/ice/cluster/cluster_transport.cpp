@@ -8,11 +8,9 @@
 #include <Ice/Ice.h>
 #include <fmt/format.h>
 
-#include "muster/config/endpoint_text.hpp"
 #include "muster/ice/base/event_logger.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/cluster/channel_links.hpp"
-#include "muster/ice/cluster/cluster_address.hpp"
 #include "muster/ice/cluster/cluster_properties.hpp"
 #include "muster/ice/cluster/cluster_servant.hpp"
 #include "muster/ice/cluster/link_context.hpp"
@@ -21,7 +19,6 @@ namespace muster::ice {
 namespace {
 
 constexpr std::size_t channel_count = 3;
-constexpr std::size_t address_bytes_max = 256;  // the longest address that a membership message can carry
 
 result<Ice::CommunicatorPtr> make_communicator(const config::property_map& properties, event_log& log) {
   try {
@@ -49,11 +46,6 @@ std::string publishable_endpoints(const Ice::ObjectAdapterPtr& adapter) {
   return out;
 }
 
-std::string first_port(const std::string& endpoints) {
-  const auto parsed = config::parse_endpoints(endpoints);
-  return parsed ? parsed->front().port : std::string{};
-}
-
 }  // namespace
 
 class cluster_transport::parts {
@@ -78,7 +70,7 @@ class cluster_transport::parts {
   [[nodiscard]] result<void> make_communicators() {
     const auto properties = cluster_properties(options_);
     if (!properties) return fail(properties.error());
-    context_->is_secure = config::parse_endpoints(options_.listen)->front().is_encrypted();
+    context_->is_secure = net::uses_tls(options_);
     context_->frame_bytes_max = options_.frame_bytes_max;
     context_->silence_timeout = options_.silence_timeout;
     for (auto& links : links_) {
@@ -102,7 +94,7 @@ class cluster_transport::parts {
       return fail(errc::unavailable, "Ice cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     }
-    warn_if_unencrypted();
+    net::warn_if_unencrypted(options_, context_->log);
     return address_;
   }
 
@@ -142,7 +134,7 @@ class cluster_transport::parts {
   [[nodiscard]] channel_links& links_of(cluster::channel channel) const {
     return *links_.at(static_cast<std::size_t>(channel));
   }
-  [[nodiscard]] const link_context::atomic_counters& counters() const noexcept { return context_->counters; }
+  [[nodiscard]] link_context& context() const noexcept { return *context_; }
 
  private:
   result<std::string> listen() {
@@ -160,7 +152,6 @@ class cluster_transport::parts {
       return fail(errc::invalid_argument, "this node cannot listen at '{}': {}", options_.listen,
                   to_text(std::current_exception()));
     }
-    const std::string actual_endpoints = publishable_endpoints(adapter_);
     for (const auto& endpoint : adapter_->getEndpoints()) {
       auto info = endpoint->getInfo();
       while (info->underlying) info = info->underlying;
@@ -168,36 +159,7 @@ class cluster_transport::parts {
         context_->listeners.push_back({ip->host, ip->port});
       }
     }
-    const auto address = options_.published.empty()
-                             ? parse_cluster_address(actual_endpoints)
-                             : parse_cluster_address(options_.published, first_port(actual_endpoints));
-    if (!address) return fail(address.error());
-    if (address->is_encrypted != context_->is_secure) {
-      return fail(errc::invalid_argument,
-                  "'{}' is published for a node that listens at '{}'; use TLS for both or for neither",
-                  options_.published, options_.listen);
-    }
-    if (address->text.size() > address_bytes_max) {
-      return fail(errc::invalid_argument,
-                  "'{}' makes an address of {} bytes, '{}'; the limit is {}: publish only the endpoint that peers use "
-                  "to reach this node",
-                  options_.listen, address->text.size(), address->text, address_bytes_max);
-    }
-    return address->text;
-  }
-
-  void warn_if_unencrypted() const {
-    if (context_->is_secure) return;
-    const auto endpoints = config::parse_endpoints(options_.listen);
-    for (const auto& endpoint : *endpoints) {
-      if (endpoint.is_loopback()) continue;
-      context_->log.write(event{severity::warning, "cluster_without_tls"}
-                              .with("listen", options_.listen)
-                              .with("why",
-                                    "any process that reaches this address can impersonate any node of the cluster; "
-                                    "listen with ssl, or at the loopback address"));
-      return;
-    }
+    return net::address_to_publish(options_, publishable_endpoints(adapter_));
   }
 
   const cluster_transport_options options_;
@@ -219,6 +181,10 @@ cluster_transport::~cluster_transport() = default;
 
 result<std::string> cluster_transport::start(std::shared_ptr<cluster::transport_receiver> receiver) {
   return parts_->start(std::move(receiver));
+}
+
+void cluster_transport::start_without_listening(std::shared_ptr<cluster::transport_receiver> receiver) {
+  parts_->context().receiver.open(std::move(receiver));
 }
 
 void cluster_transport::stop() { parts_->stop(); }
@@ -244,16 +210,6 @@ std::size_t cluster_transport::in_flight_bytes(const std::string& address, clust
   return parts_->links_of(channel).in_flight_bytes(address);
 }
 
-cluster_transport_counters cluster_transport::counters() const {
-  const auto& totals = parts_->counters();
-  return {.connections = totals.connections,
-          .refused = totals.refused,
-          .lost = totals.lost,
-          .oversized = totals.oversized,
-          .unusable_addresses = totals.unusable_addresses,
-          .unnamed = totals.unnamed,
-          .misnamed = totals.misnamed,
-          .heartbeats = totals.heartbeats};
-}
+cluster_transport_counters cluster_transport::counters() const { return parts_->context().counters.snapshot(); }
 
 }  // namespace muster::ice

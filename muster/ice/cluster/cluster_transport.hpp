@@ -1,55 +1,22 @@
 #pragma once
 
-#include <chrono>
 #include <cstddef>
-#include <cstdint>
-#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
 
 #include "muster/base/event.hpp"
-#include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/transport.hpp"
-#include "muster/config/property_map.hpp"
+#include "muster/net/transport_options.hpp"
 
 namespace muster::ice {
 
-struct cluster_transport_options {
-  /// Ice endpoints, either all with TLS (ssl, wss) or all without (tcp, ws). A missing or zero port selects a free one.
-  std::string listen{"tcp -h 127.0.0.1"};
-  /// The address that peers connect to. If empty, it is `listen`, with a wildcard host expanded to one endpoint for
-  /// each network interface.
-  std::string published{};
-  /// Ice and IceSSL properties. Settings that the transport depends on cannot be overridden.
-  config::property_map properties{};
+using cluster_transport_options = net::transport_options;
+using cluster_transport_counters = net::transport_counters;
 
-  std::size_t frame_bytes_max{std::size_t{1024} * 1024 + std::size_t{16} * 1024};
-  /// Limits the bytes that `send` has accepted but not yet written to the socket, per address and channel.
-  std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};
-  std::chrono::milliseconds connect_timeout{3000};
-  /// A connection without a heartbeat for this long is replaced at its next use, because TCP can take minutes to
-  /// recover from a partition. Peers send at least four heartbeats in this time (only two with the minimum value, 1 s).
-  std::chrono::seconds silence_timeout{8};
-  /// How long a shutdown waits for queued frames to be sent and connections to close.
-  std::chrono::milliseconds stop_timeout{1000};
-  std::function<instant()> now{};  ///< the steady clock; required
-};
-
-/// Totals since the transport started.
-struct cluster_transport_counters {
-  std::uint64_t connections{0};  ///< outgoing connections opened
-  std::uint64_t refused{0};      ///< frames for which there was no room
-  std::uint64_t lost{0};         ///< accepted frames whose connection broke or could not be opened
-  std::uint64_t oversized{0};    ///< outgoing or incoming frames that were dropped as too large
-  std::uint64_t unusable_addresses{0};
-  std::uint64_t unnamed{0};     ///< frames dropped because the peer's certificate has no name
-  std::uint64_t misnamed{0};    ///< connections closed because the peer's certificate has an unexpected name
-  std::uint64_t heartbeats{0};  ///< heartbeats received on outgoing connections
-};
-
-/// Carries frames between nodes as oneway Ice requests, over tcp or ssl (docs/internals/protocols/cluster.md).
+/// Carries frames between nodes as oneway Ice requests (docs/internals/protocols/cluster.md). A node uses it only for
+/// what the transport in muster/net lacks.
 ///
 /// A connection carries frames in one direction only. Each node opens its own connections to a peer, one for each
 /// `cluster::channel` (a kind of traffic). Each channel has its own communicator and thread. All frames arrive at one
@@ -58,7 +25,7 @@ struct cluster_transport_counters {
 /// With ssl, a node's name is in its certificate (node_certificate.hpp). The `cluster::transport_receiver` gets the
 /// sender's name with each frame. After `expect(address, name)`, frames go to that address only if the peer's
 /// certificate has that name.
-class cluster_transport final : public cluster::transport {
+class cluster_transport final : public net::counting_transport {
  public:
   /// Fails with `invalid_argument` and a message that names the option or property, its value and the allowed values.
   /// `log` must outlive the transport.
@@ -68,6 +35,8 @@ class cluster_transport final : public cluster::transport {
   ~cluster_transport() override;
 
   [[nodiscard]] result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override;
+  /// Instead of `start`: the transport only sends, and reports its failures to `receiver`.
+  void start_without_listening(std::shared_ptr<cluster::transport_receiver> receiver);
   /// Returns immediately. The destructor waits for the connections to close.
   void stop() override;
   [[nodiscard]] cluster::send_outcome send(const std::string& address, cluster::channel channel,
@@ -78,7 +47,7 @@ class cluster_transport final : public cluster::transport {
   void disconnect(const std::string& address) override;
   void expect(const std::string& address, std::string_view name) override;
 
-  [[nodiscard]] cluster_transport_counters counters() const;
+  [[nodiscard]] cluster_transport_counters counters() const override;
   /// The number of bytes that were accepted for this address and are not sent yet.
   [[nodiscard]] std::size_t in_flight_bytes(const std::string& address, cluster::channel channel) const override;
 

@@ -1,333 +1,56 @@
-#include "muster/ice/cluster/cluster_transport.test.hpp"
+#include "muster/ice/cluster/cluster_transport.hpp"
 
 #include <Ice/Ice.h>
 
-#include "muster/ice/cluster/cluster_address.hpp"
+#include "muster/net/socket_transport.hpp"
+#include "muster/net/transport.test.hpp"
+#include "tests/support/certificate_authority.hpp"
+#include "tests/support/free_port.hpp"
 
-namespace muster::ice {
+namespace muster::net::testing {
+
+made_transport make_tested_transport(transport_options options, event_log& log) {
+  return ice::cluster_transport::make(std::move(options), log);
+}
+
 namespace {
 
-using namespace std::chrono_literals;
-using cluster::send_outcome;
-using testing::channel;
-using testing::eventually;
-using testing::raw_peer;
-using testing::test_node;
-using testing::text_of;
-
-constexpr std::size_t mebibyte = std::size_t{1024} * 1024;
-
-cluster_transport_options options_with_in_flight_limit(std::size_t in_flight_bytes) {
-  cluster_transport_options settings;
-  settings.frame_bytes_max = in_flight_bytes / 4;
-  settings.in_flight_bytes_max = in_flight_bytes;
-  return settings;
+made_transport make_own_transport(transport_options options, event_log& log) {
+  return make_socket_transport(std::move(options), log, /*poller=*/nullptr);
 }
 
-TEST(cluster_transport, returns_an_address_with_the_port_that_it_chose) {
-  const test_node node;
-  const auto parsed = parse_cluster_address(node.address);
-  ASSERT_TRUE(parsed) << parsed.error().message;
-  EXPECT_EQ(parsed->text, node.address);
-  EXPECT_TRUE(node.address.starts_with("tcp -h 127.0.0.1 -p ")) << node.address;
-}
-
-TEST(cluster_transport, keeps_the_order_of_frames_queued_while_connecting) {
-  const test_node a;
-  const test_node b;
-  constexpr std::size_t frame_count = 3000;
-  for (std::size_t i = 0; i < frame_count; ++i) {
-    ASSERT_EQ(a.send(b.address, fmt::format("{} {}", i, std::string(i % 997, 'x'))), send_outcome::accepted);
-  }
-  ASSERT_TRUE(b.receiver->wait_for_frames(frame_count));
-  const auto received = b.receiver->received();
-  for (std::size_t i = 0; i < frame_count; ++i) {
-    ASSERT_TRUE(text_of(received[i]).starts_with(fmt::format("{} ", i))) << i;
-  }
-  EXPECT_EQ(a.transport->counters().connections, 1U);
-  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(b.address, channel::gossip) == 0; }));
-}
-
-TEST(cluster_transport, gives_each_channel_a_connection_of_its_own) {
-  const test_node a;
-  const test_node b;
-  for (const auto kind : {channel::membership, channel::gossip, channel::actors, channel::membership}) {
-    ASSERT_EQ(a.send(b.address, "x", kind), send_outcome::accepted);
-  }
-  ASSERT_TRUE(b.receiver->wait_for_frames(4));
-  EXPECT_EQ(a.transport->counters().connections, 3U);
-  EXPECT_EQ(b.receiver->received().front().name, "") << "without TLS, the sender has no authenticated name";
-}
-
-TEST(cluster_transport, sends_the_first_frame_over_a_connection_that_was_opened_in_advance) {
-  const test_node a;
-  const test_node b;
-  a.transport->connect(b.address, channel::actors);
-  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
-  a.transport->connect(b.address, channel::actors);
-  ASSERT_EQ(a.send(b.address, "x", channel::actors), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(1));
-  EXPECT_EQ(a.transport->counters().connections, 1U);
-}
-
-TEST(cluster_transport, carries_frames_of_one_mebibyte) {
-  const test_node a;
-  const test_node b;
-  std::string large(mebibyte, '\0');
-  for (std::size_t i = 0; i < large.size(); ++i) large[i] = static_cast<char>(i * 31 / 7);
-  for (int i = 0; i < 8; ++i) ASSERT_EQ(a.send(b.address, large), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(8));
-  for (const auto& frame : b.receiver->received()) EXPECT_TRUE(text_of(frame) == large);
-}
-
-TEST(cluster_transport, drops_oversized_frames_in_both_directions) {
-  cluster_transport_options settings;
-  settings.frame_bytes_max = 4096;
-  const test_node low_limit{settings};
-  settings.frame_bytes_max = 6000;
-  const test_node high_limit{settings};
-  EXPECT_EQ(low_limit.send(high_limit.address, std::string(4097, 'x')), send_outcome::refused);
-  EXPECT_EQ(low_limit.transport->counters().oversized, 1U);
-
-  ASSERT_EQ(high_limit.send(low_limit.address, std::string(4097, 'x')), send_outcome::accepted);
-  ASSERT_EQ(high_limit.send(low_limit.address, std::string(4096, 'y')), send_outcome::accepted);
-  ASSERT_TRUE(low_limit.receiver->wait_for_frames(1));
-  EXPECT_EQ(low_limit.receiver->received().front().frame.front(), 'y');
-  EXPECT_EQ(low_limit.transport->counters().oversized, 2U);
-  EXPECT_EQ(high_limit.transport->counters().connections, 1U);
-  EXPECT_EQ(high_limit.receiver->losses(), 0U);
-}
-
-TEST(cluster_transport, limits_the_bytes_queued_while_connecting) {
-  const test_node a{options_with_in_flight_limit(64 * 1024)};
-  const raw_peer silent;  // never accepts, so `a` stays connecting
-  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::actors, 8000));
-  std::size_t accepted = 0;
-  while (a.send(silent.address(), std::string(8000, 'x'), channel::actors) == send_outcome::accepted) ++accepted;
-  EXPECT_EQ(accepted, 7U);  // eight frames and their `flight_overhead_bytes` would exceed 64 KiB
-  EXPECT_FALSE(a.transport->has_room(silent.address(), channel::actors, 8000));
-  EXPECT_EQ(a.transport->counters().refused, 1U);
-  // Other peers and other channels still have room.
-  EXPECT_TRUE(a.transport->has_room(silent.address(), channel::gossip, 8000));
-  EXPECT_TRUE(a.transport->has_room("tcp -h 127.0.0.1 -p 1", channel::actors, 8000));
-}
-
-TEST(cluster_transport, limits_the_bytes_in_flight_to_a_peer_that_does_not_read) {
-  const test_node a{options_with_in_flight_limit(mebibyte)};
-  raw_peer stalled;
-  ASSERT_EQ(a.send(stalled.address(), "hello"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(stalled.accept());
-  // Send until the kernel's buffer is full and the transport keeps refusing. The bytes in flight never exceed 1 MiB.
-  const std::string frame(60'000, 'x');
-  std::size_t refused_in_a_row = 0;
-  ASSERT_TRUE(eventually([&] {
-    refused_in_a_row = a.send(stalled.address(), frame) == send_outcome::refused ? refused_in_a_row + 1 : 0;
-    EXPECT_LE(a.transport->in_flight_bytes(stalled.address(), channel::gossip), mebibyte);
-    return refused_in_a_row > 200;
+void expect_frames_heartbeats_and_an_end(const test_node& from, const test_node& to) {
+  std::vector<std::size_t> sizes{0, 1, 254, 255, 256};
+  sizes.resize(15, 1'000'000);  // more than a socket holds
+  for (const auto size : sizes) from.send(to.address, std::string(size, 'x'));
+  ASSERT_TRUE(to.receiver->wait_for_frames(sizes.size()));
+  const auto received = to.receiver->received();
+  for (std::size_t i = 0; i < sizes.size(); ++i) EXPECT_TRUE(received[i].frame == bytes(sizes[i], 'x')) << i;
+  EXPECT_TRUE(eventually([&] { return from.transport->counters().heartbeats > 0; }));
+  to.transport->stop();
+  EXPECT_TRUE(eventually([&] {
+    from.transport->connect(to.address, channel::gossip);
+    return from.receiver->refusals() > 0;
   }));
-  EXPECT_GT(a.transport->in_flight_bytes(stalled.address(), channel::gossip), mebibyte / 2);
-
-  stalled.hang_up();
-  EXPECT_TRUE(a.receiver->wait_for_loss(stalled.address()));
-  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(stalled.address(), channel::gossip) == 0; }));
-  EXPECT_GT(a.transport->counters().lost, 0U);
-  EXPECT_TRUE(a.receiver->wait_for_lost_frames(1));
-  EXPECT_TRUE(a.transport->has_room(stalled.address(), channel::gossip, frame.size()));
 }
 
-TEST(cluster_transport, reports_a_refused_connection) {
-  const test_node a;
-  raw_peer closed_port;
-  closed_port.stop_listening();
-  ASSERT_EQ(a.send(closed_port.address(), "x", channel::membership), send_outcome::accepted);
-  EXPECT_TRUE(a.receiver->wait_for_refusal(closed_port.address()));
-  EXPECT_EQ(a.receiver->losses(), 0U);
-  EXPECT_EQ(a.transport->in_flight_bytes(closed_port.address(), channel::membership), 0U);
-  EXPECT_EQ(a.transport->counters().lost, 1U);
-}
-
-TEST(cluster_transport, reports_a_broken_connection) {
-  const test_node a;
-  raw_peer dying;
-  ASSERT_EQ(a.send(dying.address(), "x"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(dying.accept());
-  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
-  dying.hang_up();
-  EXPECT_TRUE(a.receiver->wait_for_loss(dying.address()));
-}
-
-TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect) {
-  cluster_transport_options settings;
-  settings.connect_timeout = 100ms;
-  const test_node a{settings};
-  const raw_peer silent;
-  ASSERT_EQ(a.send(silent.address(), "first", channel::actors), send_outcome::accepted);
-  ASSERT_EQ(a.send(silent.address(), "second", channel::actors), send_outcome::accepted);
-  ASSERT_TRUE(a.receiver->wait_for_lost_frames(2));
-  const auto dropped = a.receiver->lost_frames();
-  ASSERT_EQ(dropped.size(), 2U);
-  EXPECT_EQ(dropped[0].text, "first");
-  EXPECT_EQ(dropped[1].text, "second");
-  for (const auto& frame : dropped) EXPECT_EQ(frame.address, silent.address());
-}
-
-TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expected_at_the_address) {
-  const test_node a;
-  a.transport->expect(a.address, "b");
-  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(a.receiver->wait_for_refusal(a.address));
-  EXPECT_TRUE(a.log.wait_for("node_address_is_own", a.address, "not to 'b'"));
-  EXPECT_TRUE(a.receiver->received().empty());
-  EXPECT_EQ(a.receiver->lost_frames().size(), 1U);
-  EXPECT_EQ(a.receiver->losses(), 0U);
-}
-
-/// This happens when a node's own address is among its seeds, the addresses that it contacts to join a cluster.
-TEST(cluster_transport, connects_to_itself_when_no_node_is_expected_at_the_address) {
-  const test_node a;
-  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(a.receiver->wait_for_frames(1));
-  EXPECT_EQ(a.receiver->refusals(), 0U);
-}
-
-TEST(cluster_transport, connects_to_an_expected_node_at_another_port_of_its_own_host) {
-  const test_node a;
-  const test_node b;
-  a.transport->expect(b.address, "b");
-  ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(b.receiver->wait_for_frames(1));
-  EXPECT_EQ(a.receiver->refusals(), 0U);
-}
-
-TEST(cluster_transport, does_not_refuse_a_node_with_the_same_port_on_another_address_of_its_host) {
-  const test_node a{{.listen = "tcp -h 127.0.0.1"}};
-  const test_node b{{.listen = "tcp -h 127.0.0.2 -p " + a.address.substr(a.address.rfind(' ') + 1)}};
-  b.transport->expect(a.address, "a");
-  ASSERT_EQ(b.send(a.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(a.receiver->wait_for_frames(1));
-  EXPECT_EQ(b.receiver->refusals(), 0U);
-}
-
-TEST(cluster_transport, does_not_keep_a_connection_to_itself_once_another_node_is_expected_at_the_address) {
-  const test_node a;
-  ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(a.receiver->wait_for_frames(1));
-  a.transport->expect(a.address, "b");
-  EXPECT_TRUE(a.receiver->wait_for_refusal(a.address));
-}
-
-TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) {
-  const test_node a;
-  const test_node b;
-  const auto channels_used = {channel::membership, channel::gossip, channel::actors};
-  for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "before", kind), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(3));
-  ASSERT_EQ(a.transport->counters().connections, 3U);
-
-  a.transport->disconnect(b.address);
-  ASSERT_TRUE(eventually([&] { return a.receiver->losses() == 3; })) << "each of the three connections closes";
-  for (const auto kind : channels_used) ASSERT_EQ(a.send(b.address, "after", kind), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(6));
-  EXPECT_EQ(a.transport->counters().connections, 6U);
-}
-
-TEST(cluster_transport, does_not_report_a_graceful_close_as_a_loss) {
-  const test_node a;
-  auto b = std::make_unique<test_node>();
-  const std::string address = b->address;
-  ASSERT_EQ(a.send(address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b->receiver->wait_for_frames(1));
-  b.reset();
-  // Once `a` has noticed the close, its next frame makes it reconnect. That attempt is refused, because `b` is gone.
-  EXPECT_TRUE(eventually([&] { return a.send(address, "y") == send_outcome::accepted && a.receiver->refusals() > 0; }));
-  EXPECT_EQ(a.receiver->losses(), 0U);
-}
-
-TEST(cluster_transport, connects_to_a_new_node_at_the_same_address) {
-  const test_node a;
-  cluster_transport_options settings;
-  {
-    const test_node first;
-    settings.listen = first.address;
-    ASSERT_EQ(a.send(first.address, "x"), send_outcome::accepted);
-    ASSERT_TRUE(first.receiver->wait_for_frames(1));
+TEST(both_transports, understand_each_other_with_and_without_tls) {
+  tests::certificate_authority authority{"ours"};
+  for (const char* listen : {"tcp -h 127.0.0.1", "ssl -h 127.0.0.1"}) {
+    const transport_options sender{.listen = listen, .properties = authority.issue("/CN=a")};
+    transport_options receiver = sender;
+    receiver.silence_timeout = std::chrono::seconds{1};
+    expect_frames_heartbeats_and_an_end(test_node{sender}, test_node{receiver, make_own_transport});
+    expect_frames_heartbeats_and_an_end(test_node{sender, make_own_transport}, test_node{receiver});
   }
-  const test_node second{settings};
-  ASSERT_EQ(second.address, settings.listen);
-  ASSERT_TRUE(eventually(
-      [&] { return a.send(second.address, "y") == send_outcome::accepted && !second.receiver->received().empty(); }));
 }
 
-TEST(cluster_transport, keeps_an_idle_connection) {
-  cluster_transport_options settings;
-  settings.silence_timeout = 2s;
-  const test_node a{settings};
-  const test_node b{settings};
-  ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  // `b` sends four heartbeats per `silence_timeout`. After six, the connection has been idle longer than the timeout.
-  ASSERT_TRUE(eventually([&] { return a.transport->counters().heartbeats >= 6; }));
-  ASSERT_EQ(a.send(b.address, "y"), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(2));
-  EXPECT_EQ(a.transport->counters().connections, 1U);
-  EXPECT_EQ(a.receiver->losses(), 0U);
-}
-
-TEST(cluster_transport, replaces_a_connection_without_heartbeats_at_its_next_use) {
-  auto clock_offset_s = std::make_shared<std::atomic<std::int64_t>>(0);
-  cluster_transport_options settings;
-  settings.now = [clock_offset_s] { return testing::steady_now() + std::chrono::seconds{clock_offset_s->load()}; };
-  const test_node a{settings};
-  raw_peer cut_off;
-  ASSERT_EQ(a.send(cut_off.address(), "x"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  ASSERT_TRUE(eventually([&] { return a.transport->counters().connections == 1; }));
-  *clock_offset_s = 9;  // beyond the default `silence_timeout`
-  ASSERT_EQ(a.send(cut_off.address(), "y"), send_outcome::accepted);
-  EXPECT_TRUE(a.receiver->wait_for_loss(cut_off.address()));
-  ASSERT_NO_FATAL_FAILURE(cut_off.accept());
-  EXPECT_TRUE(eventually([&] { return a.transport->counters().connections == 2; }));
-  EXPECT_TRUE(eventually([&] { return a.transport->in_flight_bytes(cut_off.address(), channel::gossip) == 0; }));
-}
-
-TEST(cluster_transport, sends_accepted_frames_before_it_ends) {
-  const test_node b;
-  {
-    const test_node a;
-    for (int i = 0; i < 100; ++i) ASSERT_EQ(a.send(b.address, "farewell"), send_outcome::accepted);
-    a.transport->stop();
-    EXPECT_EQ(a.send(b.address, "too late"), send_outcome::accepted) << "a stopped transport drops frames silently";
+TEST(both_transports, publish_the_same_address_for_a_wildcard) {
+  for (const std::string listen : {"tcp", "tcp -h *", "tcp -h 0.0.0.0"}) {
+    const std::string endpoint = fmt::format("{} -p {}", listen, tests::free_port());
+    const std::string expected = test_node{{.listen = endpoint}}.address;
+    EXPECT_EQ((test_node{{.listen = endpoint}, make_own_transport}.address), expected) << listen;
   }
-  ASSERT_TRUE(b.receiver->wait_for_frames(100));
-  EXPECT_EQ(b.receiver->received().size(), 100U);
-}
-
-TEST(cluster_transport, stops_in_bounded_time_despite_unresponsive_peers) {
-  cluster_transport_options settings;
-  settings.stop_timeout = 200ms;
-  auto a = std::make_unique<test_node>(settings);
-  raw_peer stalled;
-  raw_peer silent;
-  ASSERT_EQ(a->send(stalled.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
-  ASSERT_EQ(a->send(stalled.address(), std::string(mebibyte, 'x')), send_outcome::accepted);
-  ASSERT_EQ(a->send(silent.address(), "x"), send_outcome::accepted);
-  ASSERT_NO_FATAL_FAILURE(stalled.accept());
-  ASSERT_TRUE(eventually([&] { return a->transport->counters().connections == 1; }));
-  const auto start_time = testing::steady_now();
-  a->transport->stop();
-  EXPECT_LT(testing::steady_now() - start_time, 500ms);
-  a->transport->stop();
-  a.reset();
-  EXPECT_LT(testing::steady_now() - start_time, 5s);
-}
-
-TEST(cluster_transport, releases_its_receiver_when_it_stops) {
-  const test_node a;
-  const test_node b;
-  ASSERT_EQ(a.send(b.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(b.receiver->wait_for_frames(1));
-  EXPECT_GT(b.receiver.use_count(), 1);
-  b.transport->stop();
-  EXPECT_EQ(b.receiver.use_count(), 1);
 }
 
 TEST(cluster_transport, answers_unknown_requests_with_ice_exceptions) {
@@ -344,73 +67,5 @@ TEST(cluster_transport, answers_unknown_requests_with_ice_exceptions) {
   EXPECT_THROW(invoke("node", "deliver"), Ice::UnknownLocalException);  // the frame parameter is missing
 }
 
-TEST(cluster_transport, drops_and_logs_frames_for_an_invalid_address) {
-  const test_node a;
-  EXPECT_EQ(a.send("node @ adapter", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.send("udp -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.send("ssl -h 127.0.0.1 -p 1", "x"), send_outcome::accepted);
-  EXPECT_EQ(a.transport->counters().unusable_addresses, 3U);
-  EXPECT_TRUE(a.log.wait_for("node_address_not_usable", "ssl -h 127.0.0.1 -p 1", "listens without"));
-}
-
-TEST(cluster_transport, warns_when_it_listens_publicly_without_tls) {
-  const test_node loopback_node;
-  cluster_transport_options settings;
-  settings.listen = "tcp -h 0.0.0.0";
-  settings.published = "tcp -h 127.0.0.1";
-  const test_node public_node{settings};
-  EXPECT_TRUE(public_node.log.wait_for("cluster_without_tls", "tcp -h 0.0.0.0"));
-  EXPECT_TRUE(public_node.address.starts_with("tcp -h 127.0.0.1 -p ")) << public_node.address;
-  EXPECT_TRUE(loopback_node.log.lines().empty());
-  ASSERT_EQ(loopback_node.send(public_node.address, "x"), send_outcome::accepted);
-  EXPECT_TRUE(public_node.receiver->wait_for_frames(1));
-}
-
-TEST(cluster_transport, explains_invalid_options) {
-  const test_node first;
-  tests::event_recorder log;
-  const auto error_for = [&](cluster_transport_options settings) {
-    settings.now = testing::steady_now;
-    const auto transport = cluster_transport::make(std::move(settings), log);
-    if (!transport) return transport.error().message;
-    const auto address = (*transport)->start(std::make_shared<testing::inbox>());
-    return address ? std::string{} : address.error().message;
-  };
-  EXPECT_EQ(error_for({.listen = first.address}), fmt::format("the address '{}' is already in use", first.address));
-  EXPECT_EQ(error_for({.listen = "udp -p 1"}),
-            "a node cannot listen at 'udp -p 1': udp cannot be used here; use tcp, ssl, ws or wss");
-  EXPECT_NE(error_for({.listen = "tcp -p 70000"}).find("the port must be from 0"), std::string::npos);
-  EXPECT_NE(error_for({.listen = "tcp -h 127.0.0.1:ssl -h 127.0.0.1"}).find("mixes endpoints with and without TLS"),
-            std::string::npos);
-  EXPECT_NE(error_for({.listen = "tcp -h nowhere.invalid"}).find("this node cannot listen at"), std::string::npos);
-  EXPECT_NE(error_for({.frame_bytes_max = 1}).find("frame_bytes_max is 1; it must be from 1024"), std::string::npos);
-  EXPECT_NE(error_for({.silence_timeout = 0s}).find("silence_timeout is 0 s; it must be 1 s"), std::string::npos);
-}
-
-TEST(cluster_address, ignores_a_plus_sign_before_the_port) {
-  EXPECT_EQ(parse_cluster_address("tcp -h a -p +4070")->text, "tcp -h a -p 4070");
-  EXPECT_FALSE(parse_cluster_address("tcp -h a -p +0"));
-}
-
-TEST(cluster_address, has_a_canonical_form) {
-  EXPECT_EQ(parse_cluster_address("tcp  -p 4070 -h  10.0.0.1 -t 60000 -z")->text, "tcp -h 10.0.0.1 -p 4070");
-  EXPECT_EQ(parse_cluster_address("ssl -h Node.Example -p 04070")->text, "ssl -h node.example -p 4070");
-  EXPECT_TRUE(parse_cluster_address("ssl -h a -p 1")->is_encrypted);
-  EXPECT_EQ(parse_cluster_address("tcp -h \"::1\" -p 1:tcp -h 127.0.0.1 -p 1")->text,
-            "tcp -h \"::1\" -p 1:tcp -h 127.0.0.1 -p 1");
-  EXPECT_EQ(parse_cluster_address("tcp -h a", "4070")->text, "tcp -h a -p 4070");
-}
-
-TEST(cluster_address, explains_invalid_input) {
-  for (const char* bad : {"", "nonsense", "tcp -h a", "tcp -p 1", "tcp -h a -p 0", "tcp -h * -p 1", "udp -h a -p 1",
-                          "tcp -h a -p 1:ssl -h a -p 2", "tcp -h 0.0.0.0 -p 1"}) {
-    const auto parsed = parse_cluster_address(bad);
-    ASSERT_FALSE(parsed) << bad;
-    EXPECT_EQ(parsed.error().code, errc::invalid_argument);
-  }
-  EXPECT_EQ(parse_cluster_address("udp -h a -p 1").error().message,
-            "'udp -h a -p 1' is not a valid address: udp cannot be used here; use tcp, ssl, ws or wss");
-}
-
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::net::testing

@@ -1,9 +1,9 @@
-#include <Ice/Ice.h>
+#include <openssl/ssl.h>
 
-#include "muster/ice/cluster/cluster_transport.test.hpp"
+#include "muster/net/transport.test.hpp"
 #include "tests/support/certificate_authority.hpp"
 
-namespace muster::ice {
+namespace muster::net {
 namespace {
 
 using cluster::send_outcome;
@@ -12,12 +12,28 @@ using testing::eventually;
 using testing::test_node;
 using testing::text_of;
 
-cluster_transport_options tls_options(config::property_map properties) {
-  cluster_transport_options settings;
+transport_options tls_options(config::property_map properties) {
+  transport_options settings;
   settings.listen = "ssl -h 127.0.0.1";
   settings.properties = std::move(properties);
   return settings;
 }
+
+/// Whether the node greets a TLS client that shows this certificate, if any, and checks nothing itself.
+bool welcomes(const test_node& node, const config::property_map& client) {
+  const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
+  SSL_CTX_set_quiet_shutdown(context.get(), 1);
+  if (client.contains("IceSSL.CertFile")) {
+    EXPECT_EQ(SSL_CTX_use_certificate_chain_file(context.get(), client.at("IceSSL.CertFile").c_str()), 1);
+    EXPECT_EQ(SSL_CTX_use_PrivateKey_file(context.get(), client.at("IceSSL.KeyFile").c_str(), SSL_FILETYPE_PEM), 1);
+  }
+  const std::unique_ptr<BIO, decltype(&BIO_free_all)> stream{BIO_new_ssl_connect(context.get()), &BIO_free_all};
+  BIO_set_conn_hostname(stream.get(), ("127.0.0.1:" + node.port()).data());
+  char first = 0;
+  return BIO_read(stream.get(), &first, 1) == 1;
+}
+
+void run_shell(const std::string& command) { ASSERT_EQ(std::system(command.c_str()), 0) << command; }
 
 class cluster_trust : public ::testing::Test {
  protected:
@@ -49,6 +65,46 @@ TEST_F(cluster_trust, an_alternative_name_takes_precedence_over_the_common_name)
   EXPECT_EQ(b.receiver->received().front().name, "a");
 }
 
+TEST_F(cluster_trust, the_last_of_several_common_names_counts) {
+  const test_node a{tls_options(authority().issue("/CN=users/CN=a"))};
+  a.send(a.address, "x");
+  ASSERT_TRUE(a.receiver->wait_for_frames(1));
+  EXPECT_EQ(a.receiver->received().front().name, "a");
+}
+
+TEST_F(cluster_trust, a_chain_may_have_one_intermediate_authority) {
+  const test_node a{tls_options(authority().issue("/CN=a"))};
+  const tests::scratch_directory folder;
+  std::string issuer = std::filesystem::path{authority().trust().at("IceSSL.CAs")}.replace_extension();
+  for (int intermediates = 0; intermediates <= 2; ++intermediates) {
+    const std::string file = folder.path() / std::to_string(intermediates);
+    // By default, `req -x509` makes a certificate that may issue others.
+    run_shell(
+        fmt::format("openssl req -x509 -newkey ed25519 -nodes -subj /CN={2} -CA {1}.pem -CAkey {1}.key "
+                    "-keyout {0}.key -out {0}.pem 2>/dev/null && cat {1}.pem >>{0}.pem",
+                    file, issuer, intermediates));
+    EXPECT_EQ(welcomes(a, {{"IceSSL.CertFile", file + ".pem"}, {"IceSSL.KeyFile", file + ".key"}}), intermediates <= 1);
+    issuer = file;
+  }
+}
+
+TEST_F(cluster_trust, a_key_may_have_a_password_and_lie_in_the_certificates_file) {
+  const auto issued = authority().issue("/CN=a");
+  const tests::scratch_directory folder;
+  run_shell(
+      fmt::format("cd {0} && openssl pkcs12 -export -in {1} -inkey {2} -passout pass:secret -out a.p12 && "
+                  "openssl pkey -in {2} -aes128 -passout pass:secret | cat {1} - >a.pem",
+                  folder.path().string(), issued.at("IceSSL.CertFile"), issued.at("IceSSL.KeyFile")));
+  for (const char* file : {"a.p12", "a.pem"}) {
+    auto properties = authority().trust();
+    properties.insert({{"IceSSL.DefaultDir", folder.path()}, {"IceSSL.CertFile", file}, {"IceSSL.Password", "secret"}});
+    test_node a{tls_options(properties)};
+    EXPECT_TRUE(welcomes(a, issued)) << file;
+    properties["IceSSL.Password"] = "wrong";
+    EXPECT_FALSE(testing::make_tested_transport(tls_options(properties), a.log)) << file;
+  }
+}
+
 TEST_F(cluster_trust, frames_are_dropped_if_the_certificate_has_no_name) {
   const test_node a{tls_options(authority().issue("/O=Test"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
@@ -62,6 +118,7 @@ TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) 
   tests::certificate_authority other_authority{"theirs"};
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
   const test_node intruder{tls_options(other_authority.issue("/O=Test/CN=a"))};
+  EXPECT_FALSE(welcomes(a, other_authority.issue("/O=Test/CN=b")));
   ASSERT_EQ(intruder.send(a.address, "x"), send_outcome::accepted);
   EXPECT_TRUE(intruder.receiver->wait_for_loss(a.address));
   ASSERT_EQ(a.send(intruder.address, "x"), send_outcome::accepted);
@@ -73,16 +130,10 @@ TEST_F(cluster_trust, no_frames_are_exchanged_with_a_node_of_another_authority) 
 
 TEST_F(cluster_trust, a_peer_without_a_certificate_or_without_tls_is_refused) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
-  Ice::registerIceSSL(/*loadOnInitialize=*/false);
-  Ice::InitializationData init_data;
-  init_data.properties = Ice::createProperties();
-  init_data.properties->setProperty("Ice.Plugin.IceSSL", "IceSSL:createIceSSL");
-  init_data.properties->setProperty("IceSSL.CAs", authority().trust().at("IceSSL.CAs"));
-  init_data.properties->setProperty("Ice.Override.ConnectTimeout", "3000");
-  const Ice::CommunicatorHolder anonymous{init_data};
-  EXPECT_THROW(anonymous->stringToProxy("node:" + a.address)->ice_ping(), Ice::LocalException);
+  EXPECT_FALSE(welcomes(a, authority().trust()));
+  EXPECT_TRUE(welcomes(a, authority().issue("/O=Test/CN=b")));
 
-  const test_node plain;
+  const test_node plain{{.connect_timeout = std::chrono::milliseconds{200}}};
   const std::string port = a.address.substr(a.address.find("-p"));
   ASSERT_EQ(plain.send("tcp -h 127.0.0.1 " + port, "x"), send_outcome::accepted);
   EXPECT_TRUE(plain.receiver->wait_for_loss("tcp -h 127.0.0.1 " + port));
@@ -123,7 +174,7 @@ TEST_F(cluster_trust, missing_tls_properties_are_named) {
   const auto error_for = [&](config::property_map properties) {
     auto settings = tls_options(std::move(properties));
     settings.now = testing::steady_now;
-    const auto transport = cluster_transport::make(std::move(settings), log);
+    const auto transport = testing::make_tested_transport(std::move(settings), log);
     return transport ? std::string{} : transport.error().message;
   };
   auto valid = authority().issue("/O=Test/CN=a");
@@ -142,4 +193,4 @@ TEST_F(cluster_trust, missing_tls_properties_are_named) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::net

@@ -21,11 +21,11 @@
 
 #include <fmt/format.h>
 
-#include "muster/ice/cluster/cluster_transport.hpp"
+#include "muster/net/transport_options.hpp"
 #include "tests/support/event_recorder.hpp"
 #include "tests/support/eventually.hpp"
 
-namespace muster::ice::testing {
+namespace muster::net::testing {
 
 using cluster::channel;
 
@@ -36,6 +36,11 @@ inline instant steady_now() {
 }
 
 using tests::eventually;
+
+using made_transport = result<std::shared_ptr<counting_transport>>;
+/// transport.test.cpp and trust.test.cpp are part of two test programs. One defines this function for Muster's own
+/// transport, and the other for Ice's.
+made_transport make_tested_transport(transport_options options, event_log& log);
 
 /// Records the frames and failures that a transport reports, and lets a test wait for them.
 class inbox final : public cluster::transport_receiver {
@@ -61,6 +66,9 @@ class inbox final : public cluster::transport_receiver {
   void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) override {
     update([&] { lost_frames_.push_back({std::string{address}, std::string(frame->begin(), frame->end())}); });
   }
+  [[nodiscard]] bool wants_pause_after(byte_view) const override { return wants_pauses; }
+
+  std::atomic<bool> wants_pauses{false};
 
   [[nodiscard]] bool wait_for_frames(std::size_t count) const {
     return wait([&] { return received_.size() >= count; });
@@ -114,9 +122,10 @@ class inbox final : public cluster::transport_receiver {
 
 /// A listening transport with its inbox and log.
 struct test_node {
-  explicit test_node(cluster_transport_options settings = {}) {
+  explicit test_node(transport_options settings = {},
+                     const std::function<made_transport(transport_options, event_log&)>& make = make_tested_transport) {
     if (!settings.now) settings.now = steady_now;
-    auto created = cluster_transport::make(std::move(settings), log);
+    auto created = make(std::move(settings), log);
     if (!created) {
       ADD_FAILURE() << created.error().message;
       return;
@@ -130,13 +139,14 @@ struct test_node {
   cluster::send_outcome send(const std::string& to, const std::string& text, channel kind = channel::gossip) const {
     return transport->send(to, kind, frame_of(text));
   }
+  [[nodiscard]] std::string port() const { return address.substr(address.rfind(' ') + 1); }
   static cluster::shared_frame frame_of(const std::string& text) {
     return std::make_shared<const bytes>(text.begin(), text.end());
   }
 
   tests::event_recorder log;
   std::shared_ptr<inbox> receiver = std::make_shared<inbox>();
-  std::shared_ptr<cluster_transport> transport;
+  std::shared_ptr<counting_transport> transport;
   std::string address;
 };
 
@@ -189,4 +199,4 @@ class raw_peer {
   std::string address_;
 };
 
-}  // namespace muster::ice::testing
+}  // namespace muster::net::testing

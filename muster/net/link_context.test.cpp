@@ -1,4 +1,4 @@
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 
 #include <gtest/gtest.h>
 
@@ -10,7 +10,7 @@
 #include <thread>
 #include <utility>
 
-namespace muster::ice {
+namespace muster::net {
 namespace {
 
 constexpr std::chrono::seconds gate_timeout{30};
@@ -71,4 +71,4 @@ TEST(receiver_gate, allows_nested_calls_and_does_not_block_them_while_closing) {
 }
 
 }  // namespace
-}  // namespace muster::ice
+}  // namespace muster::net

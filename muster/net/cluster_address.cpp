@@ -1,4 +1,4 @@
-#include "muster/ice/cluster/cluster_address.hpp"
+#include "muster/net/cluster_address.hpp"
 
 #include <algorithm>
 #include <cctype>
@@ -7,7 +7,7 @@
 
 #include "muster/config/endpoint_text.hpp"
 
-namespace muster::ice {
+namespace muster::net {
 
 std::string format_endpoint(std::string_view transport, std::string_view host, std::string_view port) {
   // Quote an IPv6 address, because Ice treats a colon as the end of the endpoint.
@@ -31,8 +31,7 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
       return fail(errc::invalid_argument,
                   "'{}' mixes endpoints with and without TLS; use TLS on all endpoints or on none", endpoints);
     }
-    if (!endpoint.host || endpoint.host->empty() || *endpoint.host == "*" || *endpoint.host == "0.0.0.0" ||
-        *endpoint.host == "::") {
+    if (!endpoint.host || is_wildcard(*endpoint.host)) {
       return fail(errc::invalid_argument, "'{}' names no host; expected an address such as tcp -h 10.0.0.1 -p 4070",
                   endpoints);
     }
@@ -43,8 +42,10 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
     }
     std::string host = *endpoint.host;
     std::ranges::transform(host, host.begin(), [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-    if (host.find('"') != std::string::npos) {
-      return fail(errc::invalid_argument, "'{}' has a host with a quote in it", endpoints);
+    // The canonical form must parse again.
+    if (host.find_first_of("\"'\\ \t\r\n") != std::string::npos || host.starts_with('-')) {
+      return fail(errc::invalid_argument, "'{}' has a host with a quote, a backslash, a blank or a leading '-'",
+                  endpoints);
     }
     const std::string_view port = has_port ? std::string_view{endpoint.port} : default_port;
     if (!out.text.empty()) out.text += ':';
@@ -53,4 +54,24 @@ result<cluster_address> parse_cluster_address(std::string_view endpoints, std::s
   return out;
 }
 
-}  // namespace muster::ice
+std::string expand_host_and_port(std::string_view address, std::string_view transport) {
+  constexpr auto none = std::string_view::npos;
+  const auto colon = address.find_last_not_of("0123456789");
+  if (colon == none || address[colon] != ':' || colon + 1 == address.size()) return std::string{address};
+  std::string_view host = address.substr(0, colon);
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  if (has_brackets) host = host.substr(1, host.size() - 2);
+  if (host.empty() || host.find_first_of(has_brackets ? " \t\"" : " \t\":") != none) return std::string{address};
+  return format_endpoint(transport, host, address.substr(colon + 1));
+}
+
+bool is_wildcard(std::string_view host) noexcept {
+  return host.empty() || host == "*" || host == "0.0.0.0" || host == "::";
+}
+
+bool has_websocket(std::string_view endpoints) {
+  const auto parsed = config::parse_endpoints(endpoints);
+  return parsed && std::ranges::any_of(*parsed, [](const auto& endpoint) { return is_websocket(endpoint.transport); });
+}
+
+}  // namespace muster::net

@@ -1,8 +1,17 @@
-#include "muster/ice/cluster/link_context.hpp"
+#include "muster/net/link_context.hpp"
 
 #include <algorithm>
 
-namespace muster::ice {
+namespace muster::net {
+namespace {
+
+/// True for a numeric address other than the wildcard.
+bool is_specific_ip_address(const std::string& host) {
+  if (is_wildcard(host)) return false;
+  return host.find(':') != std::string::npos || host.find_first_not_of("0123456789.") == std::string::npos;
+}
+
+}  // namespace
 
 void receiver_gate::open(std::shared_ptr<cluster::transport_receiver> receiver) {
   const std::lock_guard lock{mutex_};
@@ -40,6 +49,16 @@ void receiver_gate::with_receiver(Function&& function) const {
 void receiver_gate::handle_frame(bytes content, std::string_view authenticated_name) const {
   with_receiver(
       [&](cluster::transport_receiver& receiver) { receiver.handle_frame(std::move(content), authenticated_name); });
+}
+
+bool receiver_gate::handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const {
+  if (frames.empty()) return false;
+  bool wants_pause = false;
+  with_receiver([&](cluster::transport_receiver& receiver) {
+    wants_pause = receiver.wants_pause_after(frames.back());
+    for (bytes& frame : frames) receiver.handle_frame(std::move(frame), authenticated_name);
+  });
+  return wants_pause;
 }
 
 void receiver_gate::handle_connection_lost(std::string_view address) const {
@@ -93,6 +112,52 @@ void link_context::clear_failure(const std::string& address) {
   logged_failures_.erase(address);
 }
 
+std::optional<cluster_address> link_context::usable_address(const std::string& address) {
+  const auto parsed = parse_cluster_address(address);
+  if (!parsed || parsed->is_encrypted != is_secure) {
+    ++counters.unusable_addresses;
+    log_failure("node_address_not_usable", address,
+                !parsed     ? parsed.error().message
+                : is_secure ? "this node uses only TLS"
+                            : "this node cannot connect with TLS because it listens without it");
+    return std::nullopt;
+  }
+  return *parsed;
+}
+
+bool link_context::leads_to_self(const listener& remote, const std::string& local_host) const {
+  // Only one process can listen on a given address and port, so compare the remote end with where this process listens.
+  // A listener with a wildcard or a host name is assumed to cover every address of this host. It matches if the port
+  // is the same and the connection stays on this host, which means that the remote and local addresses are equal.
+  return std::ranges::any_of(listeners, [&](const listener& own) {
+    return own.port == remote.port && remote.host == (is_specific_ip_address(own.host) ? own.host : local_host);
+  });
+}
+
+void link_context::report_own_address(const std::string& address, std::string_view expected_name) {
+  log_failure("node_address_is_own", address,
+              fmt::format("this address leads to this process, not to '{}': two hosts have this address; publish "
+                          "one that is unique (cluster.published)",
+                          expected_name));
+}
+
+void link_context::report_misnamed(const std::string& address, std::string_view peer_name,
+                                   std::string_view expected_name) {
+  ++counters.misnamed;
+  log_failure(
+      "node_misnamed", address,
+      fmt::format("the peer's certificate names '{}', but '{}' is expected at this address", peer_name, expected_name));
+}
+
+void link_context::report_unnamed() {
+  if (++counters.unnamed == 1) {
+    log.write(event{severity::warning, "node_unnamed"}.with(
+        "why",
+        "a peer's certificate has neither an alternative name 'URI:muster:NAME' nor a CN; its frames are "
+        "dropped"));
+  }
+}
+
 void link_context::add_connection() {
   const std::lock_guard lock{mutex_};
   ++connection_count_;
@@ -111,4 +176,4 @@ bool link_context::wait_until_idle(std::chrono::milliseconds timeout) {
   return idle_.wait_for(lock, timeout, [&] { return connection_count_ == 0; });
 }
 
-}  // namespace muster::ice
+}  // namespace muster::net

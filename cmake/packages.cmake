@@ -1,0 +1,49 @@
+# Installs the component "runtime": the program with its manual, examples and systemd units. Describes the Debian
+# packages to cpack.
+
+if(TARGET muster)
+  install(TARGETS muster COMPONENT runtime)
+endif()
+install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
+install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
+install(FILES packaging/prometheus/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
+install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
+install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)
+install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/grid/openapi.yaml
+        DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(FILES packaging/muster-registry@.service packaging/muster-node@.service
+        DESTINATION lib/systemd/system COMPONENT runtime)
+
+set(CPACK_GENERATOR DEB)
+set(CPACK_PROJECT_CONFIG_FILE ${PROJECT_SOURCE_DIR}/packaging/cpack.cmake)
+set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
+set(CPACK_STRIP_FILES ON)
+set(CPACK_PACKAGE_CONTACT "The Muster authors")
+set(CPACK_PACKAGE_DESCRIPTION_SUMMARY ${PROJECT_DESCRIPTION})
+set(CPACK_COMPONENTS_ALL runtime dev)
+set(CPACK_DEB_COMPONENT_INSTALL ON)
+set(CPACK_DEBIAN_FILE_NAME DEB-DEFAULT)
+set(CPACK_DEBIAN_ENABLE_COMPONENT_DEPENDS OFF)
+set(CPACK_DEBIAN_PACKAGE_SECTION net)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME muster)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS zeroc-ice-utils)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA postinst prerm postrm)
+list(TRANSFORM CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/)
+set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
+set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
+# A program with actors needs the packages in dev_depends. A program that links muster::runtime or the registry's
+# libraries also needs those in dev_recommends.
+set(dev_depends pkg-config libssl-dev libfmt-dev libexpected-dev "libboost1.81-dev | libboost1.83-dev")
+set(dev_recommends
+    libzeroc-ice-dev libspdlog-dev liblmdb-dev libexpat1-dev libcrypt-dev libsystemd-dev
+    "prometheus-cpp-dev | libprometheus-cpp-dev" "libboost-json1.81-dev | libboost-json1.83-dev")
+list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
+list(JOIN dev_recommends ", " CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS)
+set(CPACK_COMPONENT_RUNTIME_DESCRIPTION
+    "A registry for Ice: a master and replicas that answer locate requests of unmodified Ice 3.7 clients.
+Its nodes start and watch servers.")
+set(CPACK_COMPONENT_DEV_DESCRIPTION "Static libraries, headers and Slice of Muster.")
+include(CPack)

@@ -1,0 +1,84 @@
+#include "muster/ice/runtime/websocket_detour.hpp"
+
+#include <mutex>
+#include <utility>
+
+#include "muster/ice/cluster/cluster_transport.hpp"
+#include "muster/net/cluster_address.hpp"
+
+namespace muster::ice {
+namespace {
+
+using cluster::channel;
+using cluster::send_outcome;
+using cluster::shared_frame;
+
+class websocket_detour final : public cluster::transport {
+ public:
+  websocket_detour(std::shared_ptr<transport> own, net::transport_options options, event_log& log)
+      : own_{std::move(own)}, options_{std::move(options)}, log_{log} {}
+
+  result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override {
+    auto address = own_->start(receiver);
+    const std::lock_guard lock{mutex_};
+    if (address) receiver_ = std::move(receiver);
+    return address;
+  }
+  void stop() override {
+    std::unique_lock lock{mutex_};
+    const auto released = std::move(receiver_);
+    lock.unlock();
+    if (detour_) detour_->stop();
+    own_->stop();
+  }
+
+  send_outcome send(const std::string& to, channel kind, const shared_frame& frame) override {
+    return transport_for(to).send(to, kind, frame);
+  }
+  send_outcome enqueue(const std::string& to, channel kind, const shared_frame& frame) override {
+    return transport_for(to).enqueue(to, kind, frame);
+  }
+  void flush(const std::string& to, channel kind) override { transport_for(to).flush(to, kind); }
+  bool has_room(const std::string& to, channel kind, std::size_t frame_bytes) const override {
+    return transport_for(to).has_room(to, kind, frame_bytes);
+  }
+  std::size_t in_flight_bytes(const std::string& to, channel kind) const override {
+    return transport_for(to).in_flight_bytes(to, kind);
+  }
+  void connect(const std::string& to, channel kind) override { transport_for(to).connect(to, kind); }
+  void disconnect(const std::string& to) override { transport_for(to).disconnect(to); }
+  void expect(const std::string& to, std::string_view name) override { transport_for(to).expect(to, name); }
+
+ private:
+  transport& transport_for(const std::string& address) const {
+    // Addresses are canonical, so this needs no parser.
+    if (!net::is_websocket(address) && address.find(":ws") == std::string::npos) return *own_;
+    const std::lock_guard lock{mutex_};
+    if (auto receiver = std::move(receiver_)) {
+      if (auto made = cluster_transport::make(options_, log_)) {
+        detour_ = *std::move(made);
+        detour_->start_without_listening(std::move(receiver));
+      } else {
+        log_.write(
+            event{severity::warning, "node_not_reached"}.with("address", address).with("why", made.error().message));
+      }
+    }
+    return detour_ ? *detour_ : *own_;
+  }
+
+  const std::shared_ptr<transport> own_;
+  const net::transport_options options_;
+  event_log& log_;
+  mutable std::mutex mutex_;
+  mutable std::shared_ptr<cluster::transport_receiver> receiver_;  // kept for the one attempt to make `detour_`
+  mutable std::shared_ptr<cluster_transport> detour_;
+};
+
+}  // namespace
+
+std::shared_ptr<cluster::transport> with_websocket_detour(std::shared_ptr<cluster::transport> own,
+                                                          net::transport_options options, event_log& log) {
+  return std::make_shared<websocket_detour>(std::move(own), std::move(options), log);
+}
+
+}  // namespace muster::ice

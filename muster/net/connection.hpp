@@ -1,0 +1,54 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/net/framing.hpp"
+#include "muster/net/socket_context.hpp"
+#include "muster/net/tls_session.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::net {
+
+/// Owns a socket, with or without TLS. No call blocks. One thread at a time may use it. Internal to this folder.
+class connection {
+ public:
+  using opened_callback = std::function<void(result<std::unique_ptr<connection>>)>;
+  /// Does the handshakes of TLS and of the framing within `connect_timeout`, then calls `on_done`. Call it on the
+  /// loop's thread. The error is `unavailable` only if the peer's host has refused the connection.
+  static void open(const std::shared_ptr<socket_context>& context, os::file_descriptor socket, connection_side side,
+                   opened_callback on_done);
+
+  connection(const connection&) = delete;
+  connection& operator=(const connection&) = delete;
+  ~connection();
+
+  /// Reads a bounded amount, and adds the complete messages to `out`, even if it then fails. The end of the input is a
+  /// failure.
+  [[nodiscard]] result<void> receive(decoded_messages& out);
+  /// Returns how much was written. After 0, the next call must pass the same bytes.
+  [[nodiscard]] result<std::size_t> write(byte_view content);
+
+  [[nodiscard]] int socket() const noexcept { return socket_.get(); }
+  [[nodiscard]] bool is_within_message() const noexcept { return decoder_.is_within_message(); }
+  /// The name in the peer's certificate; empty if there is none.
+  [[nodiscard]] std::string peer_name() const { return tls_ ? tls_->peer_name() : std::string{}; }
+
+ private:
+  class opening;
+
+  connection(std::shared_ptr<socket_context> context, os::file_descriptor socket, connection_side side);
+  /// Returns what the handshakes wait for, or nothing once they are done.
+  [[nodiscard]] result<std::optional<readiness>> continue_handshakes();
+  [[nodiscard]] result<std::size_t> read(std::span<std::uint8_t> into);
+
+  const std::shared_ptr<socket_context> context_;
+  const os::file_descriptor socket_;
+  const connection_side side_;
+  std::optional<tls_session> tls_;
+  message_decoder decoder_;
+};
+
+}  // namespace muster::net

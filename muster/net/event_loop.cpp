@@ -1,0 +1,113 @@
+#include "muster/net/event_loop.hpp"
+
+#include <optional>
+#include <stdexcept>
+#include <thread>
+#include <unordered_map>
+#include <utility>
+
+#include <boost/asio/executor_work_guard.hpp>
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/posix/basic_stream_descriptor.hpp>
+#include <boost/asio/post.hpp>
+#include <boost/asio/steady_timer.hpp>
+
+#include "muster/os/thread_start.hpp"
+
+namespace muster::net {
+
+namespace asio = boost::asio;
+
+struct event_loop::parts {
+  using executor = asio::io_context::executor_type;
+  using descriptor = asio::posix::basic_stream_descriptor<executor>;
+  using timer = asio::steady_timer::rebind_executor<executor>::other;
+
+  asio::io_context context{/*concurrency_hint=*/1};
+  asio::executor_work_guard<executor> keep_running{context.get_executor()};
+  timer first_user{context};                    // makes Asio open its files now, while `start` can report a failure
+  std::unordered_map<int, descriptor> sockets;  // borrowed: each is released, not closed
+  std::optional<os::name_resolver> resolver;
+  std::thread thread;
+};
+
+event_loop::event_loop() = default;
+
+event_loop::~event_loop() { stop(); }
+
+result<void> event_loop::start() {
+  try {
+    auto made = std::make_unique<parts>();
+    const os::scoped_signal_block signal_block;
+    made->thread = std::thread{[&context = made->context] { context.run(); }};
+    os::set_name(made->thread, "cluster-net");
+    const std::lock_guard lock{mutex_};
+    parts_ = std::move(made);
+    return {};
+  } catch (const std::runtime_error& exception) {
+    return fail(errc::limit_exceeded, "the transport cannot start its thread: {}", exception.what());
+  }
+}
+
+void event_loop::stop() {
+  std::unique_lock lock{mutex_};
+  const auto stopped = std::move(parts_);
+  if (!stopped) return;
+  for (auto& [number, socket] : stopped->sockets) socket.release();
+  lock.unlock();
+  stopped->context.stop();
+  stopped->thread.join();
+}
+
+void event_loop::post(task callback) {
+  const std::lock_guard lock{mutex_};
+  if (parts_) asio::post(parts_->context, [run = std::move(callback)]() mutable { run(); });
+}
+
+void event_loop::after(duration delay, task callback) {
+  const std::lock_guard lock{mutex_};
+  if (!parts_) return;
+  const auto timer = std::make_shared<parts::timer>(parts_->context, delay);
+  timer->async_wait([timer, run = std::move(callback)](const boost::system::error_code&) mutable { run(); });
+}
+
+void event_loop::when_ready(int socket, readiness wanted, task callback) {
+  std::unique_lock lock{mutex_};
+  if (!parts_) return;
+  auto& watched = parts_->sockets.try_emplace(socket, parts_->context).first->second;
+  boost::system::error_code refusal;
+  if (!watched.is_open()) watched.assign(socket, refusal);
+  if (refusal) {
+    // The kernel watches no more sockets, so let the caller try this one from time to time.
+    lock.unlock();
+    return after(std::chrono::milliseconds{10}, std::move(callback));
+  }
+  watched.async_wait(wanted == readiness::readable ? parts::descriptor::wait_read : parts::descriptor::wait_write,
+                     [run = std::move(callback)](const boost::system::error_code& outcome) mutable {
+                       if (outcome != asio::error::operation_aborted) run();
+                     });
+}
+
+void event_loop::forget(int socket) {
+  const std::lock_guard lock{mutex_};
+  if (!parts_) return;
+  if (auto entry = parts_->sockets.extract(socket)) entry.mapped().release();
+}
+
+void event_loop::resolve(const std::string& host, os::name_resolver::callback callback) {
+  const auto answer = [this, run = std::move(callback)](const result<std::vector<std::string>>& addresses) {
+    post([run, addresses] { run(addresses); });
+  };
+  if (os::is_numeric_host(host)) return answer(std::vector{host});
+  try {
+    const std::lock_guard lock{mutex_};
+    if (!parts_) return;
+    if (!parts_->resolver) parts_->resolver.emplace();
+    if (parts_->resolver->look_up(host, answer)) return;
+  } catch (const std::runtime_error&) {
+    // The resolver's thread did not start.
+  }
+  answer(fail(errc::limit_exceeded, "the host name '{}' cannot be resolved: too many lookups or threads", host));
+}
+
+}  // namespace muster::net

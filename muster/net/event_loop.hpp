@@ -1,0 +1,47 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "muster/base/instant.hpp"
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::net {
+
+enum class readiness : std::uint8_t { readable, writable };
+
+/// The transport's own thread, on Boost.Asio. Every callback runs on it, at most once, and never inside the call that
+/// takes it. Unless the loop is running, callbacks are dropped. Thread-safe. Internal to this folder.
+class event_loop {
+ public:
+  event_loop();
+  event_loop(const event_loop&) = delete;
+  event_loop& operator=(const event_loop&) = delete;
+  ~event_loop();
+
+  /// Fails with `limit_exceeded` if the process has too many threads or open files.
+  [[nodiscard]] result<void> start();
+  /// Joins the thread and destroys the waiting callbacks. A callback must not call this.
+  void stop();
+
+  void post(task callback);
+  void after(duration delay, task callback);
+  /// The callback may find that the socket is not ready after all.
+  void when_ready(int socket, readiness wanted, task callback);
+  /// Call this before closing the socket. A callback that is already queued still runs.
+  void forget(int socket);
+  /// Finds a host's numeric addresses. The first name starts another thread, so `callback` must keep this object alive.
+  void resolve(const std::string& host, os::name_resolver::callback callback);
+
+ private:
+  struct parts;
+
+  std::mutex mutex_;  // no callback runs or is destroyed under it
+  std::unique_ptr<parts> parts_;
+};
+
+}  // namespace muster::net

@@ -1,0 +1,112 @@
+#include "muster/net/framing.hpp"
+
+#include <algorithm>
+#include <array>
+#include <cstdint>
+#include <string_view>
+
+#include <boost/endian/conversion.hpp>
+
+namespace muster::net {
+namespace {
+
+using namespace std::string_view_literals;
+
+enum class wire_type : std::uint8_t { request = 0, validate = 3, close = 4 };
+
+// A header: the magic number, protocol 1.0, encoding 1.0, the type, the compression status, and the message's size.
+constexpr std::size_t header_bytes = 14;
+constexpr std::size_t type_offset = 8;
+constexpr std::size_t compression_offset = 9;  // 0 and 1 both mean "not compressed"
+constexpr std::size_t size_offset = 10;
+constexpr std::array<std::uint8_t, header_bytes> validate_header{'I', 'c', 'e', 'P', 1, 0, 1, 0, 3, 0, 14, 0, 0, 0};
+constexpr std::array<std::uint8_t, header_bytes> close_header{'I', 'c', 'e', 'P', 1, 0, 1, 0, 4, 1, 14, 0, 0, 0};
+constexpr byte_view magic_and_versions{validate_header.data(), type_offset};
+
+/// Request id 0 (oneway), the object "node" without category and facet, the operation, mode 0, and no context.
+constexpr std::string_view request_target = "\0\0\0\0\4node\0\0\7deliver\0\0"sv;
+constexpr std::size_t parameters_offset = header_bytes + request_target.size();
+/// The parameters begin with their own size and their encoding, 1.1.
+constexpr std::size_t frame_size_offset = parameters_offset + 4 + 2;
+/// A smaller size takes one byte. Any other takes this byte and four more.
+constexpr std::uint8_t long_size = 255;
+
+constexpr std::size_t frame_offset(std::size_t frame_bytes) noexcept {
+  return frame_size_offset + (frame_bytes < long_size ? 1 : 5);
+}
+
+/// What precedes a frame in its request: the first `frame_offset` bytes of the result.
+std::array<std::uint8_t, frame_offset(long_size)> request_head(std::size_t frame_bytes) noexcept {
+  std::array<std::uint8_t, frame_offset(long_size)> head{};
+  const auto put_u32 = [&](std::size_t offset, std::size_t value) {
+    boost::endian::store_little_u32(&head[offset], static_cast<std::uint32_t>(value));
+  };
+  std::ranges::copy(magic_and_versions, head.begin());
+  put_u32(size_offset, request_bytes(frame_bytes));
+  std::ranges::copy(request_target, &head[header_bytes]);
+  put_u32(parameters_offset, request_bytes(frame_bytes) - parameters_offset);
+  head[parameters_offset + 4] = head[parameters_offset + 5] = 1;
+  head[frame_size_offset] = static_cast<std::uint8_t>(std::min<std::size_t>(frame_bytes, long_size));
+  put_u32(frame_size_offset + 1, frame_bytes);
+  return head;
+}
+
+bool decode_request(byte_view message, decoded_messages& out) {
+  if (message.size() <= frame_size_offset) return false;
+  const std::size_t offset = frame_offset(message[frame_size_offset]);
+  if (message.size() < offset) return false;
+  const byte_view frame = message.subspan(offset);
+  const auto expected = request_head(frame.size());
+  if (!std::equal(message.data() + size_offset, frame.data(), &expected[size_offset])) return false;
+  out.frames.emplace_back(frame.begin(), frame.end());
+  return true;
+}
+
+bool decode_message(byte_view message, decoded_messages& out) {
+  const wire_type type{message[type_offset]};
+  if (message[compression_offset] > 1 || (type != wire_type::request && message.size() != header_bytes)) return false;
+  switch (type) {
+    case wire_type::request: return decode_request(message, out);
+    case wire_type::validate: ++out.validations; return true;
+    case wire_type::close: out.has_close = true; return true;
+  }
+  return false;
+}
+
+}  // namespace
+
+byte_view validate_message() noexcept { return validate_header; }
+
+byte_view close_message() noexcept { return close_header; }
+
+std::size_t request_bytes(std::size_t frame_bytes) noexcept { return frame_offset(frame_bytes) + frame_bytes; }
+
+void append_request(bytes& out, byte_view frame) {
+  const auto head = request_head(frame.size());
+  out.insert(out.end(), head.data(), head.data() + frame_offset(frame.size()));
+  out.insert(out.end(), frame.begin(), frame.end());
+}
+
+result<void> message_decoder::decode(byte_view input, decoded_messages& out) {
+  if (is_within_message()) {
+    partial_.insert(partial_.end(), input.begin(), input.end());
+    input = partial_;
+  }
+  while (input.size() >= header_bytes) {
+    if (!std::ranges::equal(input.first(type_offset), magic_and_versions)) {
+      return fail(errc::corrupt, "the peer does not speak the protocol of a cluster");
+    }
+    const std::size_t size = boost::endian::load_little_u32(&input[size_offset]);
+    if (size < header_bytes || size > message_bytes_max_) {
+      return fail(errc::corrupt, "the peer sends a message of {} bytes; {} to {} are allowed", size, header_bytes,
+                  message_bytes_max_);
+    }
+    if (input.size() < size) break;
+    if (!decode_message(input.first(size), out)) return fail(errc::corrupt, "the peer has sent an unknown message");
+    input = input.subspan(size);
+  }
+  if (input.data() != partial_.data()) partial_ = bytes(input.begin(), input.end());
+  return {};
+}
+
+}  // namespace muster::net

@@ -1,0 +1,92 @@
+#include "muster/net/incoming_link.hpp"
+
+#include <chrono>
+#include <utility>
+
+namespace muster::net {
+namespace {
+
+constexpr std::chrono::seconds stalled_message_timeout{60};
+/// How long the input stays in the socket when the receiver is behind.
+constexpr std::chrono::milliseconds reading_pause{1};
+
+}  // namespace
+
+// The loop reads from an unnamed peer, because that writes to the log, and a turn of the pool may outlive the log.
+incoming_link::incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open)
+    : context_{std::move(context)},
+      peer_name_{open->peer_name()},
+      is_unnamed_{context_->is_secure && peer_name_.empty()},
+      connection_{std::move(open)},
+      is_read_by_pool_{context_->poller && !is_unnamed_} {
+  context_->loop.forget(connection_->socket());  // or each frame would wake the loop too
+  context_->add_connection();
+}
+
+void incoming_link::await_input() {
+  const std::lock_guard lock{mutex_};
+  await_input_locked();
+}
+
+void incoming_link::await_input_locked() {
+  if (!connection_) return;
+  task read = [self = shared_from_this()] { self->handle_input(); };
+  if (!is_read_by_pool_) {
+    context_->loop.when_ready(connection_->socket(), readiness::readable, std::move(read));
+  } else if (!context_->poller->when_readable(connection_->socket(), std::move(read))) {
+    drop();
+  }
+}
+
+void incoming_link::handle_input() {
+  decoded_messages input;
+  {
+    const std::lock_guard lock{mutex_};
+    if (!connection_) return;
+    if (!connection_->receive(input) || input.has_close) {
+      drop();
+    } else if (connection_->is_within_message()) {
+      last_partial_input_ = context_->now();
+    }
+  }
+  std::erase_if(input.frames, [&](const bytes& frame) {
+    const bool is_oversized = frame.size() > context_->frame_bytes_max;
+    if (is_oversized) ++context_->counters.oversized;
+    if (is_unnamed_) context_->report_unnamed();
+    return is_oversized || is_unnamed_;
+  });
+  const bool wants_pause = context_->receiver.handle_frames(std::move(input.frames), peer_name_);
+  if (!wants_pause) return await_input();
+  context_->loop.after(reading_pause, [self = shared_from_this()] { self->await_input(); });
+}
+
+void incoming_link::send_heartbeat() {
+  const std::lock_guard lock{mutex_};
+  if (!connection_) return;
+  if (connection_->is_within_message() && context_->now() - last_partial_input_ > stalled_message_timeout) {
+    return drop();
+  }
+  send_or_drop(validate_message());
+}
+
+void incoming_link::close() {
+  const std::lock_guard lock{mutex_};
+  if (!connection_) return;
+  if (std::exchange(is_read_by_pool_, false)) {
+    context_->poller->forget(connection_->socket());
+    await_input_locked();
+  }
+  send_or_drop(close_message());
+}
+
+void incoming_link::send_or_drop(byte_view message) {
+  // A broken connection may still hold frames, so `handle_input` drops that one.
+  if (const auto written = connection_->write(message); written && *written != message.size()) drop();
+}
+
+void incoming_link::drop() {
+  connection_ = nullptr;
+  context_->remove_connection();
+}
+
+}  // namespace muster::net

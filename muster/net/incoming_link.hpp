@@ -1,0 +1,41 @@
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "muster/net/connection.hpp"
+
+namespace muster::net {
+
+/// A connection that a peer has opened. A thread of the actor pool reads it and passes the frames to the receiver.
+/// The link waits for more input only afterwards, so the frames stay in order. Thread-safe. Internal to this folder.
+class incoming_link : public std::enable_shared_from_this<incoming_link> {
+ public:
+  incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open);
+
+  /// Call it once, to begin reading.
+  void await_input();
+  /// Also drops the connection if the peer reads nothing, or has stalled within a message.
+  void send_heartbeat();
+  /// Sends the close message. The loop's thread then waits for the peer to close, because the pool may end first.
+  void close();
+
+ private:
+  void handle_input();
+  // The caller of the functions below holds `mutex_`.
+  void await_input_locked();
+  void send_or_drop(byte_view message);
+  void drop();
+
+  const std::shared_ptr<socket_context> context_;
+  const std::string peer_name_;
+  const bool is_unnamed_;
+
+  std::mutex mutex_;                        // never held while calling the receiver
+  std::unique_ptr<connection> connection_;  // null once it has ended
+  instant last_partial_input_{};
+  bool is_read_by_pool_;
+};
+
+}  // namespace muster::net

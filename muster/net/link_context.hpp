@@ -1,0 +1,124 @@
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <condition_variable>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/cluster/transport.hpp"
+#include "muster/net/cluster_address.hpp"
+#include "muster/net/transport_options.hpp"
+
+namespace muster::net {
+
+/// Forwards the `handle_*` calls to a `transport_receiver`. `close` waits for the calls that are running, and the gate
+/// drops all later calls. While the receiver handles a call, it may call `handle_*` again, but must not call `close`.
+class receiver_gate {
+ public:
+  void open(std::shared_ptr<cluster::transport_receiver> receiver);
+  void close();
+
+  void handle_frame(bytes content, std::string_view authenticated_name) const;
+  /// Passes the frames of one connection. Returns `transport_receiver::wants_pause_after` for the last.
+  [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
+  void handle_connection_lost(std::string_view address) const;
+  void handle_connection_refused(std::string_view address) const;
+  void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
+
+ private:
+  /// Calls `function(receiver)`, unless the gate is closed.
+  template <typename Function>
+  void with_receiver(Function&& function) const;
+
+  mutable std::mutex mutex_;  // no other lock is taken while this one is held
+  mutable std::condition_variable calls_done_;
+  mutable std::size_t running_calls_{0};
+  std::shared_ptr<cluster::transport_receiver> receiver_;
+};
+
+/// The state shared by a transport's connections. Thread-safe. Internal to this folder and to Ice's transport.
+struct link_context {
+  /// The fields mean the same as in `transport_counters`.
+  struct atomic_counters {
+    std::atomic<std::uint64_t> connections{0};
+    std::atomic<std::uint64_t> refused{0};
+    std::atomic<std::uint64_t> lost{0};
+    std::atomic<std::uint64_t> oversized{0};
+    std::atomic<std::uint64_t> unusable_addresses{0};
+    std::atomic<std::uint64_t> unnamed{0};
+    std::atomic<std::uint64_t> misnamed{0};
+    std::atomic<std::uint64_t> heartbeats{0};
+
+    [[nodiscard]] transport_counters snapshot() const noexcept {
+      return {connections, refused, lost, oversized, unusable_addresses, unnamed, misnamed, heartbeats};
+    }
+  };
+  struct listener {
+    std::string host;
+    int port{0};
+  };
+
+  link_context(event_log& sink, std::function<instant()> clock) : log{sink}, now{std::move(clock)} {}
+
+  /// The name of the node that should answer at this address, as set by `expect`; empty if none is set.
+  [[nodiscard]] std::string expected_name_at(const std::string& address) const;
+  /// Records that the node `name` should answer at this address. An empty name clears the record.
+  void expect(const std::string& address, std::string_view name);
+  /// Whether `expect` has cleared the name at this address, which means that the node has left the cluster or was
+  /// removed. If such a node refuses a connection, that is not worth logging.
+  [[nodiscard]] bool has_departed(const std::string& address) const;
+
+  /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.
+  void log_failure(std::string_view event_name, const std::string& address, std::string_view reason);
+  void clear_failure(const std::string& address);
+
+  /// Checks an address that came from another node. Counts and logs one that is malformed or differs in its use of TLS.
+  [[nodiscard]] std::optional<cluster_address> usable_address(const std::string& address);
+  /// Whether a connection from `local_host` to `remote` ends at this process. Both hosts are numeric.
+  [[nodiscard]] bool leads_to_self(const listener& remote, const std::string& local_host) const;
+  void report_own_address(const std::string& address, std::string_view expected_name);
+  void report_misnamed(const std::string& address, std::string_view peer_name, std::string_view expected_name);
+  /// Reports a frame from a peer whose certificate has no name. The caller drops it, because the receiver does not
+  /// check the sender of a frame that comes without a name.
+  void report_unnamed();
+
+  /// These two functions increment and decrement the count of open and opening connections.
+  void add_connection();
+  void remove_connection();
+  /// Waits until no connection is open or opening. Returns false on timeout.
+  [[nodiscard]] bool wait_until_idle(std::chrono::milliseconds timeout);
+
+  event_log& log;
+  const std::function<instant()> now;
+  bool is_secure{false};            ///< whether the connections use TLS
+  std::vector<listener> listeners;  ///< where this process listens; set before the first connection
+  std::size_t frame_bytes_max{0};
+  duration silence_timeout{};  ///< how long a connection may go without a heartbeat
+  receiver_gate receiver;
+  atomic_counters counters;
+  std::atomic<bool> is_stopped{false};
+
+ private:
+  mutable std::mutex mutex_;  // no other lock is taken while this one is held
+  std::unordered_map<std::string, std::string> expected_names_;
+  std::set<std::string, std::less<>> departed_;
+  std::set<std::string, std::less<>> logged_failures_;
+  std::size_t connection_count_{0};
+  std::condition_variable idle_;
+};
+
+}  // namespace muster::net

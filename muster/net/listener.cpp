@@ -1,0 +1,111 @@
+#include "muster/net/listener.hpp"
+
+#include <cerrno>
+#include <chrono>
+#include <utility>
+
+#include "muster/net/cluster_address.hpp"
+#include "muster/net/sockets.hpp"
+
+namespace muster::net {
+namespace {
+
+/// After a failure, such as too many open files, the connection still waits. Without a pause the loop would spin.
+constexpr std::chrono::milliseconds accept_pause{100};
+constexpr int heartbeats_per_silence_timeout = 4;
+
+std::string widest_wildcard() { return listen_at({"::1", 0}) ? "::" : "0.0.0.0"; }
+
+}  // namespace
+
+result<std::string> listener::bind(const std::vector<config::endpoint_text>& endpoints) {
+  std::string out;
+  for (const auto& endpoint : endpoints) {
+    std::string host = endpoint.host.value_or("");
+    if (host.empty() || host == "*") host = widest_wildcard();
+    const auto addresses = os::addresses_of(host);
+    if (!addresses) return fail(addresses.error());
+    const auto port = bind_hosts(*addresses, endpoint.port.empty() ? 0 : std::stoi(endpoint.port));
+    if (!port) return fail(port.error());
+    for (const auto& published : is_wildcard(host) ? interface_addresses(host) : std::vector{host}) {
+      if (!out.empty()) out += ':';
+      out += format_endpoint(endpoint.transport, published, std::to_string(*port));
+    }
+  }
+  return out;
+}
+
+result<int> listener::bind_hosts(const std::vector<std::string>& hosts, int port) {
+  const std::lock_guard lock{mutex_};
+  result<int> out = socket_failure(EADDRNOTAVAIL);
+  for (const auto& host : hosts) {
+    auto socket = listen_at({host, out.value_or(port)});
+    if (socket) {
+      out = local_address_of(socket->get()).port;
+      context_->listeners.push_back({host, *out});
+      sockets_.push_back(*std::move(socket));
+    } else if (socket.error().code == errc::already_exists) {
+      return fail(socket.error());
+    } else if (!out) {
+      out = fail(socket.error());
+    }
+  }
+  return out;
+}
+
+void listener::start(std::string address) {
+  const std::lock_guard lock{mutex_};
+  address_ = std::move(address);
+  for (const auto& socket : sockets_) {
+    context_->loop.post([self = shared_from_this(), number = socket.get()] { self->accept(number); });
+  }
+  context_->loop.post([self = shared_from_this()] { self->send_heartbeats(); });
+}
+
+void listener::close() {
+  const std::lock_guard lock{mutex_};
+  for (const auto& socket : std::exchange(sockets_, {})) context_->loop.forget(socket.get());
+  for (const auto& weak : std::exchange(links_, {})) {
+    if (const auto link = weak.lock()) link->close();
+  }
+}
+
+void listener::accept(int socket) {
+  const auto self = shared_from_this();
+  const auto again = [self, socket] { self->accept(socket); };
+  std::unique_lock lock{mutex_};
+  if (sockets_.empty()) return;
+  auto accepted = accept_from(socket);
+  if (!accepted) {
+    context_->log_failure("node_not_reached", address_,
+                          "this node cannot accept connections: " + accepted.error().message);
+    return context_->loop.after(accept_pause, again);
+  }
+  context_->loop.when_ready(socket, readiness::readable, again);
+  lock.unlock();
+  if (!*accepted) return;
+  // The connecting node logs a failed handshake.
+  connection::open(context_, *std::move(accepted), connection_side::listening,
+                   [self](result<std::unique_ptr<connection>> opened) {
+                     if (opened) self->handle_opened(*std::move(opened));
+                   });
+}
+
+void listener::handle_opened(std::unique_ptr<connection> open) {
+  const auto link = std::make_shared<incoming_link>(context_, std::move(open));
+  link->await_input();
+  const std::lock_guard lock{mutex_};
+  sockets_.empty() ? link->close() : links_.push_back(link);
+}
+
+void listener::send_heartbeats() {
+  const std::lock_guard lock{mutex_};
+  std::erase_if(links_, [](const auto& weak) { return weak.expired(); });
+  for (const auto& weak : links_) {
+    if (const auto link = weak.lock()) link->send_heartbeat();
+  }
+  context_->loop.after(context_->silence_timeout / heartbeats_per_silence_timeout,
+                       [self = shared_from_this()] { self->send_heartbeats(); });
+}
+
+}  // namespace muster::net

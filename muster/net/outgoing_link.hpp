@@ -1,0 +1,62 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+
+#include "muster/net/dial.hpp"
+#include "muster/net/send_queue.hpp"
+
+namespace muster::net {
+
+/// The connection to one address for one channel, and the frames that wait for it. It connects on demand. When a
+/// connection ends or cannot be opened, the waiting frames are lost.
+///
+/// The sender's thread writes. The loop's thread writes the rest if the socket was full, reads the heartbeats, and
+/// reports failures to the receiver. Thread-safe. Internal to this folder.
+class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
+ public:
+  outgoing_link(std::shared_ptr<socket_context> context, std::string address, cluster_address parsed);
+
+  /// These functions are those of `cluster::transport`.
+  [[nodiscard]] cluster::send_outcome enqueue(const cluster::shared_frame& frame);
+  void flush();
+  void connect();
+  void disconnect();
+  [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return queue_.in_flight_bytes(); }
+
+  /// Drops the connection unless it leads to the node that is expected at the address.
+  void check_expected_node();
+  /// Sends the queued frames and then the close message. Call it after the context's `is_stopped` is set.
+  void close();
+
+ private:
+  enum class ending : std::uint8_t { graceful, lost, refused };
+
+  void handle_dialed(result<dialed_connection> dialed);
+  // The caller of the functions below holds `mutex_`.
+  void connect_if_idle();
+  void drop_if_unexpected();
+  void write_queued();
+  void handle_writable();
+  void handle_readable();
+  /// Calls `handler` when the current connection is ready, unless that has ended by then.
+  void await(readiness wanted, void (outgoing_link::*handler)());
+  void end_connection(ending how);
+
+  const std::shared_ptr<socket_context> context_;
+  const std::string address_;
+  const cluster_address parsed_;
+
+  std::mutex mutex_;  // never held while calling the receiver
+  send_queue queue_;
+  std::unique_ptr<connection> connection_;
+  std::uint64_t ended_connections_{0};
+  instant last_heartbeat_{};
+  bool is_dialing_{false};
+  bool can_write_{false};
+  bool leads_to_self_{false};
+};
+
+}  // namespace muster::net

@@ -1,0 +1,38 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <deque>
+
+#include "muster/cluster/transport.hpp"
+
+namespace muster::net {
+
+/// The frames that wait for one connection. It encodes many of them for one write, and keeps each until its last byte
+/// is written. Only `in_flight_bytes` is thread-safe. Internal to this folder.
+class send_queue {
+ public:
+  /// Returns false if the frame would take `in_flight_bytes` above `bytes_max`.
+  [[nodiscard]] bool push(const cluster::shared_frame& frame, std::size_t bytes_max);
+  /// The close message follows the frames. Push no more.
+  void push_close() noexcept { owes_close_ = true; }
+
+  /// The bytes to write next, which stay the same until `handle_written`. Empty if all are written.
+  [[nodiscard]] byte_view next_bytes();
+  void handle_written(std::size_t byte_count);
+  /// Empties the queue, and returns the frames that were not written completely.
+  [[nodiscard]] std::deque<cluster::shared_frame> take_unsent();
+
+  /// The frames' sizes, and `cluster::transport_overhead_bytes_max` for each.
+  [[nodiscard]] std::size_t in_flight_bytes() const noexcept { return in_flight_bytes_; }
+
+ private:
+  std::deque<cluster::shared_frame> frames_;
+  std::atomic<std::size_t> in_flight_bytes_{0};
+  bytes batch_;                   // whole messages
+  std::size_t front_offset_{0};   // where in `batch_` the request for the first of `frames_` begins
+  std::size_t written_bytes_{0};  // of `batch_`
+  bool owes_close_{false};
+};
+
+}  // namespace muster::net

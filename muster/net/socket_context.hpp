@@ -1,0 +1,24 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/net/event_loop.hpp"
+#include "muster/net/link_context.hpp"
+#include "muster/net/tls_context.hpp"
+#include "muster/os/socket_poller.hpp"
+
+namespace muster::net {
+
+/// What the parts of a `socket_transport` share. A part lives as long as one of its callbacks waits in `loop` or
+/// `poller`, and it keeps this object alive. Internal to this folder.
+struct socket_context : link_context {
+  using link_context::link_context;
+
+  duration connect_timeout{};
+  std::size_t in_flight_bytes_max{0};
+  tls_context tls;                            ///< null without TLS
+  std::shared_ptr<os::socket_poller> poller;  ///< if null, `loop` reads the frames
+  event_loop loop;
+};
+
+}  // namespace muster::net

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "muster/net/transport_options.hpp"
+
+namespace muster::os {
+class socket_poller;
+}
+
+namespace muster::net {
+
+/// Names a setting that only Ice's transport honours, such as "the property Ice.SOCKSProxyHost".
+[[nodiscard]] std::optional<std::string> setting_that_needs_ice(const transport_options& options);
+
+/// Makes Muster's own transport, for tcp and ssl (docs/internals/protocols/cluster.md). A connection carries frames in
+/// one direction, for one `cluster::channel`. Frames are read by the threads of the pool that owns `poller`, or, if
+/// that is null, by the transport's one thread.
+///
+/// `stop` returns at once. The destructor waits up to `stop_timeout` for the connections to close, and must not run
+/// inside a call to the receiver. `log` must outlive the transport, and must not call it.
+///
+/// Fails with `invalid_argument` and a message that names the setting, also for one that needs Ice.
+[[nodiscard]] result<std::shared_ptr<counting_transport>> make_socket_transport(
+    transport_options options, event_log& log, std::shared_ptr<os::socket_poller> poller);
+
+}  // namespace muster::net

@@ -1,0 +1,82 @@
+#include "muster/net/socket_transport.hpp"
+
+#include "muster/net/sockets.hpp"
+#include "muster/net/transport.test.hpp"
+#include "muster/os/actor_pool.hpp"
+
+namespace muster::net {
+
+testing::made_transport testing::make_tested_transport(transport_options options, event_log& log) {
+  static const auto pool = os::actor_pool::make({.threads = 2}).value();
+  return make_socket_transport(std::move(options), log, pool->poller().value());
+}
+
+namespace {
+
+TEST(socket_transport, refuses_by_name_what_only_ice_can_do) {
+  tests::event_recorder log;
+  const auto expect_refused = [&](transport_options options, const std::string& name) {
+    const auto made = testing::make_tested_transport(std::move(options), log);
+    ASSERT_FALSE(made) << name;
+    EXPECT_NE(made.error().message.find(name + " needs Ice"), std::string::npos) << made.error().message;
+  };
+  expect_refused({.listen = "tcp:ws"}, "cluster.listen ('tcp:ws')");
+  expect_refused({.published = "ws -h a"}, "cluster.published ('ws -h a')");
+  expect_refused({.listen = "tcp -t 500"}, "-t in cluster.listen");
+  for (const std::string name : {"IceSSL.TrustOnly", "IceSSL.Ciphers", "IceSSL.CheckCertName", "IceSSL.NotInventedYet",
+                                 "Ice.SOCKSProxyHost", "Ice.HTTPProxyHost", "Ice.IPv6", "Ice.Default.SourceAddress"}) {
+    expect_refused({.listen = "ssl", .properties = {{name, "1"}}}, name);
+  }
+  EXPECT_FALSE(
+      setting_that_needs_ice({.listen = "ssl -h ws", .properties = {{"IceSSL.Ciphers", ""}, {"Ice.LogFile", "a"}}}));
+}
+
+TEST(socket_transport, says_why_it_cannot_reach_a_member_at_a_websocket) {
+  const testing::test_node a;
+  a.send("ws -h 127.0.0.1 -p 1", "x");
+  EXPECT_TRUE(a.log.wait_for("node_not_reached", "link muster::runtime"));
+}
+
+TEST(socket_transport, drops_a_connection_that_speaks_another_protocol) {
+  const testing::test_node a;
+  const auto stranger = begin_connect({"127.0.0.1", std::stoi(a.port())}).value();
+  const std::string_view request = "GET / HTTP/1.0\r\n\r\n";
+  ASSERT_TRUE(tests::eventually([&] { return ::send(stranger.get(), request.data(), request.size(), 0) > 0; }));
+  char answer = 0;
+  EXPECT_TRUE(tests::eventually([&] { return ::recv(stranger.get(), &answer, 1, 0) == 0; }));
+}
+
+TEST(socket_transport, keeps_each_senders_order_while_the_receiver_asks_for_pauses) {
+  constexpr std::size_t frames_each = 2000;
+  const testing::test_node a;
+  const testing::test_node b;
+  b.receiver->wants_pauses = true;
+  const auto send_all = [&](char sender) {
+    for (std::size_t i = 0; i < frames_each; ++i) a.send(b.address, fmt::format("{}{}", sender, i));
+  };
+  const std::jthread first{send_all, 'x'};
+  const std::jthread second{send_all, 'y'};
+  ASSERT_TRUE(b.receiver->wait_for_frames(2 * frames_each));
+  std::map<char, std::size_t> counts;
+  for (const auto& frame : b.receiver->received()) {
+    const std::string text = testing::text_of(frame);
+    ASSERT_EQ(std::stoul(text.substr(1)), counts[text.front()]++);
+  }
+}
+
+TEST(socket_transport, closes_gracefully_after_its_pool_has_ended) {
+  const testing::test_node a;
+  auto pool = os::actor_pool::make({.threads = 1}).value();
+  {
+    const testing::test_node b{{.stop_timeout = std::chrono::hours{1}}, [&](transport_options options, event_log& log) {
+                                 return make_socket_transport(std::move(options), log, pool->poller().value());
+                               }};
+    a.send(b.address, "x");
+    ASSERT_TRUE(b.receiver->wait_for_frames(1));
+    pool.reset();
+  }
+  EXPECT_EQ(a.receiver->losses(), 0U);
+}
+
+}  // namespace
+}  // namespace muster::net

@@ -1,0 +1,34 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/os/file.hpp"
+
+/// TCP sockets that never block. Internal to this folder.
+namespace muster::net {
+
+struct socket_address {
+  std::string host;  ///< numeric
+  int port{0};
+};
+
+/// The code is `unavailable` for a refused connection, `already_exists` for an address in use, and else `io_error`.
+[[nodiscard]] tl::unexpected<error> socket_failure(int errno_value);
+
+/// A socket at "::" also takes connections over IPv4. Port 0 selects a free one.
+[[nodiscard]] result<os::file_descriptor> listen_at(const socket_address& address);
+/// Returns no descriptor if no connection waits.
+[[nodiscard]] result<os::file_descriptor> accept_from(int listening_socket);
+/// Returns at once. If the attempt fails later, the first read or write reports it.
+[[nodiscard]] result<os::file_descriptor> begin_connect(const socket_address& address);
+
+[[nodiscard]] socket_address local_address_of(int socket);
+/// The addresses at which other hosts may reach a socket at `wildcard`: "0.0.0.0" or "::". If there are none, the
+/// loopback addresses.
+[[nodiscard]] std::vector<std::string> interface_addresses(const std::string& wildcard);
+/// Puts IPv4 addresses first, and otherwise keeps the order.
+void prefer_version_4(std::vector<std::string>& hosts);
+
+}  // namespace muster::net

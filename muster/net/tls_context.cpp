@@ -1,0 +1,103 @@
+#include "muster/net/tls_context.hpp"
+
+#include <filesystem>
+
+#include <openssl/err.h>
+#include <openssl/pkcs12.h>
+
+#include "muster/os/file.hpp"
+
+namespace muster::net {
+namespace {
+
+/// The default of IceSSL.VerifyDepthMax allows three certificates: the node's, one between, and the root.
+constexpr int intermediate_authorities_max = 1;
+
+using pkcs12_bundle = std::unique_ptr<PKCS12, decltype(&PKCS12_free)>;
+
+/// Null if the file has another format.
+pkcs12_bundle read_pkcs12(const std::string& path) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> file{BIO_new_file(path.c_str(), "rb"), &BIO_free};
+  pkcs12_bundle bundle{file ? d2i_PKCS12_bio(file.get(), nullptr) : nullptr, &PKCS12_free};
+  ERR_clear_error();
+  return bundle;
+}
+
+bool use_pkcs12(SSL_CTX* context, PKCS12* bundle, const std::string& password) {
+  EVP_PKEY* key = nullptr;
+  X509* certificate = nullptr;
+  STACK_OF(X509)* chain = nullptr;
+  const bool is_used = PKCS12_parse(bundle, password.c_str(), &key, &certificate, &chain) == 1 && key != nullptr &&
+                       certificate != nullptr && SSL_CTX_use_cert_and_key(context, certificate, key, chain, 1) == 1;
+  EVP_PKEY_free(key);
+  X509_free(certificate);
+  sk_X509_pop_free(chain, X509_free);
+  return is_used;
+}
+
+bool use_pem_key(SSL_CTX* context, const std::string& path, std::string password) {
+  // Given a password, even an empty one, OpenSSL does not ask at the terminal.
+  SSL_CTX_set_default_passwd_cb_userdata(context, password.data());
+  const bool is_read = SSL_CTX_use_PrivateKey_file(context, path.c_str(), SSL_FILETYPE_PEM) == 1;
+  SSL_CTX_set_default_passwd_cb_userdata(context, nullptr);
+  return is_read && SSL_CTX_check_private_key(context) == 1;
+}
+
+bool use_authorities(SSL_CTX* context, const std::string& path) {
+  std::error_code ignored;
+  return (std::filesystem::is_directory(path, ignored) ? SSL_CTX_load_verify_dir(context, path.c_str())
+                                                       : SSL_CTX_load_verify_file(context, path.c_str())) == 1;
+}
+
+result<void> read_tls_files(SSL_CTX* context, const config::property_map& properties) {
+  const std::filesystem::path directory = config::value_of(properties, "IceSSL.DefaultDir");
+  const auto path_of = [&](std::string_view name) { return (directory / config::value_of(properties, name)).string(); };
+  const auto refuse = [&](std::string_view name, std::string_view expected) {
+    return fail(errc::invalid_argument, "{}: '{}' cannot be used ({}); expected {}", name, path_of(name),
+                take_tls_error(), expected);
+  };
+  if (!use_authorities(context, path_of("IceSSL.CAs"))) {
+    return refuse("IceSSL.CAs", "a file of CA certificates (PEM), or a directory of such files");
+  }
+  const auto password = config::value_of(properties, "IceSSL.Password");
+  if (const auto bundle = read_pkcs12(path_of("IceSSL.CertFile"))) {
+    if (use_pkcs12(context, bundle.get(), password)) return {};
+    return refuse("IceSSL.CertFile", "a certificate with its key, and the file's password in IceSSL.Password");
+  }
+  if (SSL_CTX_use_certificate_chain_file(context, path_of("IceSSL.CertFile").c_str()) != 1) {
+    return refuse("IceSSL.CertFile", "the file of a certificate (PEM or PKCS12)");
+  }
+  const auto* const key = config::value_of(properties, "IceSSL.KeyFile").empty() ? "IceSSL.CertFile" : "IceSSL.KeyFile";
+  if (use_pem_key(context, path_of(key), password)) return {};
+  return refuse(key, "the certificate's key (PEM), and its password in IceSSL.Password if it has one");
+}
+
+}  // namespace
+
+result<tls_context> make_tls_context(const config::property_map& properties) {
+  ERR_clear_error();
+  tls_context out{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
+  SSL_CTX* const context = out.get();
+  if (context == nullptr) return fail(errc::invalid_argument, "OpenSSL cannot start: {}", take_tls_error());
+  // The system's configuration may ask for more.
+  if (SSL_CTX_get_min_proto_version(context) < TLS1_2_VERSION) SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
+  SSL_CTX_set_verify(context, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, nullptr);
+  SSL_CTX_set_verify_depth(context, intermediate_authorities_max);
+  // Each connection verifies its peer anew, and keeps that peer.
+  SSL_CTX_set_options(context, SSL_OP_NO_TICKET | SSL_OP_NO_RENEGOTIATION);
+  SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
+  SSL_CTX_set_num_tickets(context, 0);
+  SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
+  if (auto read = read_tls_files(context, properties); !read) return fail(std::move(read).error());
+  return out;
+}
+
+std::string take_tls_error() {
+  const auto code = ERR_get_error();
+  ERR_clear_error();
+  if (ERR_SYSTEM_ERROR(code)) return os::system_message(ERR_GET_REASON(code));
+  const char* const reason = ERR_reason_error_string(code);
+  return reason != nullptr ? reason : "no reason given";
+}
+
+}  // namespace muster::net

@@ -1,0 +1,120 @@
+#include "muster/net/tls_session.hpp"
+
+#include <sys/socket.h>
+
+#include <cerrno>
+
+#include <openssl/err.h>
+#include <openssl/x509v3.h>
+
+#include "muster/base/invariant.hpp"
+#include "muster/net/sockets.hpp"
+
+namespace muster::net {
+namespace {
+
+/// Writes to the socket whose number is the BIO's data. OpenSSL's own socket BIO would raise SIGPIPE.
+const BIO_METHOD* quiet_socket_writer() {
+  static const BIO_METHOD* const instance = [] {
+    BIO_METHOD* const method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "muster socket");
+    BIO_meth_set_write(method, [](BIO* bio, const char* data, int size) {
+      const auto socket = static_cast<int>(reinterpret_cast<std::intptr_t>(BIO_get_data(bio)));
+      const auto sent = ::send(socket, data, static_cast<std::size_t>(size), MSG_NOSIGNAL);
+      BIO_clear_retry_flags(bio);
+      if (sent < 0 && errno == EAGAIN) BIO_set_retry_write(bio);
+      return static_cast<int>(sent);
+    });
+    BIO_meth_set_ctrl(method, [](BIO*, int command, long, void*) { return command == BIO_CTRL_FLUSH ? 1L : 0L; });
+    return method;
+  }();
+  return instance;
+}
+
+std::string to_utf8(const ASN1_STRING* text) {
+  unsigned char* converted = nullptr;
+  const int size = ASN1_STRING_to_UTF8(&converted, text);
+  std::string out = size > 0 ? std::string(converted, converted + size) : std::string{};
+  OPENSSL_free(converted);
+  return out;
+}
+
+std::string alternative_name_in(const X509* certificate) {
+  constexpr std::string_view scheme = "muster:";
+  const std::unique_ptr<GENERAL_NAMES, decltype(&GENERAL_NAMES_free)> names{
+      static_cast<GENERAL_NAMES*>(X509_get_ext_d2i(certificate, NID_subject_alt_name, nullptr, nullptr)),
+      &GENERAL_NAMES_free};
+  for (int i = 0; i < sk_GENERAL_NAME_num(names.get()); ++i) {
+    const GENERAL_NAME* const name = sk_GENERAL_NAME_value(names.get(), i);
+    if (name->type != GEN_URI) continue;
+    const std::string uri = to_utf8(name->d.uniformResourceIdentifier);
+    if (uri.starts_with(scheme) && uri != scheme) return uri.substr(scheme.size());
+  }
+  return {};
+}
+
+std::string common_name_in(const X509* certificate) {
+  const X509_NAME* const subject = X509_get_subject_name(certificate);
+  std::string out;
+  for (int i = -1; (i = X509_NAME_get_index_by_NID(subject, NID_commonName, i)) >= 0;) {
+    out = to_utf8(X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i)));
+  }
+  return out;
+}
+
+}  // namespace
+
+tls_session::tls_session(const tls_context& context, int socket, connection_side side)
+    : session_{SSL_new(context.get()), &SSL_free} {
+  BIO* const reader = BIO_new_socket(socket, BIO_NOCLOSE);
+  BIO* const writer = BIO_new(quiet_socket_writer());
+  MUSTER_INVARIANT(session_ && reader != nullptr && writer != nullptr, "OpenSSL has memory for a session");
+  BIO_set_data(writer, reinterpret_cast<void*>(std::intptr_t{socket}));
+  BIO_set_init(writer, 1);
+  SSL_set_bio(session_.get(), reader, writer);
+  side == connection_side::connecting ? SSL_set_connect_state(session_.get()) : SSL_set_accept_state(session_.get());
+}
+
+template <typename Operation>
+result<std::optional<readiness>> tls_session::attempt(const Operation& operation) {
+  ERR_clear_error();  // user code on this thread may have left an error
+  errno = 0;
+  const int status = operation(session_.get());
+  const int socket_error = errno;
+  switch (SSL_get_error(session_.get(), status)) {
+    case SSL_ERROR_NONE: return std::nullopt;
+    case SSL_ERROR_WANT_READ: return readiness::readable;
+    case SSL_ERROR_WANT_WRITE: return readiness::writable;
+    case SSL_ERROR_SSL: break;
+    default: ERR_clear_error(); return socket_failure(socket_error != 0 ? socket_error : ECONNRESET);
+  }
+  const std::string reason = take_tls_error();
+  const long verdict = SSL_get_verify_result(session_.get());
+  if (verdict == X509_V_OK) return fail(errc::io_error, "TLS has failed: {}", reason);
+  return fail(errc::permission_denied, "the peer's certificate is refused: {}", X509_verify_cert_error_string(verdict));
+}
+
+result<std::optional<readiness>> tls_session::continue_handshake() { return attempt(&SSL_do_handshake); }
+
+result<std::size_t> tls_session::read(std::span<std::uint8_t> into) {
+  std::size_t size = 0;
+  const auto awaited = attempt([&](SSL* session) { return SSL_read_ex(session, into.data(), into.size(), &size); });
+  if (!awaited) return fail(awaited.error());
+  return *awaited ? 0 : size;
+}
+
+result<std::size_t> tls_session::write(byte_view content) {
+  std::size_t size = 0;
+  const auto awaited =
+      attempt([&](SSL* session) { return SSL_write_ex(session, content.data(), content.size(), &size); });
+  if (!awaited) return fail(awaited.error());
+  return *awaited ? 0 : size;
+}
+
+std::string tls_session::peer_name() const {
+  const X509* const certificate = SSL_get0_peer_certificate(session_.get());
+  if (certificate == nullptr) return {};
+  const std::string name = alternative_name_in(certificate);
+  return name.empty() ? common_name_in(certificate) : name;
+}
+
+}  // namespace muster::net

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/message/ice_streams.hpp"
+#include "muster/net/socket_transport.hpp"
+
+namespace muster::cluster {
+
+/// What muster::runtime adds to `join`. The folder ice/runtime provides it.
+struct ice_support {
+  /// Like `net::make_socket_transport`, but turns to Ice for what that lacks.
+  result<std::shared_ptr<transport>> (*make_transport)(const net::transport_options& options, event_log& log,
+                                                       std::shared_ptr<os::socket_poller> poller);
+  std::shared_ptr<const message::ice_streams> (*make_streams)(const config::property_map& properties,
+                                                              std::shared_ptr<event_log> log);
+};
+
+}  // namespace muster::cluster
+
+/// The symbol is weak: its address is null unless the program links muster::runtime, whose link options ask for it by
+/// this unmangled name.
+extern "C" [[gnu::weak]] const muster::cluster::ice_support* muster_ice_support();
