@@ -1,0 +1,87 @@
+"""On a machine without Ice, programs with muster::actors and muster::arbiter build in each way, and form a cluster."""
+
+import glob
+import os
+import shutil
+import subprocess
+import unittest
+from pathlib import Path
+
+from support.grid import wait_until
+from support.program import Program
+
+SOURCES = Path(__file__).resolve().parents[2]
+ICE_FILES = ("/usr/include/Ice*", "/usr/share/ice", "/usr/bin/slice2cpp", "/usr/lib/*/libIce*")
+
+PROJECT = """cmake_minimum_required(VERSION 3.25)
+project(chat LANGUAGES CXX)
+if(MUSTER_SOURCES)
+  include(FetchContent)
+  FetchContent_Declare(muster SOURCE_DIR ${MUSTER_SOURCES})
+  FetchContent_MakeAvailable(muster)
+  if(TARGET muster::runtime)
+    message(FATAL_ERROR "Ice is not hidden")
+  endif()
+else()
+  find_package(muster REQUIRED COMPONENTS arbiter)
+  find_package(PkgConfig REQUIRED)
+  pkg_check_modules(MODULE REQUIRED muster-actors muster-arbiter)
+  add_executable(chat_by_pkg_config chat.cpp)
+  target_compile_options(chat_by_pkg_config PRIVATE ${MODULE_CFLAGS})
+  target_link_libraries(chat_by_pkg_config PRIVATE ${MODULE_LDFLAGS})
+endif()
+add_executable(chat chat.cpp)
+target_link_libraries(chat PRIVATE muster::actors muster::arbiter)
+"""
+
+
+def without_ice(*command):
+    """Wraps a command, so that it runs in a mount namespace in which Ice's files and folders are empty."""
+    paths = sorted({os.path.realpath(path) for pattern in ICE_FILES for path in glob.glob(pattern)})
+    mounts = [f"mount {'-t tmpfs none' if os.path.isdir(path) else '--bind /dev/null'} {path}" for path in paths]
+    script = " && ".join([*mounts, 'exec "$@"'])
+    return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", *map(str, command)]
+
+
+def run(*command):
+    result = subprocess.run(without_ice(*command), capture_output=True, text=True, timeout=850, check=False)
+    assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
+
+
+class WithoutIceTest(unittest.TestCase):
+    def setUp(self):
+        # A fixed path lets ccache reuse the results of earlier runs.
+        self.folder = Path(os.environ["MUSTER_BUILD"]) / "without-ice"
+        shutil.rmtree(self.folder, ignore_errors=True)
+        self.folder.mkdir()
+        self.addCleanup(shutil.rmtree, self.folder)
+
+    def build_the_readmes_program(self, option):
+        (self.folder / "CMakeLists.txt").write_text(PROJECT)
+        readme = (SOURCES / "README.md").read_text("utf-8")
+        (self.folder / "chat.cpp").write_text(readme.split("```cpp\n")[1].split("```")[0])
+        launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
+        run("cmake", "-S", self.folder, "-B", self.folder / "build", "-G", "Ninja", option, *launcher,
+            f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
+        run("cmake", "--build", self.folder / "build")
+
+    def assert_they_chat(self, first, second):
+        anna = self.enterContext(Program(*without_ice(self.folder / "build" / first, "anna")))
+        port = anna.wait_line(r"Join me at .* -p (\d+)")[1]
+        bert = self.enterContext(Program(*without_ice(self.folder / "build" / second, "bert", f"127.0.0.1:{port}")))
+        wait_until(lambda: bert.write_line("hello") or "hello" in anna.lines, "anna prints the line of bert")
+
+    def test_find_package_and_pkg_config(self):
+        with self.assertRaisesRegex(AssertionError, "error while loading shared libraries.*libIce"):
+            run(os.environ["MUSTER_BINARY"], "--version")
+        run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.folder / "prefix", "--component", "dev")
+        self.build_the_readmes_program(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
+        self.assert_they_chat("chat", "chat_by_pkg_config")
+
+    def test_fetch_content(self):
+        self.build_the_readmes_program(f"-DMUSTER_SOURCES={SOURCES}")
+        self.assert_they_chat("chat", "chat")
+
+
+if __name__ == "__main__":
+    unittest.main()
