@@ -2,7 +2,7 @@
 // addresses.
 //
 //   example-hello offer --name anna                           prints where it listens, and serves until Ctrl-D
-//   example-hello ask --name bert --seed "tcp -h 127.0.0.1 -p PORT"
+//   example-hello ask --name bert --seed 127.0.0.1:PORT
 #include <chrono>
 #include <future>
 #include <string>

@@ -301,7 +301,8 @@ void cell::run_supervised(std::string_view operation, Function&& function) noexc
 }
 
 void cell::resume_coroutines(std::string_view& operation) {
-  coroutines().resume_woken(operation);
+  coroutines().resume_woken(
+      operation, [this] { return stop_requested_ || stop_now_.load(std::memory_order_relaxed) || has_lost_lease(); });
   if (!coroutines().empty()) return;
   is_in_on_start_ = false;
   if (was_asked_to_stop_) stop_requested_ = true;
@@ -436,6 +437,7 @@ void cell::deliver_stop() {
 
 void cell::deliver_stop_without_waiting() {
   stop_requested_ = was_asked_to_stop_ = true;
+  for (const auto& child : children_) child->stop_without_waiting();
   // The next instance must not wait either.
   if (may_renew()) stash_.push_back(std::make_unique<stop_without_waiting_signal>());
 }

@@ -17,10 +17,10 @@ void coroutine_set::label_new_entries(std::string_view operation) noexcept {
   for (auto it = entries_.rbegin(); it != entries_.rend() && it->operation.empty(); ++it) it->operation = operation;
 }
 
-void coroutine_set::resume_woken(std::string_view& operation) {
+void coroutine_set::resume_woken(std::string_view& operation, const std::function<bool()>& is_ending) {
   label_new_entries(operation);
   // A coroutine that ends may wake others, so `woken_` can grow in this loop.
-  for (std::size_t i = 0; i < woken_.size() && !exception_; ++i) {
+  for (std::size_t i = 0; i < woken_.size() && !exception_ && !is_ending(); ++i) {
     operation = woken_[i]->operation;
     woken_[i]->frame.resume();
     label_new_entries(operation);

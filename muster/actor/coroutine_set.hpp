@@ -3,6 +3,7 @@
 #include <coroutine>
 #include <cstddef>
 #include <exception>
+#include <functional>
 #include <list>
 #include <string_view>
 #include <vector>
@@ -37,8 +38,8 @@ class coroutine_set {
   /// destroys the frame.
   void handle_exception(std::exception_ptr exception) noexcept;
   /// Call it after each `operation` of the actor. If a coroutine has failed, throws its exception, and leaves its
-  /// operation in the argument.
-  void resume_woken(std::string_view& operation);
+  /// operation in the argument. Resumes no further one once `is_ending` is true.
+  void resume_woken(std::string_view& operation, const std::function<bool()>& is_ending);
 
   /// Holds back envelopes until no coroutine is left, even if more may interleave.
   void finish_first() noexcept { must_finish_ = true; }

@@ -108,6 +108,25 @@ TEST_F(coroutines, an_orderly_stop_finishes_the_earlier_requests_and_begins_no_l
   }
 }
 
+awaitable<int> sleep_and_stop(context& self) {
+  auto pause = self.sleep(1s);
+  co_await pause;
+  self.stop();
+  co_return 0;
+}
+
+TEST_F(coroutines, a_handler_does_not_continue_after_its_step_has_stopped_the_actor) {
+  const auto stopper = spawn([this](context& self, std::string text) -> void {
+    auto step = sleep_and_stop(self);
+    co_await step;
+    notes_.push_back(std::move(text));
+  });
+  tell(stopper, {long_text});
+  env_.advance(1s);
+  EXPECT_TRUE(stopper.is_stopped());
+  EXPECT_EQ(notes_, texts{});
+}
+
 TEST_F(coroutines, a_shutdown_destroys_a_coroutine_that_waits_too_long) {
   tell(spawn_asker(), {"a"});
   EXPECT_TRUE(env_.system.shutdown(1s));

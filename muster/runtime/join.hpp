@@ -62,7 +62,7 @@ struct join_options {
   std::shared_ptr<const inbound_codecs> codecs{};
   /// `rejoin`: if the node is forced to leave, it joins again by itself, unless another process has taken its name.
   std::optional<bool> rejoin{};
-  /// `arbiter.*`: etcd or Kubernetes decides which side of a partition runs singletons and entities. The program must
+  /// `arbiter`: etcd or Kubernetes decides which side of a partition runs singletons and entities. The program must
   /// link muster::arbiter. Each field that differs from its default wins over its property. The default key is
   /// "cluster-" and the cluster's name.
   muster::arbiter::options arbiter{};

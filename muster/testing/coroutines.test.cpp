@@ -54,6 +54,15 @@ TEST_F(coroutines_in_a_cluster, the_handover_timeout_also_binds_the_successor_of
   EXPECT_LT(std::stoi(key_on("d")), busy_keys);
 }
 
+TEST_F(coroutines_in_a_cluster, a_child_that_waits_does_not_block_a_move_beyond_the_handover_timeout) {
+  start();
+  constexpr int busy_keys = 30;
+  for (int key = 0; key < busy_keys; ++key) by_key.at("c").tell(std::to_string(key), {.length = 1h, .quits = true});
+  nodes_->add("d");
+  nodes_->advance(10s);
+  EXPECT_LT(std::stoi(key_on("d")), busy_keys);
+}
+
 TEST_F(coroutines_in_a_cluster, a_coroutine_does_not_resume_after_its_lease_has_expired) {
   start();
   begin_job(1s);
