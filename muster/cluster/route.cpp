@@ -19,6 +19,8 @@ constexpr std::size_t message_overhead_bytes = frame_overhead_bytes_max + transp
 /// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
 /// count towards the queue's byte limit too.
 constexpr std::size_t urgent_overhead_bytes = sizeof(node_input::urgent);
+/// Likewise for the other frames.
+constexpr std::size_t arrival_overhead_bytes = sizeof(node_input::frame_received);
 
 /// Whether the node's mailbox has room for this incoming frame. The frames in the mailbox may use seven eighths of
 /// `arrived_bytes_max`; the rest is for urgent inputs. If no frame is waiting, any frame is accepted, because the
@@ -131,9 +133,9 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
     is_accepted =
         state_->tell_urgent(node_input::membership_received{std::move(frame), std::string{authenticated_name}},
                             size + urgent_overhead_bytes);
-  } else if (has_room_for_arrival(*state_, size)) {
+  } else if (has_room_for_arrival(*state_, size + arrival_overhead_bytes)) {
     is_accepted = true;
-    counted_bytes queued_bytes{state_->arrived_bytes, size};
+    counted_bytes queued_bytes{state_->arrived_bytes, size + arrival_overhead_bytes};
     std::string name{authenticated_name};
     // The node must handle pending urgent inputs before this frame, because one of them may announce the frame's
     // sender as a new member. A `gossip_received` may be handled directly on this thread, ahead of those inputs. So
@@ -149,7 +151,7 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
 }
 
 bool frame_receiver::wants_pause_after(byte_view frame) const {
-  // Slow the senders long before their frames would be dropped. Probes never wait.
+  // Slow the senders early. Their frames are still dropped if the node stays behind. Probes never wait.
   return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(channel::actors) &&
          state_->arrived_bytes->load(std::memory_order_relaxed) > state_->arrived_bytes_max / 16;
 }

@@ -19,5 +19,13 @@ TEST(frame_receiver, slows_only_the_frames_of_actors_and_does_so_before_it_must_
   EXPECT_FALSE(pauses_after(channel::membership));
 }
 
+TEST(frame_receiver, does_not_queue_empty_frames_without_a_bound) {
+  const auto state = std::make_shared<node_state>();
+  state->arrived_bytes_max = 800;
+  *state->arrived_bytes = 700;
+  frame_receiver{state}.handle_frame({}, "");
+  EXPECT_EQ(state->dropped_frames, 1U);
+}
+
 }  // namespace
 }  // namespace muster::cluster

@@ -38,6 +38,7 @@ class SourceTest(ServiceTest):
         self.start_node()
         self.deploy(server("a"))
         self.admin.startServer("a")
+        self.ask("a.Hello")  # until then it may await the reply to its registration, and would fail with the master
         self.master.kill()
         self.assertEqual(self.master.start().agent.health("a.Hello"), {"a.Hello": "passing"})
 

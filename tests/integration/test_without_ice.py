@@ -29,6 +29,9 @@ else()
   add_executable(chat_by_pkg_config chat.cpp)
   target_compile_options(chat_by_pkg_config PRIVATE ${MODULE_CFLAGS})
   target_link_libraries(chat_by_pkg_config PRIVATE ${MODULE_LDFLAGS})
+  find_package(GTest REQUIRED)
+  add_executable(failover failover.cpp)
+  target_link_libraries(failover PRIVATE muster::testing GTest::gtest_main)
 endif()
 add_executable(chat chat.cpp)
 target_link_libraries(chat PRIVATE muster::actors muster::arbiter)
@@ -58,8 +61,8 @@ class WithoutIceTest(unittest.TestCase):
 
     def build_the_readmes_program(self, option):
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
-        readme = (SOURCES / "README.md").read_text("utf-8")
-        (self.folder / "chat.cpp").write_text(readme.split("```cpp\n")[1].split("```")[0])
+        for page, source in (("README.md", "chat.cpp"), ("docs/actors/guide-testing.md", "failover.cpp")):
+            (self.folder / source).write_text((SOURCES / page).read_text("utf-8").split("```cpp\n")[1].split("```")[0])
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", self.folder, "-B", self.folder / "build", "-G", "Ninja", option, *launcher,
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
@@ -77,6 +80,7 @@ class WithoutIceTest(unittest.TestCase):
         run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.folder / "prefix", "--component", "dev")
         self.build_the_readmes_program(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
         self.assert_they_chat("chat", "chat_by_pkg_config")
+        run(self.folder / "build/failover")
 
     def test_fetch_content(self):
         self.build_the_readmes_program(f"-DMUSTER_SOURCES={SOURCES}")

@@ -24,7 +24,8 @@ void log_shipper::close_unknown_session(peer_id from, session_id id) {
 void log_shipper::handle_appended(peer_id from, const appended& received, instant now) {
   slave_session* slave = find(received.session, from);
   if (slave == nullptr) {
-    close_unknown_session(from, received.session);
+    // After a handover, this `closed` could overtake the one that appoints the successor.
+    if (shared_.options.role == role::master) close_unknown_session(from, received.session);
     return;
   }
   if (slave->stage == session_stage::copying ||

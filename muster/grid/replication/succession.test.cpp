@@ -65,6 +65,13 @@ TEST_F(a_promotion, while_an_arbiter_is_being_adopted_does_not_leave_the_grid_wi
   EXPECT_EQ(masters(), "M");
 }
 
+TEST_F(a_promotion, is_not_undone_by_the_answer_to_a_late_acknowledgement) {
+  grid.promote("M", "A");
+  settle();
+  grid.inject("M", peer_id{99}, appended{});
+  EXPECT_TRUE(grid.sent_to_unknown_peers.empty());
+}
+
 struct a_handover : a_promotion, ::testing::WithParamInterface<int> {};
 INSTANTIATE_TEST_SUITE_P(after_half_milliseconds, a_handover, ::testing::Range(0, 16));
 

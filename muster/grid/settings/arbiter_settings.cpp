@@ -19,7 +19,7 @@ result<arbiter::options> read_arbiter_settings(value_reader& reader, const std::
                        .timeout = reader.milliseconds("Muster.Registry.Arbiter.Timeout")};
   if (!reader.outcome()) return fail(reader.outcome().error());
   if (out.kind.empty()) {
-    if (out.endpoints.empty()) return arbiter::options{};
+    if (out.endpoints.empty()) return out;
     return fail(
         errc::invalid_argument,
         "Muster.Registry.Arbiter.Endpoints={}: set Muster.Registry.Arbiter to etcd or kubernetes, or remove both",

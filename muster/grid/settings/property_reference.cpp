@@ -113,8 +113,8 @@ Messages name the file and line of a property.
 
 On a slave `Ice.MessageSizeMax` must be 0 or at least 512 (KB), because replicas exchange messages of up to 320 KB.
 
-A replica with a name other than `Master` is a slave. It needs `Ice.Default.Locator` with the endpoints of one or more
-replicas, or the plug-in `IceLocatorDiscovery`.
+A replica with a name other than `Master` is a slave until it is promoted or takes over. It needs `Ice.Default.Locator`
+with the endpoints of one or more replicas, or the plug-in `IceLocatorDiscovery`.
 
 ## The registry
 

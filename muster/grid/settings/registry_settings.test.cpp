@@ -124,6 +124,7 @@ TEST(registry_settings, fill_in_the_defaults_of_ice) {
 std::string non_default_value(const property_spec& spec) {
   if (spec.name == "Muster.Registry.Http.Anonymous") return "read";
   if (spec.name == "Muster.Registry.Http.Url") return "http://other";
+  if (spec.name == "Muster.Registry.Arbiter") return "etcd";
   if (spec.name.ends_with("Networks")) return "10.1.0.0/16";
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
@@ -143,7 +144,10 @@ std::string non_default_value(const property_spec& spec) {
 
 TEST(registry_settings, let_every_supported_property_have_an_effect) {
   property_map base = master_with("Ice.Default.Locator=Other/Locator:tcp -h localhost -p 1");
-  base.insert({{"Muster.Registry.Http.Endpoint", "8"}, {"IceSSL.CertFile", "own.pem"}});
+  base.insert({{"Muster.Registry.Http.Endpoint", "8"},
+               {"IceSSL.CertFile", "own.pem"},
+               {"Muster.Registry.Arbiter", "kubernetes"},
+               {"Muster.Registry.Arbiter.Endpoints", "https://127.0.0.1:1"}});
   const registry_settings before = settings_of(base);
   for (const property_spec& spec : registry_properties()) {
     if (!spec.default_value.empty()) {
