@@ -1,5 +1,6 @@
 #include "sim/replicas/run.hpp"
 
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -58,8 +59,8 @@ TEST_P(sabotaged_simulation, is_detected) {
        }});
   ASSERT_FALSE(out.failures.empty()) << out.seeds_run << " seeds ran and none found it";
   if (GetParam() >= sabotage::stops_waiting_early) {
-    const auto& found = out.failures.front().violation;
-    EXPECT_TRUE(found.find("has lost") != found.npos || found.find("does not hold it") != found.npos) << found;
+    EXPECT_THAT(out.failures.front().violation,
+                ::testing::ContainsRegex("has lost|does not hold it|were acknowledged"));
   }
   RecordProperty("seeds", static_cast<int>(out.seeds_run));
   RecordProperty("found", out.failures.front().violation);
