@@ -75,6 +75,8 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
 }  // namespace
 
 result<tls_context> make_tls_context(const config::property_map& properties) {
+  // A static pool or actor system still uses OpenSSL when the handlers of `exit` run.
+  OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
   ERR_clear_error();
   tls_context out{SSL_CTX_new(TLS_method()), &SSL_CTX_free};
   SSL_CTX* const context = out.get();
