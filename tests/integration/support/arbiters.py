@@ -3,6 +3,7 @@
 Both have `endpoints`, `settings` (what a client needs beside them), and `get`, `put` and `delete` for a record.
 """
 
+import abc
 import base64
 import contextlib
 import http.client
@@ -89,7 +90,7 @@ class Server:
             return response.status, response.read()
 
 
-class _Arbiter:
+class _Arbiter(abc.ABC):
     """`start`, `kill`, `pause` and `resume` act on all `members`, each of which has these methods too."""
 
     def __init__(self, kind):
@@ -108,11 +109,13 @@ class _Arbiter:
     def __exit__(self, *_):
         self._cleanup.close()
 
+    @abc.abstractmethod
     def _set_up(self):
-        raise NotImplementedError
+        """Starts the members, and creates the account of `settings`."""
 
+    @abc.abstractmethod
     def _is_ready(self, member):
-        raise NotImplementedError
+        """Whether the member serves. It may raise instead."""
 
     def path(self, name):
         return os.path.join(self.directory, name)
