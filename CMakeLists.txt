@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 if(NOT DEFINED CMAKE_PROJECT_VERSION)
   set(whole_has_no_version ON)
 endif()
-project(muster VERSION 0.2.0 LANGUAGES CXX
+project(muster VERSION 0.3.0 LANGUAGES CXX
         DESCRIPTION "A service registry for C++ and Ice systems")
 
 # As a subproject (FetchContent, add_subdirectory), Muster defines only the libraries for actors. This file's settings
@@ -64,7 +64,7 @@ set(folders
     muster/base muster/config
     muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
     muster/placement muster/routing muster/discovery muster/testing muster/os muster/net muster/runtime muster/arbiter)
-if(TARGET muster_ice_runtime)
+if(TARGET muster_zeroc_ice)
   list(APPEND folders slice)
   if(NOT MUSTER_CORES_ONLY)
     list(APPEND folders muster/ice/base muster/ice/cluster muster/ice/runtime)
@@ -75,7 +75,7 @@ if(MUSTER_REGISTRY)
       settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
       observation services problems node registry api consul dns gateway transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins)
+    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins audit front_end probes)
   endif()
   list(TRANSFORM grid PREPEND muster/grid/)
   list(APPEND folders ${grid})

@@ -1,34 +1,46 @@
-# Everything but main.cpp is a library, so that tests can link it.
-file(GLOB_RECURSE sources CONFIGURE_DEPENDS *.cpp)
+# Builds the program muster. Everything but main.cpp is in libraries, so that tests can link it.
 file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
-set(main ${CMAKE_CURRENT_SOURCE_DIR}/main.cpp)
-# The parser of console commands is a library of its own, because fuzz/ links it without Ice's run time.
-set(parsers ${CMAKE_CURRENT_SOURCE_DIR}/receptionist/console_command.cpp)
-list(REMOVE_ITEM sources ${main} ${tests} ${parsers})
 
-add_library(muster_console_command STATIC ${parsers})
+# The parsers of command lines are compiled together, because they alone include CLI11. Releases have installed them
+# as a part of muster::config_programs; see cmake/released_names.cmake.
+set(parts *_command_line daemon_parser verb_parser program_arguments property_argument show_text completion_script)
+list(TRANSFORM parts APPEND .[ch]pp)
+file(GLOB_RECURSE command_lines CONFIGURE_DEPENDS ${parts})
+add_library(muster_command_lines STATIC ${command_lines})
+target_link_libraries(muster_command_lines PUBLIC muster_settings PRIVATE $<BUILD_INTERFACE:muster_warnings>)
+set_target_properties(muster_command_lines PROPERTIES EXPORT_NAME command_lines)
+set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_command_lines)
+set(headers ${command_lines})
+list(FILTER headers INCLUDE REGEX "\\.hpp$")
+set(MUSTER_COMMAND_LINE_HEADERS ${headers} PARENT_SCOPE)
+
+# The parser of console commands is a library of its own, because fuzz/ links it without Ice's run time.
+set(console_command ${CMAKE_CURRENT_SOURCE_DIR}/commands/receptionist/console_command.cpp)
+add_library(muster_console_command STATIC ${console_command})
 target_link_libraries(muster_console_command PUBLIC muster_config PRIVATE muster_warnings)
 
-if(sources)
-  add_library(muster_apps STATIC ${sources})
-  target_link_libraries(muster_apps PRIVATE muster_warnings)
-  muster_compile_together(muster_apps)
-  set(scope PUBLIC)
-  muster_precompile(muster_apps <Ice/Ice.h> <CLI/CLI.hpp>)
-else()
-  add_library(muster_apps INTERFACE)
-  set(scope INTERFACE)
-endif()
-target_include_directories(muster_apps ${scope} ${PROJECT_SOURCE_DIR})
-target_compile_definitions(muster_apps ${scope} MUSTER_VERSION="${PROJECT_VERSION}")
-target_link_libraries(muster_apps ${scope} muster_console_command muster_runtime muster_arbiter muster_receptionist muster_message muster_ice muster_os muster_plugins muster_consul muster_dns muster_gateway muster_console_files muster_registry muster_descriptor_xml muster_config_programs muster_metrics muster_slice)
+file(GLOB_RECURSE sources CONFIGURE_DEPENDS common/*.cpp commands/*.cpp daemons/*.cpp)
+list(REMOVE_ITEM sources ${tests} ${command_lines} ${console_command})
+add_library(muster_apps STATIC ${sources})
+muster_precompile(muster_apps <Ice/Ice.h>)
+target_compile_definitions(muster_apps PUBLIC MUSTER_VERSION="${PROJECT_VERSION}")
+muster_link_folders(muster_apps DEPENDS
+    grid/front_end grid/dns grid/audit grid/probes grid/gateway grid/plugins grid/ice/replicas grid/ice/nodes
+    grid/processes ice/runtime arbiter)
+target_link_libraries(muster_apps
+    PUBLIC muster_command_lines muster_console_command muster_console_files PRIVATE muster_warnings)
 
-if(EXISTS ${main})
-  add_executable(muster ${main})
-  target_link_libraries(muster PRIVATE muster_warnings muster_apps)
-endif()
-if(tests AND MUSTER_TESTS)
+add_executable(muster main.cpp)
+target_link_libraries(muster PRIVATE muster_warnings muster_apps)
+foreach(target muster muster_apps muster_command_lines muster_console_command)
+  muster_cold(${target})
+endforeach()
+muster_compile_together(muster_command_lines)
+muster_compile_together(muster_apps)
+
+if(MUSTER_TESTS)
   muster_test(apps_test LABEL apps SOURCES ${tests} LIBRARIES muster_apps)
-  muster_compile_together(apps_test)
+  muster_compile_together(apps_test tool_command_line.test.cpp daemons/registry_command_line.test.cpp
+      commands/receptionist/receptionist_command_line.test.cpp)
   target_compile_definitions(apps_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
 endif()

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 
-#include "muster/grid/settings/tool_command_line.hpp"
+#include "apps/tool_command_line.hpp"
 
 namespace muster::apps {
 

@@ -22,9 +22,10 @@ if(NOT (ICE_INCLUDE_DIR AND ICE_LIBRARY AND ICESSL_LIBRARY AND SLICE2CPP_PROGRAM
   return()
 endif()
 
-add_library(muster_ice_runtime INTERFACE)
-target_compile_definitions(muster_ice_runtime INTERFACE ICE_CPP11_MAPPING)
-target_link_libraries(muster_ice_runtime INTERFACE ${ICE_LIBRARY} ${ICESSL_LIBRARY} Threads::Threads)
+add_library(muster_zeroc_ice INTERFACE)
+set_target_properties(muster_zeroc_ice PROPERTIES EXPORT_NAME muster_ice_runtime) # as released
+target_compile_definitions(muster_zeroc_ice INTERFACE ICE_CPP11_MAPPING)
+target_link_libraries(muster_zeroc_ice INTERFACE ${ICE_LIBRARY} ${ICESSL_LIBRARY} Threads::Threads)
 
 if(NOT MUSTER_REGISTRY)
   return()

@@ -22,9 +22,11 @@ get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
 list(REMOVE_ITEM libraries muster_dns)
 
 # muster_install_module(<module> <last> [target...]): takes the targets up to <last> from `libraries`, and installs them
-# and the further targets with <module>.pc and <module>-targets.cmake. A program needs only its module's dependencies.
+# with their released names and the further targets, and with <module>.pc and <module>-targets.cmake. A program needs
+# only its module's dependencies.
 function(muster_install_module module last)
-  set(targets ${ARGN})
+  get_property(targets GLOBAL PROPERTY MUSTER_RELEASED_TARGETS_OF_${module})
+  list(APPEND targets ${ARGN})
   set(MUSTER_PC_LIBS "")
   while(last IN_LIST libraries)
     list(POP_FRONT libraries library)
@@ -41,13 +43,12 @@ function(muster_install_module module last)
   return(PROPAGATE libraries)
 endfunction()
 
-muster_install_module(muster-actors muster_actors)
+muster_install_module(muster-actors muster_runtime)
 if(TARGET muster_arbiter)
   muster_install_module(muster-arbiter muster_arbiter)
 endif()
-if(TARGET muster_runtime)
-  list(TRANSFORM MUSTER_RELEASED_WITH_ICE REPLACE "^.+$" "muster_\\0_with_ice" OUTPUT_VARIABLE released)
-  muster_install_module(muster muster_runtime muster_ice_runtime ${released})
+if(TARGET muster_ice_runtime)
+  muster_install_module(muster muster_ice_runtime muster_zeroc_ice)
   install(DIRECTORY ${PROJECT_BINARY_DIR}/slice/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/slice COMPONENT dev
           FILES_MATCHING PATTERN "*.h" PATTERN ice EXCLUDE PATTERN CMakeFiles EXCLUDE)
   install(DIRECTORY slice/Muster DESTINATION ${CMAKE_INSTALL_DATADIR}/muster/slice COMPONENT dev

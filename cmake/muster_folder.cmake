@@ -23,6 +23,12 @@ function(muster_busy target)
   endif()
 endfunction()
 
+# muster_cold(<target>): optimises the target less in a release build, which saves a third of its compile time. Use it
+# for code in which the benchmarks spend little time.
+function(muster_cold target)
+  target_compile_options(${target} PRIVATE $<$<AND:$<CONFIG:Release>,$<BOOL:${muster_IS_TOP_LEVEL}>>:-O1>)
+endfunction()
+
 # muster_precompile(<target> header...): precompiles headers that most sources of the target include. Does nothing with
 # MUSTER_UNITY, which reads them only once anyway.
 function(muster_precompile target)
@@ -57,22 +63,32 @@ endfunction()
 
 # In release 0.1.0 these targets brought Ice with them. released_names.cmake keeps their names for that.
 set(MUSTER_RELEASED_WITH_ICE message receptionist placement routing)
+# Programs link a folder's library as muster::<name>, unless a release has given that name to another target.
+foreach(name IN LISTS MUSTER_RELEASED_WITH_ICE)
+  set(MUSTER_PUBLIC_NAME_OF_${name} ${name}_without_ice)
+endforeach()
+set(MUSTER_PUBLIC_NAME_OF_runtime actors)
+set(MUSTER_PUBLIC_NAME_OF_os os_base)
 
-# muster_folder(<name> [DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
-#               [TOGETHER] [ALONE file...] [BUSY] [BUSY_TESTS] [THREADS] [SHARED_TESTS file...])
+# muster_folder([DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
+#               [TOGETHER] [ALONE file...] [COLD] [BUSY] [BUSY_TESTS] [THREADS] [SHARED_TESTS file...])
 #
 # Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
-# <name>_test from its *.test.cpp. Programs link by that name, so it stays when the folder moves.
+# <name>_test from its *.test.cpp. The name is the folder's path below muster/ or muster/grid/, with _ for /.
 # - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
+# - COLD: applies muster_cold to the library.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
 # - SHARED_TESTS: test files of another folder that this folder's test program runs too.
 # - THREADS: the folder starts threads, so ThreadSanitizer runs all its tests. Of other folders it runs only the test
 #   files that include <thread>, and it builds only the libraries that those tests link.
-function(muster_folder name)
-  cmake_parse_arguments(PARSE_ARGV 1 arg "TOGETHER;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE;SHARED_TESTS")
+function(muster_folder)
+  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/muster ${CMAKE_CURRENT_SOURCE_DIR})
+  string(REGEX REPLACE "^grid/" "" name ${folder})
+  string(REPLACE "/" "_" name ${name})
+  cmake_parse_arguments(PARSE_ARGV 0 arg "TOGETHER;COLD;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE;SHARED_TESTS")
   if(arg_UNPARSED_ARGUMENTS)
-    message(FATAL_ERROR "muster_folder(${name}): unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
+    message(FATAL_ERROR "muster_folder in muster/${folder}: unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
   endif()
   set(target muster_${name})
   file(GLOB sources CONFIGURE_DEPENDS *.cpp)
@@ -89,8 +105,8 @@ function(muster_folder name)
     endif()
   endif()
   set(public_name ${name})
-  if(name IN_LIST MUSTER_RELEASED_WITH_ICE)
-    set(public_name ${name}_without_ice)
+  if(DEFINED MUSTER_PUBLIC_NAME_OF_${name})
+    set(public_name ${MUSTER_PUBLIC_NAME_OF_${name}})
   endif()
   add_library(muster::${public_name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${public_name})
@@ -99,6 +115,9 @@ function(muster_folder name)
   target_compile_features(${target} PUBLIC cxx_std_20)
   muster_link_folders(${target} DEPENDS ${arg_DEPENDS})
   target_link_libraries(${target} PUBLIC ${arg_LIBRARIES} PRIVATE $<BUILD_INTERFACE:muster_warnings>)
+  if(arg_COLD)
+    muster_cold(${target})
+  endif()
   if(arg_BUSY)
     muster_busy(${target})
   endif()
@@ -108,7 +127,6 @@ function(muster_folder name)
   if(arg_TOGETHER)
     muster_compile_together(${target} ${arg_ALONE})
   endif()
-  file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/muster ${CMAKE_CURRENT_SOURCE_DIR})
   set_property(GLOBAL PROPERTY MUSTER_LIBRARY_OF_${folder} ${target})
   set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES ${target})
 

@@ -1,4 +1,4 @@
-# Include paths and targets of release 0.1.0 that today's layout does not have. Programs may keep using them.
+# Include paths and targets of earlier releases that today's layout does not have. Programs may keep using them.
 
 set(MUSTER_FORWARDING_DIR ${PROJECT_BINARY_DIR}/forwarding)
 
@@ -28,34 +28,54 @@ foreach(folder descriptor catalog transfer replication locator session node_prot
   muster_forward(${folder} grid/${folder})
 endforeach()
 
+# The parsers of command lines were in muster/grid/settings. apps/ is not installed, so their headers are copied there.
+if(TARGET muster_command_lines)
+  foreach(path IN LISTS MUSTER_COMMAND_LINE_HEADERS)
+    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+    get_filename_component(header ${path} NAME)
+    file(READ ${path} text)
+    string(REGEX REPLACE "#include \"apps/([a-z_]+/)*" "#include \"muster/grid/settings/" text "${text}")
+    file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/grid/settings/${header} CONTENT "@text@" @ONLY)
+    muster_forward_header(config/programs/${header} grid/settings/${header})
+  endforeach()
+endif()
+
 # An installation has these headers beside the others. A parent project finds them through muster::base, which every
 # library links. Muster's own build does not see them.
 if(NOT PROJECT_IS_TOP_LEVEL)
   target_include_directories(muster_base INTERFACE $<BUILD_INTERFACE:${MUSTER_FORWARDING_DIR}>)
 endif()
 
-if(TARGET muster_ice_cluster)
+# muster_released_target(<name> library...): defines muster::<name>, which links the libraries muster_<library>.
+function(muster_released_target name)
+  set(target muster_released_${name})
+  add_library(${target} INTERFACE)
+  add_library(muster::${name} ALIAS ${target})
+  set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
+  list(TRANSFORM ARGN PREPEND muster_)
+  target_link_libraries(${target} INTERFACE ${ARGN})
+  set_property(GLOBAL APPEND PROPERTY MUSTER_RELEASED_TARGETS_OF_${module} ${target})
+endfunction()
+
+# A parent project may also link a library by the name of its archive.
+add_library(muster_actors ALIAS muster_runtime)
+add_library(muster_os_base ALIAS muster_os)
+
+if(TARGET muster_ice_runtime)
+  set(module muster)
+  muster_released_target(runtime ice_runtime)
   foreach(name IN LISTS MUSTER_RELEASED_WITH_ICE)
-    add_library(muster_${name}_with_ice INTERFACE)
-    add_library(muster::${name} ALIAS muster_${name}_with_ice)
-    set_target_properties(muster_${name}_with_ice PROPERTIES EXPORT_NAME ${name})
-    target_link_libraries(muster_${name}_with_ice INTERFACE muster_${name} muster_ice_cluster)
+    muster_released_target(${name} ${name} ice_cluster)
   endforeach()
 endif()
 
-# muster_group(<name> part...): defines muster_<name> (alias muster::<name>), which links each muster_<name>_<part>.
-function(muster_group name)
-  add_library(muster_${name} INTERFACE)
-  add_library(muster::${name} ALIAS muster_${name})
-  set_target_properties(muster_${name} PROPERTIES EXPORT_NAME ${name})
-  list(TRANSFORM ARGN PREPEND muster_${name}_)
-  target_link_libraries(muster_${name} INTERFACE ${ARGN})
-  set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_${name})
-endfunction()
-
-if(MUSTER_REGISTRY)
-  muster_group(os base store http daemon processes)
-  if(NOT MUSTER_CORES_ONLY)
-    muster_group(ice base cluster locate admin replicas nodes)
-  endif()
+if(TARGET muster_command_lines)
+  set(module muster-registry)
+  muster_released_target(config_programs command_lines)
+  muster_released_target(grid_node node)
+  foreach(name store http daemon processes)
+    muster_released_target(os_${name} ${name})
+  endforeach()
+  muster_released_target(os os store http daemon processes)
+  muster_released_target(ice ice_base ice_cluster ice_locate ice_admin ice_replicas ice_nodes)
 endif()

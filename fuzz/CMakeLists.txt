@@ -1,22 +1,24 @@
-# Each fuzz/<name>.fuzz.cpp defines LLVMFuzzerTestOneInput. The preset "fuzz" builds it into the libFuzzer program
-# bin/fuzz-<name>. Every build also has bin/replay-<name>, a test that runs each input of fuzz/corpus/<name>/ once.
-# The targets link the libraries that parse external input: those in the list `cores` below. Only "import" and
-# "message" need Ice's run time.
-set(cores muster_consul muster_dns muster_transfer muster_locator muster_session muster_node_protocol muster_replication muster_config muster_placement muster_message muster_cluster muster_net muster_console_command muster_descriptor_xml)
+# Each fuzz/<name>.fuzz.cpp defines a target; see target.hpp. The preset "fuzz" builds it into the libFuzzer program
+# bin/fuzz-<name>. Every build also has bin/replay, with which a test runs each input of fuzz/corpus/<name>/ once.
+# The targets link the libraries that parse external input.
+set(libraries muster_warnings muster_consul muster_dns muster_placement muster_console_command muster_ice_admin
+    muster_ice_cluster)
 file(GLOB targets CONFIGURE_DEPENDS *.fuzz.cpp)
+
+add_executable(replay replay.cpp ${targets})
+target_link_libraries(replay PRIVATE ${libraries})
+target_compile_options(replay PRIVATE ${MUSTER_TEST_OPTIONS})
+muster_compile_together(replay)
+add_library(muster_libfuzzer_entry OBJECT libfuzzer_entry.cpp)
+target_include_directories(muster_libfuzzer_entry PRIVATE ${PROJECT_SOURCE_DIR})
+
 foreach(file IN LISTS targets)
-  get_filename_component(name ${file} NAME)
-  string(REPLACE ".fuzz.cpp" "" name ${name})
-  set(libraries muster_warnings ${cores} $<$<STREQUAL:${name},import>:muster_ice_admin>
-      $<$<STREQUAL:${name},message>:muster_ice_cluster>)
-  add_executable(replay-${name} ${file} replay.cpp)
-  target_link_libraries(replay-${name} PRIVATE ${libraries})
-  target_compile_options(replay-${name} PRIVATE ${MUSTER_TEST_OPTIONS})
-  muster_test_command(fuzz.${name}.corpus NEEDS replay-${name}
-      COMMAND replay-${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} PROPERTIES LABELS fuzz TIMEOUT 300)
+  get_filename_component(name ${file} NAME_WE)
+  muster_test_command(fuzz.${name}.corpus NEEDS replay
+      COMMAND replay ${name} ${CMAKE_CURRENT_SOURCE_DIR}/corpus/${name} PROPERTIES LABELS fuzz TIMEOUT 300)
   if(MUSTER_FUZZ)
     add_executable(fuzz-${name} ${file})
     target_link_options(fuzz-${name} PRIVATE -fsanitize=fuzzer)
-    target_link_libraries(fuzz-${name} PRIVATE ${libraries})
+    target_link_libraries(fuzz-${name} PRIVATE muster_libfuzzer_entry ${libraries})
   endif()
 endforeach()

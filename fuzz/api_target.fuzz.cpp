@@ -1,12 +1,15 @@
 // The target, the headers and the body of a request to /api/v1/, and a file of tokens.
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/api/access.hpp"
 #include "muster/grid/api/application_body.hpp"
 #include "muster/grid/api/texts.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_api_target {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster::api;
   const std::string text{data, data + size};
   (void)parse_target(text);
@@ -15,5 +18,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   (void)check_origin({text, text}, {}, /*uses_tls=*/false);
   (void)read_application_body(text);
   MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
-  return 0;
 }
+
+const fuzz::target registered{"api_target", run};
+
+}  // namespace
+}  // namespace fuzz_api_target

@@ -6,6 +6,7 @@
 #include <memory>
 #include <vector>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/apply_application.hpp"
@@ -15,6 +16,7 @@
 #include "muster/grid/descriptor/plan.hpp"
 #include "muster/grid/descriptor/sample.test.hpp"
 
+namespace fuzz_application_update {
 namespace {
 
 namespace catalog = muster::catalog;
@@ -48,13 +50,10 @@ void check_reload_and_server_ids(const catalog::state& current) {
   }
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   static const auto before = two_applications();
   auto decoded = descriptor::decode_application_update({data, size});
-  if (!decoded) return 0;
+  if (!decoded) return;
   decoded->name = "a";
   const catalog::update_application update{{}, std::make_shared<IceGrid::ApplicationUpdateDescriptor>(*decoded)};
   std::vector<catalog::row> rows;
@@ -65,7 +64,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   auto master = before;
   if (!catalog::apply(master, update, /*serial=*/3, rows)) {
     MUSTER_INVARIANT(master == before, "a refusal changes nothing");
-    return 0;
+    return;
   }
   check_reload_and_server_ids(master);
   // A master of the current Muster version logs the whole resulting descriptor instead of the update.
@@ -74,5 +73,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto logged = catalog::as_sync_application(before, update, catalog::change_origin::proposal).value();
   MUSTER_INVARIANT(catalog::replay(slave, logged, /*serial=*/3, rows) && slave == master,
                    "a slave reaches the master's state");
-  return 0;
 }
+
+const fuzz::target registered{"application_update", run};
+
+}  // namespace
+}  // namespace fuzz_application_update

@@ -5,13 +5,16 @@
 #include <cstdint>
 #include <string>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/descriptor/contents.hpp"
 #include "muster/grid/descriptor/marshal.hpp"
 #include "muster/grid/descriptor/xml/reader.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_application_xml {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   namespace descriptor = muster::descriptor;
   const std::string input{reinterpret_cast<const char*>(data), size};
   const auto read_file = [&](const std::string& path, std::size_t) -> descriptor::xml::source_file {
@@ -25,11 +28,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     const std::string& message = loaded.error().message;
     MUSTER_INVARIANT(message.starts_with("main:") || message.find("(included from ") != std::string::npos,
                      "an error message names the position");
-    return 0;
+    return;
   }
   const auto encoded = descriptor::encode(loaded->descriptor);
   const auto decoded = descriptor::decode_application(encoded);
   MUSTER_INVARIANT(decoded && descriptor::encode(*decoded) == encoded, "an application from XML can be stored");
   (void)descriptor::expand_application(loaded->descriptor);
-  return 0;
 }
+
+const fuzz::target registered{"application_xml", run};
+
+}  // namespace
+}  // namespace fuzz_application_xml

@@ -6,12 +6,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 
+namespace fuzz_change {
 namespace {
 
 using muster::byte_view;
@@ -52,12 +54,13 @@ void read_row(std::uint8_t table, byte_view content) {
   MUSTER_INVARIANT(!cursor.next().has_value(), "the loaded state has only one row");
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   const byte_view content{data, size};
   read_change(content);
   if (!content.empty()) read_row(/*table=*/content.front(), content.subspan(1));
-  return 0;
 }
+
+const fuzz::target registered{"change", run};
+
+}  // namespace
+}  // namespace fuzz_change

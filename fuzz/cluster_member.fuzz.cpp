@@ -10,11 +10,13 @@
 #include <memory>
 #include <string>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/membership/message_codec.hpp"
 
+namespace fuzz_cluster_member {
 namespace {
 
 using muster::byte_view;
@@ -86,10 +88,7 @@ class node_under_test {
   std::unique_ptr<cluster::node_core> core_;
 };
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   node_under_test node;
   byte_view rest{data, size};
   while (rest.size() >= 2) {
@@ -99,5 +98,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     rest = rest.subspan(2 + length);
   }
   node.check();
-  return 0;
 }
+
+const fuzz::target registered{"cluster_member", run};
+
+}  // namespace
+}  // namespace fuzz_cluster_member

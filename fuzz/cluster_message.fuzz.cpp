@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/cluster/actor_messages.hpp"
 #include "muster/cluster/frame.hpp"
@@ -13,6 +14,7 @@
 #include "muster/gossip/message_codec.hpp"
 #include "muster/membership/message_codec.hpp"
 
+namespace fuzz_cluster_message {
 namespace {
 
 using muster::byte_view;
@@ -64,11 +66,8 @@ void read_frame(byte_view content) {
   }
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size == 0) return 0;
+void run(const std::uint8_t* data, std::size_t size) {
+  if (size == 0) return;
   const byte_view content{data + 1, size - 1};
   read_roles(content);  // runs for every input, whatever its first byte
   switch (data[0] % 4) {
@@ -77,5 +76,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 2: read_gossip(content); break;
     default: read_actor_message(content); break;
   }
-  return 0;
 }
+
+const fuzz::target registered{"cluster_message", run};
+
+}  // namespace
+}  // namespace fuzz_cluster_message

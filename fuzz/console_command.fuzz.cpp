@@ -8,9 +8,11 @@
 
 #include <fmt/format.h>
 
-#include "apps/receptionist/console_command.hpp"
+#include "apps/commands/receptionist/console_command.hpp"
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 
+namespace fuzz_console_command {
 namespace {
 
 using namespace muster::apps;
@@ -60,19 +62,20 @@ struct writer {
   std::string operator()(const show_commands&) const { return "help"; }
 };
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   const auto command = parse_console_command({reinterpret_cast<const char*>(data), size});
   if (!command) {
     MUSTER_INVARIANT(!command.error().message.empty(), "a refusal has an error message");
-    return 0;
+    return;
   }
-  if (!*command) return 0;  // an empty line or a comment
+  if (!*command) return;  // an empty line or a comment
   const std::string line = std::visit(writer{}, **command);
   const auto round_trip = parse_console_command(line);
   MUSTER_INVARIANT(round_trip && *round_trip && std::visit(writer{}, **round_trip) == line,
                    "a round trip gives the same value");
-  return 0;
 }
+
+const fuzz::target registered{"console_command", run};
+
+}  // namespace
+}  // namespace fuzz_console_command

@@ -1,11 +1,14 @@
 // A DNS query. Its name is also the address of an instance, because addresses become names in answers.
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/dns/responder.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_dns_query {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   const byte_view query{data, size};
   const auto name = size >= dns::header_bytes ? dns::read_question(query).name : "";
@@ -20,5 +23,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   MUSTER_INVARIANT(reply.size() <= dns::datagram_bytes_max, "a reply fits into its datagram");
   MUSTER_INVARIANT(zone.answer(reply, /*sender=*/{}, dns::carrier::udp, &builder.current()).empty(),
                    "a reply gets none");
-  return 0;
 }
+
+const fuzz::target registered{"dns_query", run};
+
+}  // namespace
+}  // namespace fuzz_dns_query

@@ -5,9 +5,11 @@
 #include <cstdint>
 #include <string_view>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 
+namespace fuzz_encoded_proxy {
 namespace {
 
 namespace catalog = muster::catalog;
@@ -39,11 +41,12 @@ void read_options(std::string_view text) {
   MUSTER_INVARIANT(proxy.view().facet == options->facet, "the options are in the proxy");
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   read_proxies({data, size});
   read_options({reinterpret_cast<const char*>(data), size});
-  return 0;
 }
+
+const fuzz::target registered{"encoded_proxy", run};
+
+}  // namespace
+}  // namespace fuzz_encoded_proxy

@@ -1,16 +1,19 @@
 // The input of a connection between nodes. The first byte chooses the size of the pieces in which the rest arrives.
 
 #include "muster/net/framing.hpp"
+#include "fuzz/target.hpp"
 
 #include <algorithm>
 
 #include "muster/base/invariant.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_framing {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   constexpr std::size_t frame_bytes_max = 1024;
-  if (size == 0) return 0;
+  if (size == 0) return;
   byte_view input{data + 1, size - 1};
   net::decoded_messages at_once;
   const auto outcome = net::message_decoder{frame_bytes_max}.decode(input, at_once);
@@ -30,5 +33,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   net::decoded_messages again;
   is_valid = net::message_decoder{frame_bytes_max}.decode(encoded, again).has_value();
   MUSTER_INVARIANT(is_valid && again.frames == at_once.frames, "decoded frames can be sent on");
-  return 0;
 }
+
+const fuzz::target registered{"framing", run};
+
+}  // namespace
+}  // namespace fuzz_framing

@@ -1,13 +1,20 @@
 // The record that an arbiter keeps for a grid.
 
 #include "muster/grid/replication/grid_record.hpp"
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_grid_record {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster::replication;
   if (const auto record = parse_grid_record(std::string{data, data + size})) {
     MUSTER_INVARIANT(parse_grid_record(to_text(*record)) == *record, "a record survives its text");
   }
-  return 0;
 }
+
+const fuzz::target registered{"grid_record", run};
+
+}  // namespace
+}  // namespace fuzz_grid_record

@@ -7,9 +7,11 @@
 
 #include <fmt/format.h>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/config/hocon.hpp"
 
+namespace fuzz_hocon {
 namespace {
 
 std::string quoted(std::string_view text) {
@@ -26,21 +28,22 @@ std::string quoted(std::string_view text) {
   return out + '"';
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   const std::string_view text{reinterpret_cast<const char*>(data), size};
   const muster::config::hocon_bounds bounds{.text_bytes_max = std::size_t{16} * 1024 * 1024};
   const auto values = muster::config::read_hocon(text, "input", bounds);
   if (!values) {
     MUSTER_INVARIANT(values.error().message.starts_with("input"), "an error message names the position");
-    return 0;
+    return;
   }
   // Write the values as JSON and read them back. A name such as "a.b" becomes one quoted key, not nested objects.
   std::string json = "{";
   for (const auto& [name, value] : *values) json += quoted(name) + ": " + quoted(value) + ",\n";
   const auto round_trip = muster::config::read_hocon(json + "}", "output", bounds);
   MUSTER_INVARIANT(round_trip && *round_trip == *values, "a round trip gives the same value");
-  return 0;
 }
+
+const fuzz::target registered{"hocon", run};
+
+}  // namespace
+}  // namespace fuzz_hocon

@@ -6,12 +6,15 @@
 
 #include <Ice/Initialize.h>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/ice/admin/data_transfer.hpp"
 #include "muster/grid/transfer/text_format.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_import {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   namespace ice = muster::ice;
   namespace transfer = muster::transfer;
   static const Ice::CommunicatorHolder holder{Ice::initialize()};
@@ -23,11 +26,15 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   const auto imported =
       validate_parsed(ice::is_icegriddb_file(file) ? ice::read_icegriddb_file(holder.communicator(), file)
                                                    : transfer::from_text(std::string(data, data + size)));
-  if (!imported) return 0;
+  if (!imported) return;
   const std::string exported = transfer::to_text(transfer::to_registry_data(imported->state, proxy_codec));
   const auto reimported = validate_parsed(transfer::from_text(exported));
   MUSTER_INVARIANT(reimported && reimported->skipped.empty(), "an export of valid data can be imported");
   MUSTER_INVARIANT(transfer::to_text(transfer::to_registry_data(reimported->state, proxy_codec)) == exported,
                    "an import loses nothing");
-  return 0;
 }
+
+const fuzz::target registered{"import", run};
+
+}  // namespace
+}  // namespace fuzz_import

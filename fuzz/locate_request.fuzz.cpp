@@ -5,11 +5,13 @@
 #include <cstdint>
 #include <vector>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/locator/proxy_transcoding.hpp"
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 
+namespace fuzz_locate_request {
 namespace {
 
 using muster::byte_view;
@@ -42,10 +44,7 @@ void read_all(byte_view params) {
   }
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   const byte_view input{data, size};
   read_all(input);
   // Repeat with a valid encapsulation header, so that the fuzzer does not have to find one.
@@ -56,5 +55,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     muster::locator::end_encapsulation(params, header_offset);
     read_all(params);
   }
-  return 0;
 }
+
+const fuzz::target registered{"locate_request", run};
+
+}  // namespace
+}  // namespace fuzz_locate_request

@@ -7,6 +7,7 @@
 #include <memory>
 #include <vector>
 
+#include "fuzz/target.hpp"
 #include "muster/actor/test_system.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/message/inbound.hpp"
@@ -15,6 +16,7 @@
 #include "muster/message/test_sample.hpp"
 #include "muster/placement/status.hpp"
 
+namespace fuzz_message {
 namespace {
 
 using muster::message::testing::decode_message;
@@ -34,10 +36,7 @@ struct proxy_list {
   std::vector<std::shared_ptr<Ice::ObjectPrx>> proxies;
 };
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   static muster::testing::test_system env{"fuzz"};
   const auto decoded = decode_message<nested_message>({data, size}, &env.system);
   if (decoded) {
@@ -54,5 +53,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       MUSTER_INVARIANT(proxy == nullptr, "without a communicator only null proxies decode");
     }
   }
-  return 0;
 }
+
+const fuzz::target registered{"message", run};
+
+}  // namespace
+}  // namespace fuzz_message

@@ -3,9 +3,11 @@
 #include <cstddef>
 #include <cstdint>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/node_protocol/message_codec.hpp"
 
+namespace fuzz_node_message {
 namespace {
 
 template <typename Decode>
@@ -18,11 +20,12 @@ void check_round_trip(muster::byte_view input, Decode decode) {
                    "a round trip gives the same value");
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   check_round_trip({data, size}, muster::node_protocol::decode_to_replica);
   check_round_trip({data, size}, muster::node_protocol::decode_to_node);
-  return 0;
 }
+
+const fuzz::target registered{"node_message", run};
+
+}  // namespace
+}  // namespace fuzz_node_message

@@ -1,5 +1,5 @@
-// Runs a fuzz target once on each given input, without a fuzzer. The saved inputs thus serve as regression tests
-// with any compiler.
+// replay TARGET INPUT...: runs a fuzz target once on each input, without a fuzzer. The saved inputs thus serve as
+// regression tests with any compiler.
 
 #include <cstddef>
 #include <cstdint>
@@ -9,33 +9,37 @@
 #include <iterator>
 #include <vector>
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size);
+#include "fuzz/target.hpp"
 
 namespace {
 
-void replay(const std::filesystem::path& input) {
+void replay(fuzz::target::function run, const std::filesystem::path& input) {
   std::ifstream file{input, std::ios::binary};
   const std::vector<char> content{std::istreambuf_iterator<char>{file}, {}};
   // A heap block of exactly this size, so that AddressSanitizer sees a read past its end.
   const std::vector<std::uint8_t> exact_copy(content.begin(), content.end());
-  LLVMFuzzerTestOneInput(exact_copy.data(), exact_copy.size());
+  run(exact_copy.data(), exact_copy.size());
 }
 
 }  // namespace
 
 int main(int argc, char** argv) {
+  const auto target = fuzz::target::all().find(argc > 1 ? argv[1] : "");
+  if (target == fuzz::target::all().end()) {
+    std::fprintf(stderr, "the first argument must be the name of a fuzz target, such as hocon\n");
+    return 2;
+  }
   std::size_t count = 0;
-  for (int index = 1; index < argc; ++index) {
+  for (int index = 2; index < argc; ++index) {
     const std::filesystem::path path{argv[index]};
     if (!std::filesystem::is_directory(path)) {
-      replay(path);
+      replay(target->second, path);
       ++count;
       continue;
     }
     for (const auto& entry : std::filesystem::recursive_directory_iterator{path}) {
       if (!entry.is_regular_file()) continue;
-      replay(entry.path());
+      replay(target->second, entry.path());
       ++count;
     }
   }

@@ -8,12 +8,14 @@
 #include <cstdint>
 #include <vector>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/replication/diverged_tail.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/framing.hpp"
 #include "muster/grid/replication/message_codec.hpp"
 
+namespace fuzz_replication_message {
 namespace {
 
 using muster::byte_view;
@@ -69,11 +71,8 @@ void read_tail(byte_view content) {
   MUSTER_INVARIANT(round_trip.has_value() && *round_trip == *decoded, "a round trip gives the same value");
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
-  if (size == 0) return 0;
+void run(const std::uint8_t* data, std::size_t size) {
+  if (size == 0) return;
   const byte_view content{data + 1, size - 1};
   switch (data[0] % 5) {
     case 0: read_message(content); break;
@@ -82,5 +81,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     case 3: read_meta(content); break;
     default: read_tail(content); break;
   }
-  return 0;
 }
+
+const fuzz::target registered{"replication_message", run};
+
+}  // namespace
+}  // namespace fuzz_replication_message

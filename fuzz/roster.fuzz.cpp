@@ -4,11 +4,14 @@
 #include <cstdint>
 #include <string>
 
+#include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/cluster/arbitration.hpp"
 
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+namespace fuzz_roster {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster;
   prng random{1};
   cluster::arbitration core{std::chrono::seconds{10}, random};
@@ -23,5 +26,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     }
     core.handle_answer(stored, now);
   }
-  return 0;
 }
+
+const fuzz::target registered{"roster", run};
+
+}  // namespace
+}  // namespace fuzz_roster

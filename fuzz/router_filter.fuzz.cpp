@@ -4,12 +4,14 @@
 // "Query" and the category "/Grid".
 
 #include "muster/grid/session/router_filter.hpp"
+#include "fuzz/target.hpp"
 
 #include <algorithm>
 #include <sstream>
 
 #include "muster/base/invariant.hpp"
 
+namespace fuzz_router_filter {
 namespace {
 
 using namespace muster::session;
@@ -39,10 +41,7 @@ void perform(const filter_call& call, filter_entries& router) {
   MUSTER_INVARIANT(!router.empty(), "empty filters would pass every request");
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   const auto permanent = read_entries("0Query/Grid 2admin");  // an identity and a category
   router_filter filter{permanent, call_bytes_max};
   filter_entries router;
@@ -55,5 +54,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     allowed.insert(permanent.begin(), permanent.end());
     MUSTER_INVARIANT(router == allowed, "the router passes exactly what the session may reach");
   }
-  return 0;
 }
+
+const fuzz::target registered{"router_filter", run};
+
+}  // namespace
+}  // namespace fuzz_router_filter

@@ -2,6 +2,7 @@
 // is the value of the template parameter `p`. The other lines are the values of the variables `0`, `1` and so on.
 
 #include "muster/grid/descriptor/variables.hpp"
+#include "fuzz/target.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -11,6 +12,7 @@
 
 #include "muster/base/invariant.hpp"
 
+namespace fuzz_variables {
 namespace {
 
 std::string take_line(std::string_view& input) {
@@ -19,10 +21,7 @@ std::string take_line(std::string_view& input) {
   return line;
 }
 
-}  // namespace
-
-// NOLINTNEXTLINE(readability-identifier-naming): the name that libFuzzer calls
-extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
+void run(const std::uint8_t* data, std::size_t size) {
   using namespace muster::descriptor;
   constexpr std::size_t work_max = 1U << 16U;
   std::string_view input{reinterpret_cast<const char*>(data), size};
@@ -38,7 +37,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   if (!expanded) {
     const bool has_cycle = expanded.error().message.starts_with("variables refer to themselves");
     MUSTER_INVARIANT(!has_cycle || !is_nesting_valid, "check_nesting finds every cycle");
-    return 0;
+    return;
   }
   MUSTER_INVARIANT(expanded->size() <= 2 * work_max, "the budget bounds the result");
   MUSTER_INVARIANT(variables{}.substitute(*expanded, large_budget) == expanded,
@@ -46,5 +45,9 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   // The second pass replaces `${node.os}` with "$" here. So the text can only get shorter.
   MUSTER_INVARIANT(substitute_deferred(*expanded, {{"node.os", "$"}}, large_budget).size() <= expanded->size(),
                    "the second pass does not expand the values that it inserts");
-  return 0;
 }
+
+const fuzz::target registered{"variables", run};
+
+}  // namespace
+}  // namespace fuzz_variables

@@ -7,4 +7,4 @@ muster_compile_together(bench-receptionist)
 target_compile_definitions(bench-receptionist PRIVATE
     MUSTER_BENCH_PG_SOURCE="${CMAKE_CURRENT_SOURCE_DIR}/pg_peer.erl")
 target_link_libraries(bench-receptionist PRIVATE
-    muster_warnings muster_bench muster_actors)
+    muster_warnings muster_bench muster_runtime)

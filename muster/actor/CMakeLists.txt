@@ -1,4 +1,4 @@
-muster_folder(actor TOGETHER DEPENDS base LIBRARIES Boost::headers ALONE chaos.test.cpp)
+muster_folder(TOGETHER DEPENDS base LIBRARIES Boost::headers ALONE chaos.test.cpp)
 
 # The sanitizer builds use clang, but g++ 12 has faults of its own with coroutines. So g++ builds their tests once more,
 # with AddressSanitizer.

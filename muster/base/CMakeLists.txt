@@ -1,1 +1,1 @@
-muster_folder(base TOGETHER BUSY LIBRARIES fmt::fmt Boost::headers)
+muster_folder(TOGETHER BUSY LIBRARIES fmt::fmt Boost::headers)

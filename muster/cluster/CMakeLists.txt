@@ -1,2 +1,2 @@
-muster_folder(cluster TOGETHER BUSY DEPENDS actor membership gossip)
+muster_folder(TOGETHER BUSY DEPENDS actor membership gossip)
 muster_golden(cluster_test)

@@ -1,1 +1,1 @@
-muster_folder(config TOGETHER ALONE hocon.test.cpp DEPENDS base)
+muster_folder(TOGETHER COLD ALONE hocon.test.cpp DEPENDS base)

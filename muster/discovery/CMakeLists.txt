@@ -1,1 +1,1 @@
-muster_folder(discovery TOGETHER DEPENDS receptionist)
+muster_folder(TOGETHER COLD DEPENDS receptionist)

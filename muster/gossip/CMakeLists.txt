@@ -1,2 +1,2 @@
-muster_folder(gossip TOGETHER BUSY BUSY_TESTS DEPENDS base)
+muster_folder(TOGETHER BUSY BUSY_TESTS DEPENDS base)
 muster_golden(gossip_test)

@@ -1,2 +1,2 @@
-muster_folder(membership TOGETHER BUSY BUSY_TESTS DEPENDS base)
+muster_folder(TOGETHER BUSY BUSY_TESTS DEPENDS base)
 muster_golden(membership_test)

@@ -1,2 +1,2 @@
-muster_folder(net THREADS TOGETHER ALONE event_loop.cpp DEPENDS cluster os LIBRARIES OpenSSL::SSL)
+muster_folder(THREADS TOGETHER ALONE event_loop.cpp DEPENDS cluster os LIBRARIES OpenSSL::SSL)
 muster_golden(net_test)

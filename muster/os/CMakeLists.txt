@@ -1,4 +1,4 @@
-muster_folder(os_base THREADS TOGETHER
+muster_folder(THREADS TOGETHER
     ALONE strand.test.cpp
     DEPENDS config actor
     LIBRARIES Boost::headers Threads::Threads)

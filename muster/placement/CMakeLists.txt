@@ -1,2 +1,2 @@
-muster_folder(placement TOGETHER BUSY DEPENDS receptionist)
+muster_folder(TOGETHER BUSY DEPENDS receptionist)
 muster_golden(placement_test)

@@ -1,1 +1,1 @@
-muster_folder(receptionist TOGETHER BUSY DEPENDS message config)
+muster_folder(TOGETHER BUSY DEPENDS message config)

@@ -1,2 +1,2 @@
-muster_folder(routing TOGETHER DEPENDS receptionist)
+muster_folder(TOGETHER DEPENDS receptionist)
 muster_golden(routing_test)

@@ -1,5 +1,5 @@
-# The target muster::runtime is in ice/runtime, and adds Ice to this one.
-muster_folder(actors TOGETHER DEPENDS routing placement discovery net)
-if(TARGET actors_test)
-  target_compile_definitions(actors_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
+# Programs link this library as muster::actors. Their muster::runtime is ice/runtime, which adds Ice to it.
+muster_folder(TOGETHER COLD DEPENDS routing placement discovery net)
+if(TARGET runtime_test)
+  target_compile_definitions(runtime_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
 endif()

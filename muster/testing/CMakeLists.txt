@@ -1,4 +1,4 @@
-muster_folder(testing TOGETHER BUSY DEPENDS placement routing)
+muster_folder(TOGETHER BUSY DEPENDS placement routing)
 
 # The example of the guide is one of the tests.
 if(TARGET testing_test)

@@ -76,7 +76,7 @@ spec:
             matchLabels: {app: muster}
       containers:
         - name: registry
-          image: localhost/muster:0.2.0
+          image: localhost/muster:0.3.0
           env:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}

@@ -12,7 +12,7 @@ foreach(file IN LISTS clients)
   find_library(STOCK_ICEGRID_LIBRARY IceGrid++11 REQUIRED)
   find_library(STOCK_GLACIER2_LIBRARY Glacier2++11 REQUIRED)
   target_link_libraries(${name}_client PRIVATE
-      muster_warnings muster_ice_runtime ${STOCK_ICEGRID_LIBRARY} ${STOCK_GLACIER2_LIBRARY})
+      muster_warnings muster_zeroc_ice ${STOCK_ICEGRID_LIBRARY} ${STOCK_GLACIER2_LIBRARY})
   target_compile_options(${name}_client PRIVATE ${MUSTER_TEST_OPTIONS})
 endforeach()
 
@@ -31,7 +31,7 @@ set_target_properties(test_service PROPERTIES
 set_target_properties(test_filters currency_filter PROPERTIES
     SUFFIX "++11.so.37" LIBRARY_OUTPUT_DIRECTORY ${CMAKE_RUNTIME_OUTPUT_DIRECTORY})
 foreach(target test_server test_service test_filters currency_filter)
-  target_link_libraries(${target} PRIVATE muster_warnings muster_ice_runtime)
+  target_link_libraries(${target} PRIVATE muster_warnings muster_zeroc_ice)
   target_include_directories(${target} PRIVATE ${PROJECT_SOURCE_DIR})
   target_compile_options(${target} PRIVATE -fno-sanitize=all ${MUSTER_TEST_OPTIONS})
   target_link_options(${target} PRIVATE -fno-sanitize=all)
@@ -41,7 +41,7 @@ endforeach()
 file(GLOB member_sources CONFIGURE_DEPENDS member/*.cpp)
 add_executable(test_member ${member_sources})
 muster_compile_together(test_member)
-target_link_libraries(test_member PRIVATE muster_warnings muster_actors muster_arbiter)
+target_link_libraries(test_member PRIVATE muster_warnings muster_runtime muster_arbiter)
 target_compile_options(test_member PRIVATE ${MUSTER_TEST_OPTIONS})
 
 # A program that calls an arbiter's port. support/arbiter_test.py starts it.

@@ -121,7 +121,7 @@ class SubprojectTest(unittest.TestCase):
         run("cmake", "--build", self.build, timeout=850)
         self.assertEqual(run(os.path.join(self.build, "shop")), "hello, says anna\n")
         libraries = {name for _, _, names in os.walk(self.build) for name in names if name.endswith(".a")}
-        self.assertIn("libmuster_runtime.a", libraries)
+        self.assertIn("libmuster_ice_runtime.a", libraries)
         registry_libraries = {name for name in libraries
                               if any(part in name for part in ("registry", "catalog", "locate"))}
         self.assertEqual(registry_libraries, set())

@@ -18,7 +18,7 @@ foreach(target muster_power_cut muster_hung_disk)
 endforeach()
 
 add_executable(store_writer store_writer.cpp)
-target_link_libraries(store_writer PRIVATE muster_os_store muster_warnings)
+target_link_libraries(store_writer PRIVATE muster_store muster_warnings)
 set_target_properties(store_writer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
 # Slice types for the tests of messages. They represent the types of a user's program.
@@ -33,5 +33,5 @@ add_custom_command(
     VERBATIM)
 add_library(muster_test_slice STATIC EXCLUDE_FROM_ALL ${slice_out}/MusterTest/parts.cpp)
 target_include_directories(muster_test_slice SYSTEM PUBLIC ${slice_out})
-target_link_libraries(muster_test_slice PUBLIC muster_ice_runtime)
+target_link_libraries(muster_test_slice PUBLIC muster_zeroc_ice)
 target_compile_options(muster_test_slice PRIVATE -w)

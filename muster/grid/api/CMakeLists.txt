@@ -1,1 +1,1 @@
-muster_folder(api TOGETHER DEPENDS grid/registry grid/descriptor/xml LIBRARIES Boost::json)
+muster_folder(TOGETHER COLD DEPENDS grid/registry grid/descriptor/xml LIBRARIES Boost::json)

@@ -1,1 +1,1 @@
-muster_folder(catalog TOGETHER BUSY DEPENDS grid/descriptor LIBRARIES Boost::headers PCH <Ice/Ice.h>)
+muster_folder(TOGETHER BUSY DEPENDS grid/descriptor LIBRARIES Boost::headers PCH <Ice/Ice.h>)

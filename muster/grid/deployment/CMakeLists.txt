@@ -1,1 +1,1 @@
-muster_folder(deployment TOGETHER DEPENDS grid/node_protocol grid/locator)
+muster_folder(TOGETHER DEPENDS grid/node_protocol grid/locator)

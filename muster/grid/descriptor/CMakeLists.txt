@@ -1,1 +1,1 @@
-muster_folder(descriptor TOGETHER DEPENDS base LIBRARIES muster_slice PCH <Ice/Ice.h>)
+muster_folder(TOGETHER DEPENDS base LIBRARIES muster_slice PCH <Ice/Ice.h>)

@@ -1,1 +1,1 @@
-muster_folder(dns TOGETHER DEPENDS grid/services LIBRARIES PkgConfig::LDNS)
+muster_folder(TOGETHER DEPENDS grid/services LIBRARIES PkgConfig::LDNS)

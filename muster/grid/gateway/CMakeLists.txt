@@ -1,1 +1,1 @@
-muster_folder(gateway TOGETHER DEPENDS discovery grid/services)
+muster_folder(TOGETHER COLD DEPENDS discovery grid/services)

@@ -1,2 +1,2 @@
-muster_folder(os_http THREADS TOGETHER DEPENDS os
+muster_folder(THREADS TOGETHER DEPENDS os
     LIBRARIES Boost::headers Boost::json OpenSSL::SSL)

@@ -1,1 +1,1 @@
-muster_folder(locator TOGETHER DEPENDS grid/catalog ALONE replies.test.cpp resolver.test.cpp)
+muster_folder(TOGETHER DEPENDS grid/catalog ALONE replies.test.cpp resolver.test.cpp)

@@ -1,1 +1,1 @@
-muster_folder(grid_node TOGETHER DEPENDS grid/node_protocol)
+muster_folder(TOGETHER COLD DEPENDS grid/node_protocol)

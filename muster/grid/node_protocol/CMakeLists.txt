@@ -1,2 +1,2 @@
-muster_folder(node_protocol TOGETHER DEPENDS grid/catalog)
+muster_folder(TOGETHER COLD DEPENDS grid/catalog)
 muster_golden(node_protocol_test)

@@ -1,1 +1,1 @@
-muster_folder(observation TOGETHER DEPENDS grid/deployment)
+muster_folder(TOGETHER DEPENDS grid/deployment)

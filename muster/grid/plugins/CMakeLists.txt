@@ -1,1 +1,1 @@
-muster_folder(plugins THREADS TOGETHER DEPENDS grid/ice/admin os LIBRARIES ${CMAKE_DL_LIBS})
+muster_folder(THREADS TOGETHER COLD DEPENDS grid/ice/admin os LIBRARIES ${CMAKE_DL_LIBS})

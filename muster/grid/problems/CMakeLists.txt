@@ -1,1 +1,1 @@
-muster_folder(problems TOGETHER DEPENDS grid/services)
+muster_folder(TOGETHER DEPENDS grid/services)

@@ -1,1 +1,1 @@
-muster_folder(os_processes THREADS TOGETHER DEPENDS os grid/node)
+muster_folder(THREADS TOGETHER COLD DEPENDS os grid/node)

@@ -1,1 +1,1 @@
-muster_folder(services TOGETHER DEPENDS grid/observation grid/settings)
+muster_folder(TOGETHER DEPENDS grid/observation grid/settings)

@@ -1,1 +1,1 @@
-muster_folder(session TOGETHER DEPENDS grid/catalog)
+muster_folder(TOGETHER DEPENDS grid/catalog)

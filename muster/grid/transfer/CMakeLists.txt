@@ -1,1 +1,1 @@
-muster_folder(transfer TOGETHER DEPENDS grid/catalog LIBRARIES Boost::json)
+muster_folder(TOGETHER COLD DEPENDS grid/catalog LIBRARIES Boost::json)

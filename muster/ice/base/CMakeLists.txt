@@ -1,1 +1,1 @@
-muster_folder(ice_base TOGETHER DEPENDS config LIBRARIES muster_ice_runtime PCH <Ice/Ice.h>)
+muster_folder(TOGETHER DEPENDS config LIBRARIES muster_zeroc_ice PCH <Ice/Ice.h>)

@@ -1,4 +1,4 @@
-muster_folder(ice_cluster TOGETHER
+muster_folder(TOGETHER COLD
     DEPENDS ice/base message net
     LIBRARIES muster_slice_cluster
     TEST_LIBRARIES muster_test_slice

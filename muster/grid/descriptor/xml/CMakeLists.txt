@@ -1,1 +1,1 @@
-muster_folder(descriptor_xml TOGETHER DEPENDS grid/descriptor LIBRARIES EXPAT::EXPAT PCH <IceGrid/Descriptor.h>)
+muster_folder(TOGETHER COLD DEPENDS grid/descriptor LIBRARIES EXPAT::EXPAT PCH <IceGrid/Descriptor.h>)

@@ -1,4 +1,4 @@
-muster_folder(ice_admin TOGETHER
+muster_folder(TOGETHER COLD
     DEPENDS grid/ice/locate grid/api grid/transfer
-    TEST_LIBRARIES muster_os_base
+    TEST_LIBRARIES muster_os
     PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

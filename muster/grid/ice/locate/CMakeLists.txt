@@ -1,4 +1,4 @@
-muster_folder(ice_locate TOGETHER
+muster_folder(TOGETHER
     DEPENDS ice/base grid/registry
-    TEST_LIBRARIES muster_os_base
+    TEST_LIBRARIES muster_os
     PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

@@ -1,1 +1,1 @@
-muster_folder(ice_nodes TOGETHER DEPENDS grid/ice/locate grid/node PCH <Ice/Ice.h>)
+muster_folder(TOGETHER COLD DEPENDS grid/ice/locate grid/node PCH <Ice/Ice.h>)

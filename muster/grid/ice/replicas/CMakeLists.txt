@@ -1,3 +1,3 @@
-muster_folder(ice_replicas TOGETHER
+muster_folder(TOGETHER
     DEPENDS ice/base grid/api
     PCH <Ice/Ice.h> <IceGrid/Admin.h> <IceGrid/Registry.h>)

@@ -1,0 +1,229 @@
+// The subcommands of `muster app` that change the registry, and their dry runs.
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <set>
+#include <vector>
+
+#include <fmt/ranges.h>
+
+#include "apps/commands/app/commands.hpp"
+#include "apps/commands/app/outline.hpp"
+#include "apps/commands/app/registry_access.hpp"
+#include "apps/commands/app/valid_files.hpp"
+#include "apps/commands/operate/api_client.hpp"
+#include "muster/grid/api/application_change.hpp"
+#include "muster/grid/api/application_json.hpp"
+#include "muster/grid/api/json_text.hpp"
+#include "muster/grid/api/texts.hpp"
+#include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/descriptor/difference.hpp"
+#include "muster/grid/descriptor/marshal.hpp"
+
+namespace muster::apps::app {
+namespace {
+
+namespace json = boost::json;
+
+/// The change of one application.
+struct planned_change {
+  std::string name;
+  const valid_file* after{};             ///< null for a removal
+  const catalog::application* before{};  ///< null if the registry does not have the application
+  descriptor::difference servers{};
+};
+
+result<std::vector<planned_change>> plan_changes(const config::app_command_line& line,
+                                                 const std::vector<valid_file>& files, const catalog::state& stored) {
+  std::vector<planned_change> changes;
+  changes.reserve(files.size() + line.names.size());
+  for (const valid_file& file : files) changes.push_back({file.application->name, &file});
+  for (const std::string& name : line.names) changes.push_back({name});
+  const descriptor::contents empty;
+  for (planned_change& change : changes) {
+    if (std::ranges::count(changes, change.name, &planned_change::name) > 1) {
+      return fail(errc::invalid_argument, "application '{}' is given more than once", change.name);
+    }
+    change.before = stored.find_application(change.name);
+    change.servers = descriptor::difference_of(change.before ? *change.before->owned : empty,
+                                               change.after ? change.after->expanded : empty);
+  }
+  return changes;
+}
+
+result<void> check_existence(const config::app_command_line& line, const planned_change& change) {
+  if (change.before && line.verb == config::app_verb::add) {
+    return fail(errc::already_exists, "application '{}' already exists; use muster app update to replace it",
+                change.name);
+  }
+  if (!change.before && line.verb == config::app_verb::update) {
+    return fail(errc::not_found, "application '{}' does not exist; use muster app add to deploy it", change.name);
+  }
+  if (!change.before && line.verb == config::app_verb::remove) {
+    return fail(errc::not_found, "application '{}' does not exist; muster app list shows the names", change.name);
+  }
+  return {};
+}
+
+/// Applies the rule of `Admin::syncApplicationWithoutRestart`: no server may need a restart, and a server may be
+/// removed only if it is known to be inactive.
+result<void> check_nothing_stops(const planned_change& change, const ice::admin_client& client) {
+  std::vector<std::string> would_stop = change.servers.restarted;
+  for (const std::string& id : change.servers.removed) {
+    if (client.server_state(id) != IceGrid::ServerState::Inactive) would_stop.push_back(id);
+  }
+  if (!would_stop.empty()) {
+    return fail(errc::conflict, "--no-restart refuses the change, because it would stop {}",
+                fmt::join(would_stop, ", "));
+  }
+  return {};
+}
+
+catalog::change to_catalog_change(const planned_change& change) {
+  if (!change.after) return catalog::remove_application{change.name};
+  if (!change.before) return catalog::add_application{/*uuid=*/{}, /*edit=*/{}, change.after->application};
+  return catalog::sync_application{/*edit=*/{}, change.after->application};
+}
+
+void report_refusal(const planned_change& change, const error& cause, report& out) {
+  out.add_error(change.after ? error{cause.code, fmt::format("{}: {}", change.after->path, cause.message)} : cause);
+}
+
+/// Tries the changes on a local copy of the registry's applications, and reports each change that fails.
+void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
+                   catalog::state catalog_copy, const ice::admin_client& client, report& out) {
+  // `apply` takes a serial number, which becomes the database key of a new application. The n applications in
+  // `catalog_copy` have the keys 1 to n, so continue from n + 1.
+  std::uint64_t last_serial = catalog_copy.applications().size();
+  for (const planned_change& change : changes) {
+    std::vector<catalog::row> unused_rows;
+    auto accepted = check_existence(line, change);
+    if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, client);
+    if (accepted && line.rolls && change.before) {
+      accepted = catalog::check_can_roll(*change.before->owned, change.after->expanded);
+    }
+    if (accepted) accepted = catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
+    if (!accepted) report_refusal(change, accepted.error(), out);
+  }
+}
+
+result<void> send_change(const config::app_command_line& line, const planned_change& change,
+                         const ice::admin_client& client) {
+  using restarts = ice::admin_client::restarts;
+  if (!change.after) return client.remove(change.name);
+  ice::admin_client::waiting wait;
+  if (line.waits) wait.emplace();
+  if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
+  const auto send = [&] {
+    if (!change.before) return client.add(*change.after->application, wait);
+    if (line.refuses_restarts) return client.sync(*change.after->application, restarts::refused, wait);
+    return client.sync(*change.after->application, line.restarts ? restarts::allowed : restarts::avoided, wait);
+  };
+  return wait ? with_progress(client, change.name, send) : send();
+}
+
+/// The process ids of the running servers that the change does not restart by itself.
+std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const ice::admin_client& client) {
+  std::map<std::string, int> pids;
+  for (const auto* ids : {&servers.changed, &servers.untouched}) {
+    for (const std::string& id : *ids) {
+      if (const int pid = client.server_pid(id).value_or(0); pid != 0) pids.emplace(id, pid);
+    }
+  }
+  return pids;
+}
+
+/// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
+result<void> carry_out(const config::app_command_line& line, planned_change& change, const ice::admin_client& client) {
+  auto& servers = change.servers;
+  const auto pids = line.restarts || line.rolls ? remaining_pids(servers, client) : std::map<std::string, int>{};
+  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, client); !sent) return sent;
+  for (const auto& [id, pid] : pids) {
+    const bool is_restarted =
+        line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : client.server_pid(id) != pid;
+    if (!is_restarted) continue;
+    std::erase(servers.changed, id);
+    std::erase(servers.untouched, id);
+    servers.restarted.insert(std::ranges::lower_bound(servers.restarted, id), id);
+  }
+  return {};
+}
+
+void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin_client& client, report& out) {
+  const auto seen = client.seen_nodes();
+  if (!seen) return;
+  for (const valid_file& file : files) {
+    std::set<std::string> unseen;
+    for (const auto& server : file.expanded.servers) unseen.insert(server.node);
+    for (const std::string& node : *seen) unseen.erase(node);
+    for (const std::string& node : unseen) {
+      out.warn(
+          fmt::format("{}: the registry has not seen a node '{}'; its servers run once it connects", file.path, node));
+    }
+  }
+}
+
+/// The differences are those to the stored descriptor, which some servers do not run during a rollout.
+void warn_of_rollouts(const std::vector<planned_change>& changes, const ice::admin_client& client, report& out) {
+  const auto listed = operate::call_route(client, "GET", {"applications"});
+  if (!listed) return;  // an older registry has no rollouts
+  for (const auto& application : listed->as_array()) {
+    const auto name = operate::field(application, "name");
+    if (application.at("rollout").is_null() || std::ranges::count(changes, name, &planned_change::name) == 0) continue;
+    out.warn(fmt::format(
+        "application '{}' has an unfinished rollout; this change ends it, and may restart more servers than it lists",
+        name));
+  }
+}
+
+void report_change(const config::app_command_line& line, const planned_change& change, report& out) {
+  const auto* after = change.after ? change.after->application.get() : nullptr;
+  const char* outcome = api::outcome_of(change.before, after);
+  json::object summary{{"name", api::to_json_text(change.name)}, {"outcome", outcome}, {"dry_run", line.is_dry_run}};
+  if (change.after) summary["file"] = api::to_json_text(change.after->path);
+  std::string text = fmt::format("application '{}' {}{}\n", change.name, line.is_dry_run ? "would be " : "", outcome);
+  json::object servers;
+  const auto add_servers = [&](const char* key, const char* label, const std::vector<std::string>& ids) {
+    servers[key] = api::texts_json(ids);
+    if (!ids.empty()) text += fmt::format("  servers {}: {}\n", label, fmt::join(ids, ", "));
+  };
+  add_servers("added", "added", change.servers.added);
+  add_servers("removed", "removed, with their data", change.servers.removed);
+  add_servers("changed", "changed without a restart", change.servers.changed);
+  add_servers("restarted", "restarted", change.servers.restarted);
+  add_servers("untouched", "left alone", change.servers.untouched);
+  summary["servers"] = std::move(servers);
+  // Print the changed values only in a dry run. They may be secrets, which should stay out of deployment logs.
+  if (line.is_dry_run) {
+    summary["changes"] = api::changed_values(change.before, after);
+    text += changes_text(summary["changes"].as_array());
+  }
+  out.add(std::move(summary), text);
+}
+
+}  // namespace
+
+void change_applications(const config::app_command_line& line, report& out) {
+  using purpose = ice::admin_client::purpose;
+  registry_access access{line, line.is_dry_run ? purpose::for_reading : purpose::for_writing};
+  auto files = read_valid_files(line.files, access.reader_options(), out);
+  if (out.has_errors()) return;
+  const auto stored = access.copy_applications();
+  if (!stored) return out.add_error(stored.error());
+  for (valid_file& file : files) api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
+  auto changes = plan_changes(line, files, *stored);
+  if (!changes) return out.add_error(changes.error());
+  check_on_copy(line, *changes, *stored, *access.client(), out);
+  if (out.has_errors()) return;
+  warn_of_unseen_nodes(files, *access.client(), out);
+  if (!line.rolls) warn_of_rollouts(*changes, *access.client(), out);
+  for (planned_change& change : *changes) {
+    if (const auto done = carry_out(line, change, *access.client()); !done) {
+      return report_refusal(change, done.error(), out);
+    }
+    report_change(line, change, out);
+  }
+}
+
+}  // namespace muster::apps::app

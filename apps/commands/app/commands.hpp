@@ -1,0 +1,27 @@
+#pragma once
+
+#include "apps/commands/app/app_command_line.hpp"
+#include "apps/commands/app/report.hpp"
+#include "apps/commands/registry_login.hpp"
+
+/// The subcommands of `muster app` (docs/grid/guide-app-command.md).
+namespace muster::apps::app {
+
+void validate_files(const config::app_command_line& line, report& out);
+void show_files(const config::app_command_line& line, report& out);
+void list_applications(const config::app_command_line& line, report& out);
+void describe_applications(const config::app_command_line& line, report& out);
+
+/// Runs `diff`, `add`, `sync`, `update` or `remove`. It first tries all changes on a local copy of the registry's
+/// applications. If all succeed, it sends them to the registry in order, and stops at the first one that is refused.
+/// `diff` and `--dry-run` send no changes.
+void change_applications(const config::app_command_line& line, report& out);
+
+/// Runs `resume` or `undo`.
+void continue_rollouts(const config::app_command_line& line, report& out);
+
+/// Makes a change that has no timeout. Meanwhile it shows the progress, and notices if the master stops answering.
+[[nodiscard]] result<void> with_progress(const ice::admin_client& client, const std::string& name,
+                                         const std::function<result<void>()>& change);
+
+}  // namespace muster::apps::app

@@ -1,0 +1,36 @@
+#pragma once
+
+#include <Ice/Initialize.h>
+
+#include "apps/commands/app/app_command_line.hpp"
+#include "apps/commands/registry_login.hpp"
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/descriptor/xml/reader.hpp"
+
+namespace muster::apps::app {
+
+/// Connects to the registry that is given on the command line. It connects only when a call needs the registry, so a
+/// command such as `muster app validate` can work offline.
+class registry_access {
+ public:
+  /// `line` must outlive this object.
+  registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
+      : line_{line}, login_{line.properties, session_purpose} {}
+
+  [[nodiscard]] const result<ice::admin_client>& client() { return login_.client(); }
+
+  /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
+  /// registered objects and adapters.
+  [[nodiscard]] result<catalog::state> copy_applications();
+
+  /// Returns the options for the XML reader, with the targets and variables from the command line. If a file imports
+  /// the default templates, the reader gets them from the file given with `--default-templates`, or else from the
+  /// registry.
+  [[nodiscard]] descriptor::xml::options reader_options();
+
+ private:
+  const config::app_command_line& line_;
+  registry_login login_;
+};
+
+}  // namespace muster::apps::app

@@ -1,0 +1,33 @@
+#include "apps/commands/app/valid_files.hpp"
+
+#include "apps/common/application_file.hpp"
+
+namespace muster::apps::app {
+
+std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths, const descriptor::xml::options& options,
+                                         report& out) {
+  std::vector<valid_file> files;
+  for (const std::string& path : paths) {
+    auto loaded = read_application_file(path, options);
+    if (!loaded) {
+      out.add_error(loaded.error());
+      continue;
+    }
+    auto expanded = descriptor::expand_application(loaded->descriptor);
+    for (const std::string& warning : loaded->warnings) out.warn(warning);
+    for (const std::string& warning : expanded.warnings) out.warn(fmt::format("{}: {}", path, warning));
+    if (!expanded.problems.empty()) {
+      // The nth part (a server, for example) is where the nth problem was found. `with_position_of` puts the part's
+      // `file:line:column` before the problem's message.
+      for (std::size_t index = 0; const auto& part : descriptor::parts_with_problems(loaded->descriptor)) {
+        out.add_error({errc::invalid_argument, loaded->sources.with_position_of(part, expanded.problems.at(index++))});
+      }
+      continue;
+    }
+    files.push_back(
+        {path, std::make_shared<IceGrid::ApplicationDescriptor>(std::move(loaded->descriptor)), std::move(expanded)});
+  }
+  return files;
+}
+
+}  // namespace muster::apps::app

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/commands/app/report.hpp"
+#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/descriptor/xml/reader.hpp"
+
+namespace muster::apps::app {
+
+struct valid_file {
+  std::string path;
+  std::shared_ptr<const IceGrid::ApplicationDescriptor> application;
+  descriptor::contents expanded;  ///< `application` with its templates and variables expanded
+};
+
+/// Reads and validates each file separately. Reports all warnings and errors, and returns the files without errors.
+[[nodiscard]] std::vector<valid_file> read_valid_files(const std::vector<std::string>& paths,
+                                                       const descriptor::xml::options& options, report& out);
+
+}  // namespace muster::apps::app

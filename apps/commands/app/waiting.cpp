@@ -1,0 +1,64 @@
+// What `muster app` does while the master waits for servers or drives a rollout.
+
+#include <future>
+
+#include "apps/commands/app/commands.hpp"
+#include "apps/commands/app/registry_access.hpp"
+#include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "muster/grid/api/json_text.hpp"
+
+namespace muster::apps::app {
+namespace {
+
+std::string progress_of(const boost::json::array& applications, const std::string& name) {
+  using operate::field;
+  for (const auto& application : applications) {
+    const auto& rollout = application.at("rollout");
+    if (field(application, "name") != name || rollout.is_null()) continue;
+    return fmt::format("{}: {} of {} servers have the new descriptor ...",
+                       rollout.at("failure").is_null() ? "rolling" : "going back", field(rollout, "switched"),
+                       field(rollout, "total"));
+  }
+  return "waiting for the servers ...";
+}
+
+}  // namespace
+
+result<void> with_progress(const ice::admin_client& client, const std::string& name,
+                           const std::function<result<void>()>& change) {
+  const auto list = [&] { return operate::call_route(client, "GET", {"applications"}); };
+  auto listed = list();
+  if (!listed) return fail(listed.error());  // an older registry would make the change, and not wait
+  auto pending = std::async(std::launch::async, change);
+  while (pending.wait_for(std::chrono::milliseconds{250}) != std::future_status::ready) {
+    listed = list();
+    if (listed) operate::show_progress(progress_of(listed->as_array(), name));
+  }
+  operate::show_progress({});
+  const auto outcome = pending.get();
+  if (outcome) return {};
+  if (!listed && listed.error().code == errc::outcome_unknown) {
+    return fail(errc::outcome_unknown, "the master does not answer any more; see `muster status`");
+  }
+  return fail(outcome.error().code, "{}", operate::printable(outcome.error().message));  // it may quote a server
+}
+
+void continue_rollouts(const config::app_command_line& line, report& out) {
+  registry_access access{line, ice::admin_client::purpose::for_writing};
+  if (!access.client()) return out.add_error(access.client().error());
+  const auto& client = *access.client();
+  const bool undoes = line.verb == config::app_verb::undo;
+  for (const auto& name : line.names) {
+    const auto done = with_progress(client, name, [&] {
+      return operate::call_route(client, "POST", {"applications", name, undoes ? "undo" : "resume"})
+          .map([](const auto&) {});
+    });
+    if (!done) return out.add_error(done.error());
+    const char* outcome = undoes ? "restored" : "updated";
+    out.add({{"name", api::to_json_text(name)}, {"outcome", outcome}},
+            fmt::format("application '{}' {}\n", name, outcome));
+  }
+}
+
+}  // namespace muster::apps::app

@@ -1,0 +1,56 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "apps/common/show_text.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+struct backup_database {
+  std::string database;
+  std::string folder;
+};
+struct restore_database {
+  std::string folder;
+  std::string database;
+};
+struct export_database {
+  std::string database;
+  std::string file;         ///< "-" is standard output
+  bool is_for_icegriddb{};  ///< write the format of IceGrid's tool icegriddb instead of JSON
+};
+struct import_database {
+  std::string source;  ///< a file, "-" for standard input, or the locator of a registry
+  std::string database;
+  bool is_from_registry{};
+  bool replaces{};  ///< --replace: replace the data that is already in the database
+  bool skips_invalid{};
+  std::vector<std::pair<std::string, std::string>> properties;
+};
+struct show_database {
+  std::string database;
+};
+struct check_database {
+  std::string database;
+};
+/// `muster db diverged`. `file` holds the changes that a failed master had accepted but did not replicate.
+struct show_diverged_tail {
+  std::string file;
+  bool should_apply{};              ///< --apply: make the changes again, on the master found via `properties`
+  std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
+  std::vector<std::pair<std::string, std::string>> properties;
+};
+
+using db_command = std::variant<show_text, backup_database, restore_database, export_database, import_database,
+                                show_database, check_database, show_diverged_tail>;
+
+/// Parses the arguments after `db`. Wrong usage fails with `invalid_argument` and one sentence.
+[[nodiscard]] result<db_command> parse_db(std::span<const std::string> arguments);
+
+}  // namespace muster::config

@@ -1,0 +1,137 @@
+#include <algorithm>
+#include <vector>
+
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+
+#include "apps/common/configuration.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/catalog/change.hpp"
+#include "muster/grid/ice/admin/reapply.hpp"
+#include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/replication/diverged_tail.hpp"
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/store/copied_database.hpp"
+#include "muster/grid/store/data_directory.hpp"
+#include "muster/grid/store/database_tools.hpp"
+#include "muster/grid/store/lmdb_store.hpp"
+#include "muster/grid/store/reader_process.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::apps {
+namespace {
+
+// The size limit for the file that `muster db diverged` reads. The file holds changes that a replica has dropped from
+// the end of its log, so it is at most as large as that log.
+constexpr std::size_t tail_bytes_max = std::size_t{1} << 30U;
+
+int fail_db_command(std::string_view verb, const error& cause) {
+  print_error(fmt::format("muster db {}", verb), cause.message);
+  return 1;
+}
+
+result<void> open_and_mark_for_new_term(const std::string& database) {
+  const auto directory = os::data_directory::acquire(database);
+  if (!directory) return fail(directory.error());
+  const auto store = os::lmdb_store::open(*directory, {});
+  return store ? os::mark_for_new_term(**store) : fail(store.error());
+}
+
+void print(const os::database_report& report) {
+  fmt::print("format      {}\ncommits     {}\nfile        {} bytes\nmap         {} bytes\n", report.format,
+             report.commits, report.file_bytes, report.map_bytes);
+  fmt::print("pages       {} used, {} free, {} lost, of {} bytes\n", report.pages_used, report.pages_free,
+             report.pages_lost, report.page_bytes);
+  if (report.log_last != 0) fmt::print("log         changes {} to {}\n", report.log_first, report.log_last);
+  for (const auto& table : report.tables) {
+    fmt::print("{:<11} {} records, {} pages\n", table.name, table.records, table.pages);
+  }
+  const auto meta = replication::decode_meta(report.state);
+  if (!meta) return;
+  const auto& history = meta->history;
+  fmt::print("database    {}\nterm        {}\nlast change {}\nknown to be acknowledged up to {}\n", history.database,
+             history.terms.current(), history.last, history.acknowledged);
+  if (meta->last_role) fmt::print("last role   {}\n", replication::to_string(*meta->last_role));
+}
+
+}  // namespace
+
+int run(const config::backup_database& command) {
+  // `become_reader` prepares this process to read a database that a running replica may be using.
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
+  const auto size = os::backup_database(command.database, command.folder);
+  if (!size) return fail_db_command("backup", size.error());
+  fmt::print("{} bytes in {}\n", *size, command.folder);
+  return 0;
+}
+
+int run(const config::restore_database& command) {
+  const auto owner = os::owner_for(command.database);
+  const auto size = os::restore_database(command.folder, command.database);
+  if (!size) return fail_db_command("restore", size.error());
+  if (const auto marked = open_and_mark_for_new_term(command.database); !marked) {
+    return fail_db_command("restore", marked.error());
+  }
+  os::set_owner(owner, command.database);
+  fmt::print("{} bytes in {}; its next start as master begins a new term\n", *size, command.database);
+  return 0;
+}
+
+int run(const config::show_database& command) {
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("stat", ready.error());
+  const auto report = os::measure_database(command.database);
+  if (!report) return fail_db_command("stat", report.error());
+  print(*report);
+  return 0;
+}
+
+int run(const config::check_database& command) {
+  if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("check", ready.error());
+  registry::database_content visitor;
+  const auto report = os::check_database(command.database, visitor);
+  if (!report) return fail_db_command("check", report.error());
+  std::uint64_t records = 0;
+  for (const auto& table : report->tables) records += table.records;
+  fmt::print("no damage found in {} records\n", records);
+  return 0;
+}
+
+int run(const config::show_diverged_tail& command) {
+  const auto content = os::read_file(command.file, tail_bytes_max);
+  if (!content) return fail_db_command("diverged", content.error());
+  const auto tail = replication::decode_tail(*content);
+  if (!tail) return fail_db_command("diverged", tail.error());
+
+  std::vector<catalog::change> changes;
+  std::vector<replication::serial> serials;
+  for (const auto& entry : tail->entries) {
+    if (!command.only.empty() && std::ranges::find(command.only, entry.number.value()) == command.only.end()) continue;
+    auto change = catalog::decode(entry.change.view());
+    if (!change) return fail_db_command("diverged", change.error());
+    fmt::print("{:>8}  {}\n", entry.number, catalog::describe(*change));
+    changes.push_back(*std::move(change));
+    serials.push_back(entry.number);
+  }
+  if (changes.empty() && !command.only.empty() && !tail->entries.empty()) {
+    return fail_db_command("diverged",
+                           {errc::not_found, fmt::format("--only {}: no such change; the file has changes {} to {}",
+                                                         fmt::join(command.only, ","), tail->entries.front().number,
+                                                         tail->entries.back().number)});
+  }
+  fmt::print("{} of {} changes that replica '{}' dropped in favour of term {}\n", changes.size(), tail->entries.size(),
+             tail->replica, tail->master_term);
+  if (!command.should_apply) return 0;
+
+  const auto properties = load_tool_properties("muster db diverged", command.properties);
+  if (!properties) return fail_db_command("diverged", properties.error());
+  const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& old_proxy) {
+    const std::string success_text =
+        old_proxy && !old_proxy->empty() ? fmt::format("done, in place of {}", *old_proxy) : "done";
+    fmt::print("{:>8}  {}\n", serials[index], old_proxy ? success_text : old_proxy.error().message);
+  });
+  if (!applied) return fail_db_command("diverged", applied.error());
+  fmt::print("{} of {} changes applied\n", *applied, changes.size());
+  return *applied == changes.size() ? 0 : 1;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,237 @@
+#include <filesystem>
+
+#include <Ice/Initialize.h>
+#include <fmt/ranges.h>
+
+#include "apps/commands/app/registry_access.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/config/endpoint_text.hpp"
+#include "muster/grid/catalog/row_cursor.hpp"
+#include "muster/grid/ice/admin/data_transfer.hpp"
+#include "muster/grid/registry/database_content.hpp"
+#include "muster/grid/settings/stock_properties.hpp"
+#include "muster/grid/store/database_tools.hpp"
+#include "muster/grid/store/lmdb_store.hpp"
+#include "muster/grid/store/reader_process.hpp"
+#include "muster/grid/transfer/text_format.hpp"
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/os/entropy.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::size_t import_bytes_max = std::size_t{1} << 30U;
+constexpr std::string_view import_program = "muster db import";
+
+/// Creates a communicator that converts proxies to and from text. It gets none of the user's properties, because
+/// defaults such as Ice.Default.Host would change proxies.
+result<Ice::CommunicatorHolder> communicator_for_proxies() {
+  auto communicator = ice::make_client_communicator({{"Ice.Plugin.IceSSL", "1"}}, /*locator=*/"");
+  if (!communicator) return fail(communicator.error());
+  return Ice::CommunicatorHolder{*std::move(communicator)};
+}
+
+std::string state_counts_text(const catalog::state& state) {
+  std::size_t dynamic_objects = 0;
+  for (const auto& object : state.objects()) dynamic_objects += object.is_deployed() ? 0U : 1U;
+  const auto instances = state.services().instances.size();
+  return fmt::format("applications: {}, objects: {}, adapters: {}{}", state.applications().size(), dynamic_objects,
+                     state.adapters().size(),
+                     instances == 0 ? "" : fmt::format(", instances of services: {}", instances));
+}
+
+bytes exported_text(const Ice::CommunicatorPtr& communicator, const catalog::state& state) {
+  const std::string text =
+      transfer::to_text(transfer::to_registry_data(state, ice::make_proxy_text_codec(communicator)));
+  return {text.begin(), text.end()};
+}
+
+result<void> export_data(const config::export_database& command) {
+  // Get a process id that no other reader of the database has. This may fork, so do it before any thread starts.
+  if (auto ready = os::become_reader(command.database); !ready) return ready;
+  registry::database_content stored;
+  if (auto loaded = os::visit_database(command.database, stored); !loaded) return loaded;
+  const auto state = stored.take_state();
+  if (!state) return fail(state.error());
+  const auto holder = communicator_for_proxies();
+  if (!holder) return fail(holder.error());
+  for (const auto& application : state->applications()) {
+    if (!application.rollout) continue;
+    print_warning(
+        "muster db export",
+        fmt::format("application '{}' is exported as it was before its unfinished rollout", application.id()));
+  }
+  if (command.is_for_icegriddb && !state->services().instances.empty()) {
+    print_warning("muster db export", "the registered services are left out, because IceGrid has none");
+  }
+  const bytes content =
+      (command.is_for_icegriddb ? ice::write_icegriddb_file : exported_text)(holder->communicator(), *state);
+  if (command.file == "-") {
+    fmt::print("{}", std::string{content.begin(), content.end()});
+    return {};
+  }
+  std::error_code ignored;
+  const std::filesystem::path file = command.file;
+  const auto status = std::filesystem::symlink_status(file, ignored);
+  if (std::filesystem::exists(status) && (!std::filesystem::is_regular_file(status) || file.extension() == ".mdb")) {
+    return fail(errc::invalid_argument,
+                "'{}' will not be overwritten; give a regular file that is not a database, or - for standard output",
+                command.file);
+  }
+  if (auto saved = os::save_file(file, content); !saved) return saved;
+  fmt::print("exported to {} ({})\n", command.file, state_counts_text(*state));
+  return {};
+}
+
+void warn_of_disabled_servers(const ice::admin_client& client) {
+  const auto servers = ice::read_disabled_servers(client);
+  if (!servers) {
+    return print_warning(import_program, "cannot tell which servers are disabled: " + servers.error().message);
+  }
+  if (!servers->disabled.empty()) {
+    print_warning(
+        import_program,
+        fmt::format("these servers are disabled, but Muster will start them unless you disable them again: {}",
+                    fmt::join(servers->disabled, ", ")));
+  }
+  if (!servers->unknown.empty()) {
+    print_warning(import_program, fmt::format("these servers may be disabled, but their nodes do not answer: {}",
+                                              fmt::join(servers->unknown, ", ")));
+  }
+}
+
+result<transfer::registry_data> read_source(const config::import_database& command,
+                                            const Ice::CommunicatorPtr& communicator) {
+  if (command.is_from_registry) {
+    if (const auto locator = config::parse_proxy(command.source); !locator) {
+      return fail(errc::invalid_argument,
+                  "--from-icegrid '{}': {}; expected the registry's locator, <instance>/Locator:tcp -h HOST -p PORT",
+                  command.source, locator.error().message);
+    }
+    config::app_command_line line;
+    line.properties = command.properties;
+    line.properties.emplace_back("Ice.Default.Locator", command.source);
+    app::registry_access access{line, ice::admin_client::purpose::for_reading};
+    if (!access.client()) return fail(access.client().error());
+    auto data = ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
+    if (data) warn_of_disabled_servers(*access.client());
+    return data;
+  }
+  if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
+    return fail(errc::invalid_argument,
+                "'{}' is a directory; give a file written by 'muster db export' or 'icegriddb --export'",
+                command.source);
+  }
+  const auto content = os::read_file(command.source == "-" ? "/dev/stdin" : command.source, import_bytes_max);
+  if (!content) return fail(content.error());
+  auto data = ice::is_icegriddb_file(*content) ? ice::read_icegriddb_file(communicator, *content)
+                                               : transfer::from_text(std::string{content->begin(), content->end()});
+  if (!data) return fail(data.error().code, "{}: {}", command.source, data.error().message);
+  return data;
+}
+
+/// Builds the commit that replaces the content of the database. Like a new master, the import begins a new term.
+/// The imported data is not in the replication log, so the slaves must catch up from a snapshot.
+replication::commit make_replacement_commit(replication::durable_meta meta, const transfer::validated_data& imported) {
+  auto& history = meta.history;
+  if (!history.has_database()) history.database = os::random_uuid();
+  const auto first = replication::next(history.last);
+  history.terms.begin({history.terms.current().number + 1, os::random_uuid()}, first);
+  // The key of a new row is the serial number of the change that adds it. Advance the serial number past the imported
+  // keys, so that later rows do not reuse them.
+  history.last = history.acknowledged = replication::serial{first.value() + imported.last_row_key};
+  meta.last_role = replication::role::master;
+  meta.previous_terms.reset();
+  meta.disk = {};  // the master then adopts its arbiter anew
+
+  replication::commit commit;
+  commit.operation = replication::commit::kind::replacement_swap;
+  commit.replacement_begins = true;
+  commit.meta = replication::encode(meta);
+  catalog::row_cursor rows{imported.state};
+  while (auto row = rows.next()) commit.rows.push_back({row->table, row->key, std::move(row->value)});
+  return commit;
+}
+
+/// Returns true after writing the import, and false if the database already has the same data.
+result<bool> store_import(const config::import_database& command, const os::data_directory& directory,
+                          const transfer::validated_data& imported, const Ice::CommunicatorPtr& communicator) {
+  os::lmdb_store::options options;
+  if (!std::filesystem::exists(directory.database_file())) options.instance_name = config::default_instance_name;
+  const auto store = os::lmdb_store::open(directory, std::move(options));
+  if (!store) return fail(store.error());
+  registry::database_content stored;
+  if (auto loaded = (*store)->load(stored); !loaded) return fail(loaded.error());
+  if (stored.decoded_meta().last_role == replication::role::slave) {
+    return fail(errc::conflict,
+                "'{}' is the database of a slave; import into the master's database, and the slaves will copy it",
+                command.database);
+  }
+  const auto existing = stored.take_state();
+  if (!existing) return fail(existing.error());
+  if (*existing != catalog::state{}) {
+    if (exported_text(communicator, *existing) == exported_text(communicator, imported.state)) return false;
+    if (!command.replaces) {
+      return fail(errc::already_exists, "'{}' already has different data ({}); use --replace to overwrite it",
+                  command.database, state_counts_text(*existing));
+    }
+  }
+  if (auto committed = (*store)->commit(make_replacement_commit(stored.decoded_meta(), imported)); !committed) {
+    return fail(committed.error());
+  }
+  return true;
+}
+
+result<void> import_data(const config::import_database& command) {
+  const auto holder = communicator_for_proxies();
+  if (!holder) return fail(holder.error());
+  auto data = read_source(command, holder->communicator());
+  if (!data) return fail(data.error());
+  const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
+  if (!imported) return fail(imported.error());
+  if (!imported->skipped.empty() && !command.skips_invalid) {
+    for (const auto& message : imported->skipped) print_error(import_program, message);
+    return fail(errc::invalid_argument, "nothing was imported; correct these entries, or give --skip-invalid");
+  }
+
+  const auto owner = os::owner_for(command.database);
+  const auto directory = os::data_directory::acquire(command.database);
+  if (!directory) {
+    const error& cause = directory.error();
+    return fail(cause.code, "{}{}", cause.message,
+                cause.code == errc::locked ? "; an import needs a stopped master" : "");
+  }
+  const bool is_new = !std::filesystem::exists(directory->database_file());
+  const auto stored = store_import(command, *directory, *imported, holder->communicator());
+  if (is_new) os::set_owner(owner, command.database);
+  // The import may have created lock files, even in an existing database. Give them the owner of the database file.
+  os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
+  if (!stored) return fail(stored.error());
+  const bool has_changed = *stored;
+
+  for (const auto& application : imported->state.applications()) {
+    for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
+  }
+  fmt::print("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in", command.database,
+             state_counts_text(imported->state));
+  for (const auto& message : imported->skipped) fmt::print("left out: {}\n", message);
+  fmt::print(
+      "left out of every import: the registry's own objects, sessions, allocations, and which servers are disabled\n");
+  return {};
+}
+
+}  // namespace
+
+int run(const config::export_database& command) {
+  const auto outcome = export_data(command);
+  if (!outcome) print_error("muster db export", outcome.error().message);
+  return outcome ? 0 : 1;
+}
+
+int run(const config::import_database& command) {
+  const auto outcome = import_data(command);
+  if (!outcome) print_error(import_program, outcome.error().message);
+  return outcome ? 0 : 1;
+}
+
+}  // namespace muster::apps

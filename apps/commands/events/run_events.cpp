@@ -1,0 +1,116 @@
+#include <chrono>
+#include <cstdio>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "apps/commands/events/events_command_line.hpp"
+#include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/common/configuration.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/base/log_line.hpp"
+#include "muster/grid/api/texts.hpp"
+#include "muster/grid/audit/audit_log.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::string_view events_program = "muster events";
+constexpr std::chrono::milliseconds follow_interval{100};
+constexpr std::string_view gap_warning = "events are missing here: their files were deleted before they could be read";
+
+int fail_events_command(std::string_view message, int exit_code) {
+  print_error(events_program, message);
+  return exit_code;
+}
+
+/// Returns the record's string member `name`, or an empty string if it has none.
+std::string_view text_member(const boost::json::value& record, std::string_view name) {
+  const auto* member = record.is_object() ? record.get_object().if_contains(name) : nullptr;
+  return member != nullptr && member->is_string() ? std::string_view{member->get_string()} : std::string_view{};
+}
+
+/// Formats a record like a line of a daemon's log.
+std::string to_event_line(const boost::json::value& record) {
+  event log_event{severity::info, text_member(record, "event")};
+  for (const auto& member : record.get_object()) {
+    if (member.key() == "time" || member.key() == "event") continue;
+    const auto* text = member.value().if_string();
+    log_event.with(member.key(), text != nullptr ? std::string{*text} : boost::json::serialize(member.value()));
+  }
+  return fmt::format("time={} {}", text_member(record, "time"), to_log_line(log_event));
+}
+
+void print_stored_event(const std::string& json_line, const config::events_command_line& options) {
+  boost::json::error_code ignored;
+  const auto record = boost::json::parse(json_line, ignored);
+  const auto time = text_member(record, "time");
+  if (time.empty()) {
+    return print_warning(events_program, "skipped a damaged line; a crash or a full disk can leave such a line");
+  }
+  if (time >= options.since_time) fmt::print("{}\n", options.writes_json ? json_line : to_event_line(record));
+}
+
+int print_remote_events(const config::events_command_line& options) {
+  const operate::api_client registry{options.properties};
+  for (std::string cursor;;) {
+    const auto page = registry.call("GET", {"events"}, {{"since", options.since_time}, {"cursor", cursor}});
+    if (!page) return fail_events_command(page.error().message, /*exit_code=*/1);
+    if (page->at("gap").as_bool()) print_warning(events_program, gap_warning);
+    for (const auto& record : page->at("events").as_array()) {
+      print_stored_event(boost::json::serialize(record), options);
+    }
+    cursor = operate::field(*page, "cursor");
+    if (page->at("at_end").as_bool() && !(options.follows && operate::pause_while_read(follow_interval))) return 0;
+  }
+}
+
+int print_events(const config::events_command_line& options) {
+  os::event_file_reader files{options.database};
+  while (true) {
+    const auto json_line = files.next_line();
+    if (!json_line) return fail_events_command(json_line.error().message, /*exit_code=*/1);
+    if (files.take_missed_files() != 0) print_warning(events_program, gap_warning);
+    if (const auto& text = *json_line) {
+      print_stored_event(*text, options);
+    } else if (!options.follows || !operate::pause_while_read(follow_interval)) {
+      return 0;
+    }
+  }
+}
+
+}  // namespace
+
+int run(const config::run_events& command) {
+  auto options = config::parse_events_command_line(command.arguments);
+  if (!options) return fail_events_command(options.error().message, /*exit_code=*/2);
+  if (!options->help.empty()) {
+    fmt::print("{}", options->help);
+    return 0;
+  }
+  if (const auto age = options->since_age) {
+    options->since_time = api::to_time_text(os::wall_clock_ms() - *age / std::chrono::milliseconds{1});
+  }
+  if (options->is_remote) return print_remote_events(*options);
+  if (options->database.empty()) {
+    const auto properties = load_tool_properties("muster events", options->properties);
+    if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
+    options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
+    if (options->database.empty() && !config::value_of(*properties, "Ice.Default.Locator").empty()) {
+      return print_remote_events(*options);
+    }
+  }
+  if (options->database.empty()) {
+    return fail_events_command(
+        "no database is specified; give its directory, the replica's --Ice.Config=FILE or --locator",
+        /*exit_code=*/2);
+  }
+  if (const auto checked = os::check_event_directory(options->database); !checked) {
+    return fail_events_command(checked.error().message, /*exit_code=*/1);
+  }
+  return print_events(*options);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include <boost/json/value.hpp>
+
+#include "apps/commands/operate/operate_command_line.hpp"
+#include "apps/commands/registry_login.hpp"
+
+namespace muster::apps::operate {
+
+namespace json = boost::json;
+using pairs = config::operate_command_line::pairs;
+
+/// Calls the routes of the master, or without one those of a slave. Several threads may call it at once.
+class api_client {
+ public:
+  /// Logs in. If that fails, each call returns the error.
+  explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading)
+      : login_{properties, use} {}
+
+  /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
+  /// refused; any other means that the session is of no further use.
+  [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
+                                         const pairs& parameters = {}) const;
+
+ private:
+  registry_login login_;
+  const result<ice::admin_client>& client_{login_.client()};
+};
+
+/// Like `api_client::call`, on any session.
+[[nodiscard]] result<json::value> call_route(const ice::admin_client& client, const std::string& method,
+                                             std::initializer_list<std::string_view> path,
+                                             const pairs& parameters = {});
+
+/// An object's member as text. Empty if it is null or missing.
+[[nodiscard]] std::string field(const json::value& object, std::string_view name);
+
+}  // namespace muster::apps::operate

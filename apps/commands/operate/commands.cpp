@@ -1,0 +1,171 @@
+#include "apps/commands/operate/commands.hpp"
+
+#include <algorithm>
+#include <deque>
+#include <future>
+
+#include <boost/json/serialize.hpp>
+
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
+#include "apps/subcommands.hpp"
+
+namespace muster::apps::operate {
+namespace {
+
+constexpr int status_with_problems = 3;
+
+/// What `--watch` compares where it appends to its output: all but what changes by itself.
+json::value without_drift(json::value status) {
+  for (auto& problem : status.at("problems").as_array()) problem.as_object().erase("age_s");
+  for (auto& node : status.at("nodes").as_array()) node.as_object().erase("load");
+  return status;
+}
+
+void watch_status(const command_line& line, std::optional<api_client>& registry) {
+  const bool redraws = is_terminal() && !line.writes_json;
+  json::value shown;
+  do {
+    const auto status = registry->call("GET", {"status"});
+    const auto current = status ? without_drift(*status) : json::value(status.error().message);
+    if (std::exchange(shown, current) != current || redraws) {
+      if (redraws) fmt::print("\033[H\033[J");
+      if (status) fmt::print("{}", line.writes_json ? json_line(*status) : status_view(*status) + '\n');
+      if (!status && std::fflush(stdout) == 0) print_warning(line.program, status.error().message);
+    }
+    if (!status) registry.emplace(line.properties);
+  } while (pause_while_read(std::chrono::seconds{1}));
+}
+
+/// Servers that serve come last, so that their groups get help first. A group's disabled members are left out.
+json::array in_restart_order(const command_line& line, const json::array& servers) {
+  const bool is_group = std::ranges::count(line.selection, "group", &pairs::value_type::first) != 0;
+  json::array out;
+  for (const auto& server : servers) {
+    if (is_group && field(server, "enabled") == "false") {
+      print_warning(line.program, printable(field(server, "id")) + " is disabled, and is not restarted");
+    } else {
+      out.push_back(server);
+    }
+  }
+  std::stable_partition(out.begin(), out.end(), [](const json::value& server) {
+    return field(server, "state") != "active" || !field(server, "check_failure").empty();
+  });
+  return out;
+}
+
+/// Returns the answers of the servers for which the verb has succeeded.
+json::array apply_to_servers(const command_line& line, const api_client& registry, const json::array& servers) {
+  const bool describes = line.verb == "describe";
+  const bool rolls = line.verb == "restart";
+  const auto apply = [&](const std::string& id) {
+    return describes ? registry.call("GET", {"servers", id})
+                     : registry.call("POST", {"servers", id, line.verb}, line.parameters);
+  };
+  const std::size_t in_flight_max = rolls ? 1 : 32;
+  std::deque<std::future<result<json::value>>> in_flight;
+  json::array answers;
+  for (std::size_t i = 0; i < servers.size(); ++i, in_flight.pop_front()) {
+    while (in_flight.size() < std::min(in_flight_max, servers.size() - i)) {
+      in_flight.push_back(std::async(std::launch::async, apply, field(servers[i + in_flight.size()], "id")));
+    }
+    const auto id = printable(field(servers[i], "id"));
+    show_progress(fmt::format("{} {} ({} of {}) ...", line.verb, id, i + 1, servers.size()));
+    auto answer = in_flight.front().get();
+    show_progress({});
+    if (!answer) {
+      const bool gives_up = rolls && i + 1 < servers.size();
+      print_error(line.program, fmt::format("{}: {}{}", id, printable(answer.error().message),
+                                            gives_up ? "; the servers after it were not restarted" : ""));
+      if (gives_up) break;
+      continue;
+    }
+    if (!line.writes_json && describes) fmt::print("{}{}", i == 0 ? "" : "\n", detail_view(*answer));
+    if (!line.writes_json && !describes) fmt::print("{}: {}\n", id, printable(state_text(*answer)));
+    answers.push_back(*std::move(answer));
+  }
+  return answers;
+}
+
+}  // namespace
+
+result<int> show_status(const command_line& line) {
+  std::optional<api_client> registry{std::in_place, line.properties};
+  const auto status = registry->call("GET", {"status"});
+  if (!status) return fail(status.error());
+  if (line.follows) {
+    watch_status(line, registry);
+    return 0;
+  }
+  fmt::print("{}", line.writes_json ? json_line(*status) : status_view(*status));
+  return status->at("problems").as_array().empty() ? 0 : status_with_problems;
+}
+
+result<int> list_items(const command_line& line, const api_client& registry) {
+  const auto items = registry.call("GET", {line.noun}, line.selection);
+  if (!items) return fail(items.error());
+  if (line.writes_names) {
+    for (const auto& item : items->as_array()) {
+      fmt::print("{}\n", printable(field(item, line.noun == "servers" ? "id" : "name")));
+    }
+  } else {
+    fmt::print("{}", line.writes_json ? json_line(*items) : list_view(line.noun, items->as_array()));
+  }
+  return 0;
+}
+
+result<int> command_node(const command_line& line, const api_client& registry) {
+  const bool describes = line.verb == "describe";
+  const auto describe = [&] { return registry.call("GET", {"nodes", line.name}); };
+  auto node = describes ? describe() : registry.call("POST", {"nodes", line.name, line.verb}, line.parameters);
+  for (; !describes && node && field(*node, "state") == "draining"; node = describe()) {
+    show_progress(fmt::format("{} is withdrawn; servers that still run: {}", line.name, field(*node, "running")));
+    if (!pause_while_read(std::chrono::milliseconds{200})) break;
+  }
+  show_progress({});
+  if (!node) return fail(node.error());
+  const auto state = field(*node, "state");
+  if (line.verb == "drain" && state != "drained") {
+    return fail(errc::unavailable, "node '{}' is {} now, and its servers may still run", line.name, state);
+  }
+  const auto view = describes ? detail_view(*node) : printable(line.name + ": " + state) + '\n';
+  fmt::print("{}", line.writes_json ? json_line(*node) : view);
+  return 0;
+}
+
+result<int> promote_replica(const command_line& line) {
+  auto properties = line.properties;
+  properties.emplace_back("IceGridAdmin.Replica", line.name);
+  const api_client registry{properties, ice::admin_client::purpose::for_promoting};
+  const auto replicas = registry.call("POST", {"replicas", line.name, "promote"}, line.parameters);
+  if (!replicas) return fail(replicas.error());
+  fmt::print("{}", line.writes_json ? json_line(*replicas) : printable(line.name) + ": master\n");
+  return 0;
+}
+
+result<int> command_takeover(const command_line& line, const api_client& registry) {
+  const auto replicas = registry.call("POST", {"takeover", line.verb});
+  if (!replicas) return fail(replicas.error());
+  fmt::print("{}", line.writes_json ? json_line(*replicas) : fmt::format("takeover: {}d\n", line.verb));
+  return 0;
+}
+
+result<int> forget_replica(const command_line& line, const api_client& registry) {
+  const auto remaining = registry.call("DELETE", {"replicas", line.name});
+  if (!remaining) return fail(remaining.error());
+  fmt::print("{}", line.writes_json ? json_line(*remaining) : printable(line.name) + ": forgotten\n");
+  return 0;
+}
+
+result<int> command_servers(const command_line& line, const api_client& registry) {
+  const auto selected = registry.call("GET", {"servers"}, line.selection);
+  if (!selected) return fail(selected.error());
+  const auto servers = line.verb == "restart" ? in_restart_order(line, selected->as_array()) : selected->as_array();
+  if (servers.empty()) return fail(errc::not_found, "no server matches");
+  if (line.verb == "logs") return show_logs(line, registry, servers);
+  const auto answers = apply_to_servers(line, registry, servers);
+  if (line.writes_json) fmt::print("{}", json_line(answers));
+  return answers.size() == servers.size() ? 0 : 1;
+}
+
+}  // namespace muster::apps::operate

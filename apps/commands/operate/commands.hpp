@@ -1,0 +1,24 @@
+#pragma once
+
+#include "apps/commands/operate/api_client.hpp"
+
+/// The commands for operators. Each returns its exit status, or the error to print.
+namespace muster::apps::operate {
+
+using command_line = config::operate_command_line;
+
+[[nodiscard]] result<int> show_status(const command_line& line);
+[[nodiscard]] result<int> list_items(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> command_node(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> promote_replica(const command_line& line);
+[[nodiscard]] result<int> command_takeover(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> forget_replica(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> command_servers(const command_line& line, const api_client& registry);
+/// Defined in services.cpp.
+[[nodiscard]] result<int> command_service(const command_line& line, const api_client& registry);
+[[nodiscard]] result<int> watch_services(const command_line& line);
+[[nodiscard]] result<int> show_cluster(const command_line& line, const api_client& registry);
+/// Defined in logs.cpp.
+[[nodiscard]] result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers);
+
+}  // namespace muster::apps::operate

@@ -1,0 +1,38 @@
+#include "apps/commands/operate/commands.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/subcommands.hpp"
+
+namespace muster::apps {
+namespace {
+
+result<int> run_operate_verb(const operate::command_line& line) {
+  if (line.noun == "status") return operate::show_status(line);
+  if (line.verb == "promote") return operate::promote_replica(line);
+  if (line.verb == "watch") return operate::watch_services(line);
+  const operate::api_client registry{line.properties};
+  if (line.verb == "list") return operate::list_items(line, registry);
+  if (line.noun == "services") return operate::command_service(line, registry);
+  if (line.noun == "cluster") return operate::show_cluster(line, registry);
+  if (line.noun == "servers") return operate::command_servers(line, registry);
+  if (line.noun == "nodes") return operate::command_node(line, registry);
+  return line.verb == "forget" ? operate::forget_replica(line, registry) : operate::command_takeover(line, registry);
+}
+
+}  // namespace
+
+int run(const config::run_operate& command) {
+  const auto line = config::parse_operate_command_line(command.arguments);
+  if (!line) {
+    print_error("muster " + command.arguments.front(), line.error().message);
+    return 2;
+  }
+  if (!line->help.empty()) {
+    fmt::print("{}", line->help);
+    return 0;
+  }
+  const auto status = run_operate_verb(*line);
+  if (!status) print_error(line->program, operate::printable(status.error().message));
+  return status.value_or(1);
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "apps/commands/operate/api_client.hpp"
+
+/// The answers of the routes as text for people.
+namespace muster::apps::operate {
+
+/// `noun` is the last word of the route, such as "servers".
+[[nodiscard]] std::string list_view(std::string_view noun, const json::array& items);
+/// Fits on one screen: it shortens long lists, and prefers what is wrong.
+[[nodiscard]] std::string status_view(const json::value& status);
+/// Every member of an object.
+[[nodiscard]] std::string detail_view(const json::value& item, const std::string& indent = {});
+/// Such as "active" or "inactive,disabled".
+[[nodiscard]] std::string state_text(const json::value& item);
+
+[[nodiscard]] std::string json_line(const json::value& value);
+
+}  // namespace muster::apps::operate

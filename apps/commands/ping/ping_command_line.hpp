@@ -1,0 +1,26 @@
+#pragma once
+
+#include <chrono>
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "apps/common/show_text.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+struct ping_replica {
+  std::string locator;  ///< a proxy with endpoints; if empty, Ice.Default.Locator is used
+  std::chrono::milliseconds timeout{};
+  std::vector<std::pair<std::string, std::string>> properties{};  ///< Ice's properties for the connection
+};
+
+using ping_command = std::variant<show_text, ping_replica>;
+
+/// Parses the arguments after `ping`. Wrong usage fails with `invalid_argument` and one sentence.
+[[nodiscard]] result<ping_command> parse_ping(std::span<const std::string> arguments);
+
+}  // namespace muster::config

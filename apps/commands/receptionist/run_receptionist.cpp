@@ -1,0 +1,137 @@
+#include <unistd.h>
+
+#include <chrono>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <future>
+#include <memory>
+#include <utility>
+
+#include <fmt/format.h>
+
+#include "apps/commands/receptionist/console.hpp"
+#include "apps/commands/receptionist/console_output.hpp"
+#include "apps/commands/receptionist/receptionist_command_line.hpp"
+#include "apps/common/configuration.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/daemon/log.hpp"
+#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/os/actor_pool.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/configuration_file.hpp"
+#include "muster/os/line_reader.hpp"
+#include "muster/os/signals.hpp"
+#include "muster/runtime/join.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::string_view receptionist_program = "muster receptionist";
+/// The name of the actor system, and the default name of the cluster.
+constexpr const char* system_name = "muster";
+constexpr std::chrono::seconds shutdown_timeout{5};
+constexpr std::chrono::seconds output_drain_timeout{2};
+
+/// Merges the properties from three sources, each of which overrides the earlier ones: the file given with --config,
+/// the files listed in `Ice.Config`, and the command line.
+result<config::property_map> load_receptionist_properties(const config::receptionist_command_line& line) {
+  config::property_map properties;
+  if (line.file) {
+    auto file_properties = os::read_configuration(*line.file);
+    if (!file_properties) return fail(std::move(file_properties).error());
+    properties = std::move(*file_properties);
+  }
+  auto overrides = load_tool_properties("muster receptionist", line.properties);
+  if (!overrides) return fail(std::move(overrides).error());
+  for (auto& [name, value] : *overrides) properties.insert_or_assign(name, std::move(value));
+  return config::merge_receptionist_properties(std::move(properties), line);
+}
+
+bool should_use_colours() { return ::isatty(STDOUT_FILENO) == 1 && std::getenv("NO_COLOR") == nullptr; }
+
+/// Joins the cluster and feeds standard input to the `console` actor, which runs the user's commands. Returns when that
+/// actor has finished. The order of the local variables matters: each must outlive the later ones that use it.
+result<console_result> run_cluster_node(const config::property_map& properties, bool writes_json, event_log& log) {
+  auto pool = os::actor_pool::make({});
+  if (!pool) return fail(std::move(pool).error());
+  auto out =
+      console_output::open({.writes_json = writes_json,
+                            .style = {.start_time = os::now(), .has_colours = !writes_json && should_use_colours()}});
+  if (!out) return fail(std::move(out).error());
+
+  // `end_promise` is declared before the actor system, because the console may use it until the system has stopped.
+  std::promise<console_result> end_promise;
+  actor_system system{system_name, {.runs_on = *pool, .log = &log, .shutdown_timeout = shutdown_timeout}};
+  auto node = cluster::try_join(system, {.properties = properties});
+  if (!node) return fail(std::move(node).error());
+  auto local_receptionist = receptionist::try_start(system, *node, receptionist::options{}.configuration(properties));
+  if (!local_receptionist) return fail(std::move(local_receptionist).error());
+
+  const std::shared_ptr<const console_options> options{
+      new console_options{.system = system,
+                          .local_receptionist = *local_receptionist,
+                          .node = *node,
+                          .out = *out,
+                          .on_end = [&](console_result outcome) { end_promise.set_value(std::move(outcome)); }}};
+  auto spawned = system.try_spawn_system<console>(spawn_options{.name = "console"}, options);
+  if (!spawned) return fail(std::move(spawned).error());
+  (*out)->attach(*spawned);
+
+  const actor_ref<console_message> console_ref = *spawned;
+  auto signals = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP},
+                                            [console_ref](int) { console_ref.tell(console_message{end_console{}}); });
+  if (!signals) return fail(std::move(signals).error());
+  auto input = os::line_reader::start({.fd = STDIN_FILENO,
+                                       .on_line =
+                                           [console_ref](os::line_reader::line line) {
+                                             console_ref.tell(console_line{line.number, std::move(line.text),
+                                                                           line.is_too_long, std::move(line.permit)});
+                                           },
+                                       .on_end = [console_ref] { console_ref.tell(console_message{end_console{}}); }});
+  if (!input) return fail(std::move(input).error());
+
+  auto outcome = end_promise.get_future().get();
+  input->reset();  // stops the thread that reads standard input
+  // The node has left the cluster. Do not report the dead letters that its actors cause while they stop.
+  system.dead_letters().close();
+  if (const auto stopped = system.shutdown(shutdown_timeout); !stopped) {
+    log.write(event{severity::warning, "stop_overdue"}.with("message", stopped.error().message));
+  }
+  (void)(*out)->drain(output_drain_timeout);
+  return outcome;
+}
+
+}  // namespace
+
+int run(const config::run_receptionist& command) {
+  const auto fail_command = [](const error& cause) {
+    print_error(receptionist_program, cause.message);
+    return 1;
+  };
+  const auto line = config::parse_receptionist_command_line(receptionist_program, command.arguments);
+  if (!line) return fail_command(line.error());
+  using action = config::receptionist_command_line::action;
+  switch (line->requested) {
+    case action::show_help: fmt::print("{}", config::receptionist_help(receptionist_program)); return 0;
+    case action::show_version: fmt::print("muster {}\n", MUSTER_VERSION); return 0;
+    case action::run: break;
+  }
+  auto properties = load_receptionist_properties(*line);
+  if (!properties) return fail_command(properties.error());
+  auto log_settings = config::read_log_settings(*properties);
+  if (!log_settings) return fail_command(log_settings.error());
+
+  // Block the signals before any thread starts, so that every thread inherits the signal mask.
+  os::ignore_write_signals();
+  os::block_signals({SIGINT, SIGTERM, SIGHUP});
+  const auto log = os::log::open(*log_settings);
+  if (!log) return fail_command(log.error());
+  const auto outcome = run_cluster_node(*properties, line->writes_json, **log);
+  if (!outcome) return fail_command(outcome.error());
+  if (!outcome->is_failure) return 0;
+  print_error(receptionist_program, outcome->reason);
+  return 1;
+}
+
+}  // namespace muster::apps

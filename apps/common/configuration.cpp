@@ -1,0 +1,137 @@
+#include "apps/common/configuration.hpp"
+
+#include <filesystem>
+#include <map>
+
+#include "apps/subcommands.hpp"
+#include "muster/grid/daemon/text_file.hpp"
+#include "muster/grid/plugins/plugin_libraries.hpp"
+#include "muster/grid/settings/process_properties.hpp"
+#include "muster/grid/settings/stock_properties.hpp"
+#include "muster/grid/settings/value_reader.hpp"
+#include "muster/grid/store/database_tools.hpp"
+#include "muster/ice/base/properties.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::size_t configuration_bytes_max = std::size_t{16} << 20U;
+
+/// Each configuration file is read twice: by Ice, and by `property_sources`. A pipe can be read only once, so its
+/// content is first copied into a file in memory.
+struct copied_pipes {
+  std::vector<os::file_descriptor> copies;
+  std::map<std::string, std::string> pipe_by_copy;
+
+  /// Replaces each pipe in `list`, the value of Ice.Config, with the path of its copy.
+  result<void> replace_in(std::string& list) {
+    std::size_t previous_end = 0;  // search from here, because an earlier file name may contain a later one
+    for (const std::string& file : ice::configuration_files({{"Ice.Config", list}})) {
+      const auto offset = list.find(file, previous_end);
+      if (offset == std::string::npos) continue;
+      previous_end = offset + file.size();
+      if (std::error_code ignored; !std::filesystem::is_fifo(file, ignored)) continue;
+      auto copy = os::read_text_file(file, configuration_bytes_max).and_then(os::file_in_memory);
+      if (!copy) return fail(copy.error().code, "Ice.Config: {}", copy.error().message);
+      const std::string path = fmt::format("/proc/self/fd/{}", copy->get());
+      list.replace(offset, file.size(), path);
+      previous_end = offset + path.size();
+      pipe_by_copy[path] = file;
+      copies.push_back(*std::move(copy));
+    }
+    return {};
+  }
+};
+
+result<configuration> load_configuration(property_arguments arguments) {
+  copied_pipes pipes;
+  for (auto& argument : arguments) {
+    if (argument.first != "Ice.Config") continue;
+    if (const auto replaced = pipes.replace_in(argument.second); !replaced) return fail(replaced.error());
+  }
+  auto properties = ice::load_properties(arguments);
+  if (!properties) return fail(properties.error());
+  configuration out{*std::move(properties)};
+  for (const std::string& file : ice::configuration_files(out.properties)) {
+    std::error_code ignored;
+    if (std::filesystem::is_directory(file, ignored)) {
+      return fail(errc::invalid_argument,
+                  "Ice.Config: '{}' is a directory; give one or more files, separated by commas", file);
+    }
+    if (!std::filesystem::is_regular_file(file, ignored)) continue;
+    const auto text = os::read_text_file(file, configuration_bytes_max);
+    if (!text) return fail(text.error().code, "Ice.Config: {}", text.error().message);
+    out.sources.add_file(pipes.pipe_by_copy.contains(file) ? pipes.pipe_by_copy[file] : file, *text);
+  }
+  for (const auto& [name, value] : arguments) out.sources.add_argument(name);
+  out.warnings = out.sources.warnings();
+  config::replace_crypt_plugin(out.properties, out.warnings);
+  return out;
+}
+
+/// Whether a master without IceGrid.InstanceName uses the instance name `Foo` when Ice.Default.Locator is
+/// `Foo/Locator`. IceGrid's master never does. Muster's master does in three cases, where clients may rely on `Foo`:
+/// - The database is about to be copied from another replica.
+/// - The database records an instance name other than the default, as a promoted slave's does.
+/// - The database has data but records no instance name, because an earlier version of Muster wrote it.
+result<bool> takes_instance_name_from_locator(const config::property_map& properties,
+                                              const config::start_options& start) {
+  if (start.initialise_from_replica) return true;
+  const std::filesystem::path path = config::value_of(properties, "IceGrid.Registry.LMDB.Path");
+  // The daemon may chdir to / before it opens the database.
+  const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
+  if (!database && database.error().code == errc::not_found) return false;
+  if (!database) return fail(database.error());
+  if (database->instance_name.empty()) return !database->state.empty();
+  return database->instance_name != config::default_instance_name;
+}
+
+result<void> choose_instance_name(configuration& loaded, const config::start_options& start) {
+  const auto suggested_name = config::name_suggested_by_locator(loaded.properties);
+  if (!suggested_name) return {};
+  const auto takes_name = takes_instance_name_from_locator(loaded.properties, start);
+  if (!takes_name) return fail(takes_name.error());
+  config::set_instance_name(loaded.properties,
+                            *takes_name ? *suggested_name : std::string{config::default_instance_name});
+  if (*takes_name) return {};
+  loaded.warnings.push_back(fmt::format(
+      "Ice.Default.Locator names the instance {}, but this master serves {}, because IceGrid.InstanceName is not set",
+      *suggested_name, config::default_instance_name));
+  return {};
+}
+
+/// Skips the properties that begin with `IceGrid.`. The code that reads the daemon's settings checks those.
+void warn_of_unknown_ice_properties(configuration& loaded) {
+  for (const auto& [name, value] : loaded.properties) {
+    if (name.starts_with("IceGrid.") || !ice::is_unknown_to_ice(name)) continue;
+    loaded.warnings.push_back(name + (config::is_property_of_ice_38(name)
+                                          ? " has no effect, because it is a property of Ice 3.8"
+                                          : " is not a property of Ice; check its spelling"));
+  }
+}
+
+}  // namespace
+
+result<configuration> load_daemon_configuration(const property_arguments& arguments, config::daemon_kind kind,
+                                                const config::start_options& start) {
+  auto loaded = load_configuration(arguments);
+  if (!loaded) return loaded;
+  warn_of_unknown_ice_properties(*loaded);
+  config::warn_of_unused_properties(loaded->properties, loaded->warnings);
+  auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);
+  const bool has_registry = kind == config::daemon_kind::registry ||
+                            config::value_reader{loaded->properties}.boolean("IceGrid.Node.CollocateRegistry");
+  if (checked && has_registry) checked = choose_instance_name(*loaded, start);
+  if (!checked) return fail(checked.error().code, "{}", loaded->explain(checked.error().message));
+  return loaded;
+}
+
+result<config::property_map> load_tool_properties(std::string_view program, const property_arguments& arguments) {
+  auto loaded = load_configuration(arguments);
+  if (!loaded) return fail(loaded.error());
+  for (const auto& warning : loaded->sources.warnings()) print_warning(program, warning);
+  // The file may be a registry's, whose plug-ins would find no facade here.
+  return ice::without_registry_plugins(std::move(loaded->properties));
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,32 @@
+#include "apps/daemons/console_pages.hpp"
+
+namespace muster::apps {
+
+/// console/embed.cmake writes this function.
+std::string_view console_file(std::string_view name);
+
+os::http_routes console_pages() {
+  const auto file = [](std::string_view name, const char* type) {
+    return [name, type] {
+      constexpr const char* policy =
+          "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; base-uri "
+          "'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'";
+      return os::http_response{200,
+                               type,
+                               std::string{console_file(name)},
+                               {{"Content-Security-Policy", policy}, {"Referrer-Policy", "same-origin"}}};
+    };
+  };
+  // The location is relative, because a proxy may serve the replica below a path.
+  const auto redirect = [] {
+    return os::http_response{302, "text/plain", "The console is at /ui/.\n", {{"Location", "ui/"}}};
+  };
+  return {{"/", redirect},
+          {"/ui", redirect},
+          {"/ui/", file("index.html", "text/html; charset=utf-8")},
+          {"/ui/main.js", file("main.js", "text/javascript; charset=utf-8")},
+          {"/ui/main.css", file("main.css", "text/css; charset=utf-8")},
+          {"/ui/icon.svg", file("icon.svg", "image/svg+xml")}};
+}
+
+}  // namespace muster::apps

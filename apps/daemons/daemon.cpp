@@ -1,0 +1,155 @@
+#include "apps/daemons/daemon.hpp"
+
+#include <atomic>
+#include <csignal>
+#include <utility>
+
+#include "apps/subcommands.hpp"
+#include "muster/grid/daemon/daemon.hpp"
+#include "muster/grid/daemon/log.hpp"
+#include "muster/grid/daemon/own_program.hpp"
+#include "muster/grid/daemon/service_notify.hpp"
+#include "muster/grid/settings/value_reader.hpp"
+#include "muster/os/signals.hpp"
+
+namespace muster::apps {
+namespace {
+
+bool may_reload(const daemon_description& description, const os::own_program& program, event_log& log) {
+  auto allowed =
+      description.check_configuration ? program.check() : fail(errc::unsupported, "only a node can be reloaded");
+  // The names of the configuration files may be relative.
+  if (allowed && program.is_in_first_directory()) allowed = description.check_configuration();
+  if (!allowed) log.write(event{severity::error, "reload_refused"}.with("message", allowed.error().message));
+  return allowed.has_value();
+}
+
+// Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
+// standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
+int serve(const daemon_description& description, const os::own_program& program, event_log& log,
+          os::daemon_link* link) {
+  lifetime process_lifetime;
+  const configuration& loaded = description.loaded_configuration;
+  const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
+  std::atomic<bool> wants_reload{false};
+  std::atomic<bool> wants_stop{false};
+  auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
+    if (signal == SIGHUP && ignores_hangup) return;
+    if (signal == SIGUSR2 && !may_reload(description, program, log)) return;
+    (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
+    process_lifetime.end(/*reason=*/{});
+  });
+  if (!listener) return fail_start(description.program, listener.error());
+
+  auto process = description.make(log, process_lifetime);
+  auto& process_log = process->log();
+  auto opened = process->open([&] {
+    process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
+    os::notify_ready(fmt::format("{} {} serves", description.kind, description.name));
+    if (link != nullptr) link->ready();
+  });
+  if (opened && link != nullptr) opened = link->write_pid();
+  if (opened) {
+    // A failed start must print only one line, so the warnings are logged only after everything is open.
+    for (const auto* warnings : {&loaded.warnings, &description.warnings}) {
+      for (const auto& warning : *warnings) {
+        process_log.write(event{severity::warning, "configuration_warning"}.with("message", loaded.explain(warning)));
+      }
+    }
+    process->start();
+  }
+  auto reason = loaded.explain(opened ? process_lifetime.wait() : opened.error().message);
+  std::optional running_listener{*std::move(listener)};
+  if (wants_reload) running_listener.reset();  // later signals wait for the successor
+  if (reason.empty() && wants_reload && !wants_stop) {
+    log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
+    process->hand_over();
+    reason = program.replace().message;
+  }
+  os::notify_stopping();
+  if (!reason.empty()) {
+    // The reason must appear exactly once on standard error.
+    // - If the log goes elsewhere, write both a log line and a plain message.
+    // - If the log goes to standard error, write only one: the plain message if the start failed, else the log line.
+    const bool logs_to_standard_error = description.log.target == config::log_target::standard_error;
+    const bool writes_to_log = opened || !logs_to_standard_error;
+    if (writes_to_log) log.write(event{severity::error, opened ? "ended" : "start_failed"}.with("message", reason));
+    if (!writes_to_log || !logs_to_standard_error) print_error(description.program, reason);
+  }
+  process.reset();
+  if (reason.empty()) log.write(event{severity::info, "stopped"}.with(description.kind, description.name));
+  return reason.empty() ? 0 : 1;
+}
+
+}  // namespace
+
+void lifetime::end(std::string reason) {
+  const std::lock_guard lock{mutex_};
+  if (!end_reason_) end_reason_ = std::move(reason);
+  changed_.notify_all();
+}
+
+void lifetime::reach(milestone& awaited) {
+  const std::lock_guard lock{mutex_};
+  if (!std::exchange(awaited.is_reached, true)) changed_.notify_all();
+}
+
+std::string lifetime::wait() {
+  std::unique_lock lock{mutex_};
+  changed_.wait(lock, [this] { return end_reason_.has_value(); });
+  return *end_reason_;
+}
+
+bool lifetime::wait(const milestone& awaited, std::optional<std::chrono::milliseconds> timeout) {
+  std::unique_lock lock{mutex_};
+  const auto should_wake = [&] { return awaited.is_reached || end_reason_; };
+  if (timeout) {
+    changed_.wait_for(lock, *timeout, should_wake);
+  } else {
+    changed_.wait(lock, should_wake);
+  }
+  return awaited.is_reached && !end_reason_;
+}
+
+bool lifetime::ends_within(std::chrono::milliseconds timeout) {
+  std::unique_lock lock{mutex_};
+  return changed_.wait_for(lock, timeout, [this] { return end_reason_.has_value(); });
+}
+
+int run_daemon(const daemon_description& description) {
+  // Block the signals and fork before other threads exist: new threads inherit the signal mask, and a fork copies only
+  // the calling thread.
+  os::ignore_write_signals();
+  os::block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR2});
+  const os::own_program program;
+  std::optional<os::daemon_link> link;
+  if (const auto& background = description.background; background.is_enabled) {
+    auto forked = os::daemonise({.program = std::string{description.program},
+                                 .pid_file = background.pid_file,
+                                 .keeps_file_descriptors = background.keeps_file_descriptors,
+                                 .keeps_directory = background.keeps_directory,
+                                 .redirects_output = !description.log.output_file.empty(),
+                                 .redirects_error = !description.log.error_file.empty(),
+                                 .is_daemon_already = program.is_successor()});
+    if (!forked) return fail_start(description.program, forked.error());
+    link.emplace(std::move(*forked));
+  }
+  const std::string& error_file = description.log.error_file;
+  const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
+  const auto log = redirected.and_then([&] { return os::log::open(description.log); });
+  if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
+  const int status = log ? serve(description, program, **log, link ? &*link : nullptr) : 1;
+  // At this point the reason for a failure has been written to standard error.
+  if (status != 0 && link) {
+    const bool is_in_file = redirected && !error_file.empty();
+    link->report_failed_start(is_in_file ? "the start failed; the reason is in Ice.StdErr=" + error_file : "");
+  }
+  return status;
+}
+
+int fail_start(std::string_view program, const error& cause) {
+  print_error(program, cause.message);
+  return 1;
+}
+
+}  // namespace muster::apps

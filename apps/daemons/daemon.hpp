@@ -1,0 +1,85 @@
+#pragma once
+
+#include <chrono>
+#include <condition_variable>
+#include <functional>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/common/configuration.hpp"
+#include "apps/daemons/registry_command_line.hpp"
+#include "muster/base/event.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::apps {
+
+/// Lets a daemon's main thread wait for startup steps, and for a request to shut down. Thread-safe.
+class lifetime {
+ public:
+  /// A startup step that the main thread can wait for. Only `lifetime` accesses `is_reached`.
+  struct milestone {
+    bool is_reached{false};
+  };
+
+  /// Asks the daemon to end. Only the reason of the first call is kept. An empty reason means a clean stop.
+  void end(std::string reason);
+  void reach(milestone& awaited);
+
+  /// Blocks until `end` is called, and returns the reason.
+  [[nodiscard]] std::string wait();
+  /// Blocks until the milestone is reached, `timeout` has passed, or `end` is called. Returns true if the milestone is
+  /// reached and `end` has not been called.
+  [[nodiscard]] bool wait(const milestone& awaited, std::optional<std::chrono::milliseconds> timeout = {});
+  [[nodiscard]] bool ends_within(std::chrono::milliseconds timeout);
+
+ private:
+  std::mutex mutex_;
+  std::condition_variable changed_;
+  std::optional<std::string> end_reason_;
+};
+
+/// The daemon that `run_daemon` runs: a registry replica or a node. Only the main thread calls its functions.
+class daemon_process {
+ public:
+  daemon_process() = default;
+  daemon_process(const daemon_process&) = delete;
+  daemon_process& operator=(const daemon_process&) = delete;
+  /// Stops cleanly, within a bounded time, and closes everything that was opened.
+  virtual ~daemon_process() = default;
+
+  /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
+  /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.
+  [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
+  /// Starts serving, after `open`.
+  virtual void start() = 0;
+  /// Before a reload: ends what must end cleanly. The object is then replaced with the process, and not destroyed.
+  virtual void hand_over() {}
+  /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
+  [[nodiscard]] virtual event_log& log() = 0;
+};
+
+struct daemon_description {
+  std::string_view program;  ///< the command as the user typed it
+  std::string_view kind;     ///< a literal: "replica" or "node"
+  std::string name;
+  config::daemon_request background;  ///< --daemon and related options
+  config::log_settings log;
+  configuration loaded_configuration;
+  std::vector<std::string> warnings;  ///< about the settings
+  std::function<std::unique_ptr<daemon_process>(event_log&, lifetime&)> make;
+  /// Set for a daemon that SIGUSR2 reloads. Reads the configuration again, and fails if a new process would.
+  std::function<result<void>()> check_configuration{};
+};
+
+/// Runs a daemon until a signal or `lifetime::end` ends it, and returns the exit code. Call this function
+/// before any other thread is started.
+[[nodiscard]] int run_daemon(const daemon_description& description);
+
+/// Prints why a daemon does not start, and returns the exit code.
+[[nodiscard]] int fail_start(std::string_view program, const error& cause);
+
+}  // namespace muster::apps

@@ -1,0 +1,160 @@
+#include "apps/daemons/node_driver.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <utility>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/grid/processes/machine.hpp"
+#include "muster/os/entropy.hpp"
+
+namespace muster::apps {
+
+node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime)
+    : settings_{settings}, inspector_{inspections}, lifetime_{process_lifetime}, random_{os::seeded_prng()} {}
+
+template <typename Handle>
+auto node_driver::input_callback(Handle handle) {
+  return [this, handle](auto... arguments) {
+    auto deliver = [this, handle, values = std::tuple{std::move(arguments)...}]() mutable {
+      core_->handle_load(os::machine_load());
+      core_->handle_wall_clock(std::chrono::milliseconds{os::wall_clock_ms()}, strand_.now());
+      std::apply(handle, std::tuple_cat(std::tie(*core_), std::move(values), std::tuple{strand_.now()}));
+    };
+    strand_.post([this, deliver = std::move(deliver)]() mutable {
+      if (core_) return deliver();
+      early_inputs_.emplace_back(std::move(deliver));
+    });
+  };
+}
+
+result<void> node_driver::open() {
+  const auto on_trash_failed = [this](const error& cause) {
+    log_.write(event{severity::warning, "trash_not_emptied"}.with("message", cause.message));
+  };
+  auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
+                                    {.done = input_callback(&grid_node::node::handle_action_done),
+                                     .ended = input_callback(&grid_node::node::handle_process_ended),
+                                     .replaced = input_callback(&grid_node::node::handle_process_replaced),
+                                     .trash_failed = on_trash_failed});
+  if (!host) return fail(std::move(host).error());
+  host_ = *std::move(host);
+  return {};
+}
+
+grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
+  return {.facts = os::machine_facts(settings_.name, host_->data_directory(), settings_.processor_sockets),
+          .incarnation = os::random_uuid(),
+          .server_configuration = {.default_locator = communicator->getProperties()->getProperty("Ice.Default.Locator"),
+                                   .discovery = settings_.discovery,
+                                   .overrides = settings_.properties_override,
+                                   .output_directory = host_->output_directory().string(),
+                                   .redirects_error_to_output = settings_.redirects_error_to_output},
+          .wait_time = settings_.wait_time,
+          .disable_on_failure = settings_.disable_on_failure,
+          .allows_endpoints_override = settings_.allows_endpoints_override,
+          .maps_users = !settings_.user_account_mapper.empty() || !settings_.user_accounts.empty(),
+          .traces_servers = settings_.trace.server > 0 || settings_.trace.activator > 0,
+          .traces_adapters = settings_.trace.adapter > 0,
+          .traces_replicas = settings_.trace.replica > 0,
+          .is_drained = host_->is_drained()};
+}
+
+void node_driver::start(const Ice::CommunicatorPtr& communicator,
+                        const std::shared_ptr<Ice::LocatorPrx>& collocated_locator, ice::server_calls::accounts users,
+                        ice::own_certificate certificate) {
+  using grid_node::node;
+  const auto endpoints = config::parse_endpoints(settings_.endpoints);
+  const bool requires_tls =
+      endpoints && !endpoints->empty() && std::ranges::all_of(*endpoints, &config::endpoint_text::is_encrypted);
+  links_.emplace(
+      communicator, ice::replica_connector::options{settings_.instance_name, requires_tls},
+      ice::replica_connector::handlers{input_callback(&node::handle_connected), input_callback(&node::handle_message),
+                                       input_callback(&node::handle_closed)});
+  search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
+                  input_callback(&node::handle_replica_found));
+  if (collocated_locator) search_->add(collocated_locator, grid_node::found_by::configuration);
+  calls_.emplace(communicator, std::move(users));
+  condition_.emplace(
+      probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()}, std::move(certificate)},
+      input_callback(&node::handle_condition));
+  strand_.post([this, options = core_options(communicator)] {
+    core_.emplace(options, host_->found_servers(), random_, strand_.now());
+    for (auto& input : std::exchange(early_inputs_, {})) input();
+    strand_.at_turn_end([this] { apply_effects(); });
+  });
+}
+
+void node_driver::apply_effects() {
+  if (core_->has_stopped()) return;
+  auto effects = core_->poll_ready(strand_.now());
+  for (const auto& entry : effects.events) log_.write(entry);
+  for (auto& record : effects.records) host_->store(std::move(record));
+  for (auto& action : effects.actions) host_->perform(std::move(action));
+  for (const auto& message : effects.messages) links_->send(message);
+  for (const auto& call : effects.calls) {
+    call.changes_process() ? host_->after_queued(call.server, [this, call] { perform(call); }) : perform(call);
+  }
+  for (const auto& job : effects.inspections) inspect(job);
+  for (const auto link : effects.closed_links) links_->close(link);
+  for (const auto& link : effects.new_links) links_->open(link);
+  if (!effects.strangers.empty()) search_->forget(effects.strangers);
+  if (effects.wants_search) search_->ask(effects.connected_replicas);
+  strand_.wake_at(core_->next_deadline());
+
+  if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);
+  if (!core_->has_stopped()) return;
+  lifetime_.end(core_->failure());
+  stopped_.set_value();
+}
+
+void node_driver::perform(const grid_node::remote_call& call) {
+  const call_answer finish = [deliver = input_callback(&grid_node::node::handle_call_done), server = call.server,
+                              ticket = call.ticket](const result<std::string>& outcome) {
+    deliver(grid_node::call_done{server, ticket, outcome ? std::nullopt : std::optional{outcome.error()},
+                                 outcome.value_or("")});
+  };
+  std::visit([&](const auto& content) { this->perform(content, finish); }, call.content);
+}
+
+void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
+  const auto& check = call.check;
+  if (!ports_) ports_.emplace();
+  ports_->run({check.host, check.port, check.path, check.protocol == descriptor::check_protocol::https, check.timeout},
+              [finish](const result<void>& outcome) { finish(outcome.map([] { return std::string{}; })); });
+}
+
+void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {
+  using node_protocol::file_chunk;
+  const auto read = [this, plan = call.plan, finish](std::optional<node_protocol::file_position> from,
+                                                     const std::function<void(const file_chunk&)>& use) {
+    const node_protocol::file_read request{
+        .kind = node_protocol::file_kind::standard_error, .from = std::move(from), .last_lines = 3, .bytes_max = 1000};
+    inspector_.perform({.link = {}, .content = request, .server = plan}, settings_.allows_root,
+                       [finish, use](const auto& outcome) {
+                         outcome ? use(std::get<file_chunk>(*outcome)) : finish(fail(outcome.error()));
+                       });
+  };
+  read(/*from=*/std::nullopt, [read, finish](const file_chunk& start) {
+    read(start.next, [finish](const file_chunk& lines) { finish(lines.text); });
+  });
+}
+
+void node_driver::inspect(const grid_node::inspection_job& job) {
+  const auto done = [deliver = input_callback(&grid_node::node::handle_inspected), link = job.link,
+                     request = job.request](const result<node_protocol::inspection_result>& outcome) {
+    deliver(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
+  };
+  inspector_.perform(job, settings_.allows_root, done);
+}
+
+void node_driver::end_with(void (grid_node::node::*last_input)(instant)) {
+  const bool has_started = links_.has_value();
+  if (has_started && strand_.post([this, last_input] { std::invoke(last_input, *core_, strand_.now()); })) {
+    stopped_.get_future().wait();
+  }
+  if (host_) host_->stop();
+  strand_.stop();
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,77 @@
+#pragma once
+
+#include <future>
+#include <memory>
+#include <optional>
+#include <vector>
+
+#include "apps/daemons/daemon.hpp"
+#include "apps/daemons/inspector.hpp"
+#include "muster/grid/http/port_checker.hpp"
+#include "muster/grid/ice/nodes/replica_connector.hpp"
+#include "muster/grid/ice/nodes/replica_search.hpp"
+#include "muster/grid/ice/nodes/server_calls.hpp"
+#include "muster/grid/node/node.hpp"
+#include "muster/grid/probes/condition_watch.hpp"
+#include "muster/grid/processes/server_host.hpp"
+#include "muster/grid/settings/node_settings.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::apps {
+
+/// Runs the core, a node's state machine (`grid_node::node`), on a strand, and connects it to the operating system and
+/// to Ice. Only the main thread calls the driver. The driver must outlive the communicator.
+class node_driver {
+ public:
+  node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime);
+
+  /// Locks the data directory.
+  [[nodiscard]] result<void> open();
+  /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
+  /// `collocated_locator` is the locator of a registry that runs in this process, or null.
+  void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
+             ice::server_calls::accounts users, ice::own_certificate certificate);
+  /// Blocks until all servers have stopped.
+  void stop() { end_with(&grid_node::node::handle_stop); }
+  /// Leaves the servers running. A later `stop` does nothing.
+  void hand_over() { end_with(&grid_node::node::handle_reload); }
+
+  /// Reached when the node has installed the servers that the registry has assigned to it.
+  [[nodiscard]] const lifetime::milestone& servers_installed() const noexcept { return servers_installed_; }
+
+ private:
+  /// Returns a callback that any thread may call. `handle` points to a member function of the core. The callback makes
+  /// the strand call that function with the callback's arguments and the current time.
+  template <typename Handle>
+  auto input_callback(Handle handle);
+  [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
+  void apply_effects();
+  void end_with(void (grid_node::node::*last_input)(instant));
+  using call_answer = ice::server_calls::answer_callback;
+  void perform(const grid_node::remote_call& call);
+  void perform(const grid_node::check_port& call, const call_answer& finish);
+  void perform(const grid_node::read_error_output& call, const call_answer& finish);
+  void perform(const auto& call, const call_answer& finish) { calls_->perform(call, finish); }
+  void inspect(const grid_node::inspection_job& job);
+
+  const config::node_settings& settings_;
+  inspector& inspector_;
+  event_log& log_{inspector_.log()};
+  lifetime& lifetime_;
+  lifetime::milestone servers_installed_;
+  std::promise<void> stopped_;
+
+  prng random_;
+  std::optional<grid_node::node> core_;
+  /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
+  std::vector<task> early_inputs_;
+  std::optional<ice::replica_connector> links_;
+  std::optional<ice::replica_search> search_;
+  std::optional<ice::server_calls> calls_;
+  os::strand strand_{{.name = "node"}};
+  std::unique_ptr<os::server_host> host_;
+  std::optional<os::port_checker> ports_;  ///< made for the first check
+  std::optional<probes::condition_watch> condition_;
+};
+
+}  // namespace muster::apps

@@ -1,0 +1,155 @@
+#include "apps/daemons/node_process.hpp"
+
+#include <unistd.h>
+
+#include <cstdio>
+#include <filesystem>
+#include <utility>
+
+#include "apps/common/application_file.hpp"
+#include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/daemon/user_account_file.hpp"
+#include "muster/grid/ice/admin/process_facet.hpp"
+#include "muster/grid/ice/locate/communicator.hpp"
+#include "muster/grid/plugins/plugin_libraries.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// A starting node gets the list of its servers from the registry, and installs them. If that takes longer than this,
+/// the node still tells the service manager that it is ready. Otherwise a node that cannot reach the registry would
+/// hold up the boot of its machine.
+constexpr std::chrono::seconds install_timeout{3};
+constexpr std::chrono::seconds deploy_retry_delay{1};
+
+}  // namespace
+
+node_process::node_process(config::node_settings settings, config::property_map properties,
+                           std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime)
+    : settings_{std::move(settings)},
+      properties_{std::move(properties)},
+      deploy_{std::move(deploy)},
+      inspector_{log},
+      lifetime_{process_lifetime},
+      driver_{settings_, inspector_, process_lifetime} {}
+
+node_process::~node_process() {
+  driver_.stop();
+  inspector_.close();  // destroys the communicator
+}
+
+void node_process::hand_over() {
+  driver_.hand_over();
+  registry_.reset();
+}
+
+result<void> node_process::open(std::function<void()> on_ready) {
+  on_ready_ = std::move(on_ready);
+  if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
+  const auto own_properties = settings_.registry ? ice::without_registry_plugins(properties_) : properties_;
+  if (!own_properties) return fail(own_properties.error());
+  auto communicator = ice::make_communicator(settings_, *own_properties, log_);
+  if (!communicator) return fail(std::move(communicator).error());
+  communicator_ = *std::move(communicator);
+  // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
+  // events also appear in the facet `Logger`.
+  inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
+  if (auto loaded = read_accounts(); !loaded) return loaded;
+  if (auto opened = driver_.open(); !opened) return opened;
+  if (!settings_.registry) {
+    return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
+  }
+  registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
+  return registry_->open([this] { lifetime_.reach(registry_ready_); });
+}
+
+result<void> node_process::read_accounts() {
+  if (geteuid() == 0) users_.default_user = "nobody";
+  try {
+    users_.mapper = communicator_->propertyToProxy("IceGrid.Node.UserAccountMapper");
+  } catch (const Ice::LocalException&) {
+    return fail(errc::invalid_argument, "IceGrid.Node.UserAccountMapper={} is not a proxy: {}",
+                settings_.user_account_mapper, ice::to_text(std::current_exception()));
+  }
+  if (settings_.user_accounts.empty()) return {};
+  auto accounts = os::load_user_accounts(settings_.user_accounts);
+  if (!accounts) return fail(accounts.error().code, "IceGrid.Node.UserAccounts: {}", accounts.error().message);
+  users_.by_user = *std::move(accounts);
+  return {};
+}
+
+void node_process::start() {
+  std::shared_ptr<Ice::LocatorPrx> collocated_locator;
+  if (registry_) {
+    registry_->start();
+    if (!lifetime_.wait(registry_ready_)) return;
+    collocated_locator = use_collocated_locator();
+  } else if (const auto message = ice::own_certificate{properties_}.warning()) {
+    // A collocated registry logs this warning itself.
+    log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
+  }
+  driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
+  // After a timeout, report ready anyway, unless the daemon is shutting down. Then keep waiting for the servers.
+  if (!lifetime_.wait(driver_.servers_installed(), install_timeout) && !lifetime_.ends_within(/*timeout=*/{})) {
+    notify_ready();
+  }
+  if (!lifetime_.wait(driver_.servers_installed())) return;
+  if (deploy_) deploy();
+  if (lifetime_.ends_within(/*timeout=*/{})) return;
+  print_ready_lines();
+  notify_ready();
+}
+
+void node_process::print_ready_lines() {
+  if (std::exchange(has_printed_ready_, true)) return;
+  // Scripts wait for the "ready" lines. A write error must not end the node, because that would stop its servers.
+  if (communicator_->getProperties()->getPropertyAsInt("Ice.PrintAdapterReady") > 0) std::puts("IceGrid.Node ready");
+  if (!settings_.servers_ready_token.empty()) std::puts((settings_.servers_ready_token + " ready").c_str());
+  std::fflush(stdout);
+}
+
+void node_process::notify_ready() {
+  if (on_ready_) std::exchange(on_ready_, nullptr)();
+}
+
+std::shared_ptr<Ice::LocatorPrx> node_process::use_collocated_locator() {
+  const auto text = registry_->locator();
+  auto locator = Ice::uncheckedCast<Ice::LocatorPrx>(communicator_->stringToProxy(text));
+  if (communicator_->getDefaultLocator()) return locator;
+  communicator_->setDefaultLocator(locator);
+  communicator_->getProperties()->setProperty("Ice.Default.Locator", text);
+  if (users_.mapper && !users_.mapper->ice_getLocator()) users_.mapper = users_.mapper->ice_locator(locator);
+  return locator;
+}
+
+void node_process::deploy() {
+  auto targets_and_variables = deploy_->targets;
+  for (const auto& [name, value] : deploy_->variables) {
+    targets_and_variables.push_back(fmt::format("{}={}", name, value));
+  }
+  const auto last_deployed_file = std::filesystem::path{settings_.data_directory} / "muster" / "deployed";
+  const auto attempt = [&] {
+    return deploy_application_file(communicator_, deploy_->file, targets_and_variables, last_deployed_file);
+  };
+  const auto may_pass = [](errc code) { return code == errc::unavailable || code == errc::locked; };
+  auto outcome = attempt();
+  for (bool is_first = true; !outcome && may_pass(outcome.error().code); is_first = false) {
+    if (is_first) log_.write(event{severity::warning, "deploy_waits"}.with("message", outcome.error().message));
+    // An administrator may hold the update lock for hours, and the stored application is served meanwhile.
+    if (outcome.error().code == errc::locked) print_ready_lines();
+    notify_ready();
+    if (lifetime_.ends_within(deploy_retry_delay)) return;
+    outcome = attempt();
+  }
+  if (!outcome) {
+    return log_.write(
+        event{severity::warning, "deploy_failed"}.with("file", deploy_->file).with("message", outcome.error().message));
+  }
+  for (const auto& warning : *outcome) {
+    log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
+  }
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "apps/daemons/daemon.hpp"
+#include "apps/daemons/inspector.hpp"
+#include "apps/daemons/node_command_line.hpp"
+#include "apps/daemons/node_driver.hpp"
+#include "apps/daemons/registry_process.hpp"
+
+namespace muster::apps {
+
+/// The daemon `muster node`. It can also run a registry replica in the same process. This collocated registry has its
+/// own communicator and threads, and the node reaches it like any other replica. The registry starts before the node
+/// and stops after it, so servers can always register their endpoints.
+class node_process final : public daemon_process {
+ public:
+  node_process(config::node_settings settings, config::property_map properties,
+               std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime);
+  ~node_process() override;
+
+  [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
+  /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
+  void start() override;
+  void hand_over() override;
+  [[nodiscard]] event_log& log() override { return log_; }
+
+ private:
+  /// Fills `users_`, which maps the user in a server's descriptor to the operating system account that runs the server.
+  [[nodiscard]] result<void> read_accounts();
+  /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
+  [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> use_collocated_locator();
+  /// Deploys the application file given with `--deploy`. Retries while no master is reachable or the update lock is
+  /// taken. Any other failure is only logged, because the node's other applications must keep running.
+  void deploy();
+  void print_ready_lines();
+  void notify_ready();
+
+  const config::node_settings settings_;
+  const config::property_map properties_;
+  const std::optional<config::deploy_request> deploy_;
+  inspector inspector_;
+  event_log& log_{inspector_.log()};
+  lifetime& lifetime_;
+  std::function<void()> on_ready_;
+  bool has_printed_ready_{false};
+
+  lifetime::milestone registry_ready_;
+  std::unique_ptr<registry_process> registry_;
+  node_driver driver_;
+  Ice::CommunicatorPtr communicator_;
+  ice::server_calls::accounts users_;
+};
+
+}  // namespace muster::apps

@@ -1,0 +1,42 @@
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "apps/daemons/node_command_line.hpp"
+#include "apps/daemons/node_process.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/settings/property_reference.hpp"
+
+namespace muster::apps {
+
+int run_node(std::string_view program, const std::vector<std::string>& arguments) {
+  auto line = config::parse_node_command_line(program, arguments);
+  if (!line) return fail_start(program, line.error());
+  using action = config::node_command_line::action;
+  switch (line->requested) {
+    case action::show_help: fmt::print("{}", config::node_help(program)); return 0;
+    case action::show_version: print_version(program); return 0;
+    case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
+    case action::run: break;
+  }
+
+  const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
+  if (!loaded) return fail_start(program, loaded.error());
+  const auto parsed = config::read_node_settings(loaded->properties, line->start);
+  if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  // Make the path absolute, because a daemon changes its working directory.
+  if (line->deploy) line->deploy->file = std::filesystem::absolute(line->deploy->file).string();
+  const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
+    return std::make_unique<node_process>(parsed->settings, loaded->properties, line->deploy, log, process_lifetime);
+  };
+  const auto check_configuration = [&] {
+    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start)
+        .and_then([&](const auto& next) {
+          return config::read_node_settings(next.properties, line->start).map([](const auto&) {});
+        });
+  };
+  return run_daemon({program, "node", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
+                     parsed->warnings, make_process, check_configuration});
+}
+
+}  // namespace muster::apps

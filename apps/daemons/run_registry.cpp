@@ -1,0 +1,39 @@
+#include <sys/resource.h>
+
+#include <fmt/format.h>
+
+#include "apps/daemons/registry_command_line.hpp"
+#include "apps/daemons/registry_process.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/settings/property_reference.hpp"
+
+namespace muster::apps {
+
+int run_registry(std::string_view program, const std::vector<std::string>& arguments) {
+  auto line = config::parse_registry_command_line(program, arguments);
+  if (!line) return fail_start(program, line.error());
+  using action = config::registry_command_line::action;
+  switch (line->requested) {
+    case action::show_help: fmt::print("{}", config::registry_help(program)); return 0;
+    case action::show_version: print_version(program); return 0;
+    case action::list_properties: fmt::print("{}", config::property_reference()); return 0;
+    case action::run: break;
+  }
+
+  const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::registry, line->start);
+  if (!loaded) return fail_start(program, loaded.error());
+  const auto parsed = config::read_registry_settings(loaded->properties, line->start);
+  if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  // Each connection is an open file, and a shell's soft limit is often 1,024.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
+  const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
+    return std::make_unique<registry_process>(parsed->settings, loaded->properties, log, process_lifetime);
+  };
+  return run_daemon({program, "replica", parsed->settings.replica_name, line->daemon, parsed->settings.log, *loaded,
+                     parsed->warnings, make_process});
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,87 @@
+#include "muster/grid/front_end/consul_door.hpp"
+
+#include <chrono>
+
+namespace muster::front_end {
+
+api::responder consul_door::responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+  return [exchange](api::response answer) {
+    auto plain = consul::as_plain_text(std::move(answer));
+    exchange->respond({plain.status, "text/plain; charset=utf-8", std::move(plain.body)});
+  };
+}
+
+void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
+  const auto& request = exchange->request();
+  auto routed = consul::route({request.method, request.target}, replica_.settings.services.datacenter);
+  if (!routed) return responder_of(exchange)(routed.error());
+  const auto needed = routed->right;
+  if (needed == api::right::none) return read(exchange, routed->read);
+  const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
+  if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
+  gatekeeper_.admit(
+      sender, needed, [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
+        if (!user) return responder_of(exchange)(user.error());
+        if (!known.edit_from) return read(exchange, known.read);
+        // From here on, an edit uses nothing that belongs to the strand.
+        exchange->read_body([this, exchange, sender, name = user->name, edit_from = known.edit_from](std::string body) {
+          const auto wanted = edit_from(body);
+          const auto done = responder_of(exchange);
+          if (wanted && replica_.service.current()->role == replication::role::slave) {
+            return forward(sender, {exchange->request().method, exchange->request().target, std::move(body)}, *wanted,
+                           done);
+          }
+          edit(api::requester_of(name, sender), wanted, done);
+        });
+      });
+}
+
+void consul_door::take_forwarded(const registry::requester& caller, const api::request& asked,
+                                 const api::responder& done) const {
+  const auto routed = consul::route(asked, replica_.settings.services.datacenter);
+  if (!routed) return done(routed.error());
+  edit(caller,
+       routed->edit_from ? routed->edit_from(asked.body) : fail(errc::invalid_argument, "a slave answers reads itself"),
+       done);
+}
+
+void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
+  const auto state = replica_.service.current();
+  if (!state->knows_services) {
+    strand_.at(strand_.now() + std::chrono::milliseconds{50}, [this, exchange, asked] { read(exchange, asked); });
+    return;
+  }
+  auto respond = [exchange](const result<consul::query_table::answer>& answer) {
+    if (!answer) return responder_of(exchange)(consul::refusal_of(answer.error()));
+    // ppconsul needs exactly this spelling.
+    exchange->respond({200,
+                       "application/json",
+                       /*body=*/{},
+                       {{"X-Consul-Index", std::to_string(answer->index)},
+                        {"X-Consul-Knownleader", answer->knows_master ? "true" : "false"},
+                        {"X-Consul-Lastcontact", "0"}},
+                       answer->body});
+  };
+  consul::query_table::caller from{std::move(respond), [client = exchange.get()] { return client->is_open(); }};
+  if (queries_.handle_query(asked, std::move(from), state, strand_.now())) exchange->watch_client();
+}
+
+void consul_door::edit(const registry::requester& caller, const result<catalog::service_edit>& wanted,
+                       const api::responder& done) const {
+  if (!wanted) return done(consul::refusal_of(wanted.error()));
+  replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
+}
+
+void consul_door::forward(const api::credentials& sender, const api::request& asked,
+                          const catalog::service_edit& wanted, const api::responder& done) const {
+  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
+  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. An exchange takes only
+  // its first response.
+  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, [done] { done({}); });
+  to_master_(sender, asked, [this, patience, done](const api::response& answer) {
+    strand_.cancel(patience);
+    done(answer.status >= 500 ? api::response{} : answer);
+  });
+}
+
+}  // namespace muster::front_end

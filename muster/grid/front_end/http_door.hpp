@@ -1,0 +1,67 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/grid/api/gatekeeper.hpp"
+#include "muster/grid/api/live_feed.hpp"
+#include "muster/grid/front_end/consul_door.hpp"
+#include "muster/grid/front_end/token_file.hpp"
+#include "muster/grid/http/http_exchange.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::front_end {
+
+/// Checks administrators' logins.
+struct password_verifier {
+  /// Does not block. Calls `done` on any thread: with whether the login is accepted, or with an error if that is
+  /// unknown. If it is empty, no login is accepted.
+  std::function<void(const std::string& user, const std::string& password, std::function<void(result<bool>)> done)>
+      check{};
+  bool accepts_all{false};
+};
+
+/// Leads HTTP requests past the `api::gatekeeper` to the routes, or to the master. It has a thread of its own, so that
+/// HTTP cannot keep the command line waiting. Any thread may call it.
+class http_door {
+ public:
+  http_door(const std::function<api::backend(executor&)>& backend_on, const std::string& machine_name,
+            api::forwarder to_master, event_log& log);
+
+  /// Until this call, only tokens get in.
+  void set_verifier(password_verifier verifier);
+  void take(const std::shared_ptr<os::http_exchange>& exchange);
+  /// On a master: takes a request that a slave has passed on.
+  void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
+  /// Makes the waiting queries look at the services.
+  void wake();
+  /// Refuses the queued requests, and all later ones.
+  void stop();
+
+ private:
+  void post(task work, const api::responder& done);
+  void admit(const std::shared_ptr<os::http_exchange>& exchange);
+  void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::principal& user, std::string body);
+  void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
+  void verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done);
+
+  os::strand strand_{{.name = "http routes", .turn_tasks_max = 64}};
+  const api::backend replica_;
+  const api::forwarder to_master_;
+  event_log& log_;
+  std::vector<std::string> own_names_;
+  std::atomic<bool> is_stopping_{false};
+  token_file tokens_;
+  std::optional<password_verifier> verifier_;
+  api::gatekeeper gatekeeper_;
+  api::live_feed feed_{replica_};
+  consul_door consul_{replica_, strand_, gatekeeper_, to_master_};
+  std::atomic<bool> is_awake_{false};
+  instant tokens_expire_{};
+};
+
+}  // namespace muster::front_end

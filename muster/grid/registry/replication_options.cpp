@@ -1,0 +1,35 @@
+#include "muster/grid/registry/replication_options.hpp"
+
+#include <algorithm>
+
+namespace muster::registry {
+
+replication::options to_replication_options(const config::registry_settings& settings) {
+  replication::options options;
+  options.name = settings.replica_name;
+  options.role = settings.is_master() ? replication::role::master : replication::role::slave;
+  options.master_name = config::master_replica_name;
+  options.force = settings.start.force;
+  options.initdb_from_replica = settings.start.initialise_from_replica;
+  options.read_only = settings.start.read_only;
+  const auto& configured = settings.replication;
+  options.active_slaves_min = configured.active_slaves_min;
+  options.startup_check_timeout = configured.discovery_timeout;
+  options.discovery_timeout = configured.discovery_timeout;
+  options.acknowledge_timeout = configured.acknowledge_timeout;
+  options.heartbeat_interval = configured.heartbeat_interval;
+  options.master_silence_timeout = configured.master_silence_timeout;
+  options.batch_changes_max = configured.batch_changes_max;
+  options.message_bytes_max = configured.snapshot_chunk_bytes;
+  options.proposals_max = settings.requests.changes_waiting_max;
+  options.log_entries_max = configured.log_changes_max;
+  options.log_bytes_max = configured.log_bytes_max;
+  options.log_bytes_hard_max = std::max(options.log_bytes_hard_max, options.log_bytes_max);
+  options.sessions_max = configured.slaves_max;
+  options.takeover_timeout = configured.takeover_timeout;
+  // Founding and promotion wait for the end of a search.
+  if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
+  return options;
+}
+
+}  // namespace muster::registry
