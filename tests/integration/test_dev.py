@@ -220,22 +220,56 @@ class SelectionTest(DevTest):
         self.assertEqual(self.targets(r"^catalog\."), ["catalog_test"])
         self.assertEqual(self.targets("never_give_the_same_number_to_two_threads"), ["locator_test"])
         self.assertEqual(self.targets(r"\.nodes/cluster_of\."), ["cluster_test"])
-        self.assertEqual(self.targets("seeds_of_nodes|fuzz.hocon"), ["muster-sim", "replay-hocon"])
+        self.assertEqual(self.targets("seeds_of_nodes|fuzz.hocon"), ["muster-sim", "replay"])
         self.assertEqual(self.targets("^no such test$"), [])
 
-    def test_without_the_released_commit_the_upgrade_tests_fail(self):
-        """Runs a copy of ./dev outside any git repository, on a project that has only a test of that name."""
-        shutil.copy(os.path.join(SOURCES, "dev"), self.data)
+
+class SmallProjectTest(DevTest):
+    """Runs a copy of ./dev outside any git repository, on a project that needs no packages and no compiler."""
+
+    def make_project(self, commands):
+        for name in ("dev", "CMakePresets.json"):
+            shutil.copy(os.path.join(SOURCES, name), self.data)
         shutil.copytree(os.path.join(SOURCES, "tools"), os.path.join(self.data, "tools"))
-        shutil.copy(os.path.join(SOURCES, "CMakePresets.json"), self.data)
         pathlib.Path(self.data, "tools/packages.txt").write_text("", "utf-8")
         pathlib.Path(self.data, "CMakeLists.txt").write_text(
-            "cmake_minimum_required(VERSION 3.25)\nproject(empty NONE)\nenable_testing()\n"
-            "add_test(integration.upgrade true)\n", "utf-8")
-        result = subprocess.run([os.path.join(self.data, "dev"), "test", "release", "--all"], capture_output=True,
-                                env={**os.environ, "MUSTER_RELEASED": ""}, text=True, timeout=PATIENCE_S, check=False)
+            f"cmake_minimum_required(VERSION 3.25)\nproject(small NONE)\nenable_testing()\n{commands}\n", "utf-8")
+        return os.path.join(self.data, "dev")
+
+    def run_tests(self, *options):
+        return subprocess.run([os.path.join(self.data, "dev"), "test", "release", *options], capture_output=True,
+                              env={**os.environ, "MUSTER_RELEASED": ""}, text=True, timeout=PATIENCE_S, check=False)
+
+    def test_without_the_released_commit_the_upgrade_tests_fail(self):
+        self.make_project("add_test(integration.upgrade true)")
+        result = self.run_tests("--all")
         self.assertEqual(result.returncode, 1)
         self.assertIn("the upgrade tests need the released commit", result.stderr)
+
+    def test_the_tests_that_build_again_run_only_with_all(self):
+        self.make_project("add_test(integration.locate true)\nadd_test(integration.subproject true)")
+        for options, expected in (([], ["locate"]), (["--all"], ["locate", "subproject"]),
+                                  (["--all", "--added"], ["subproject"])):
+            result = self.run_tests(*options)
+            self.assertEqual(sorted(re.findall(r"integration\.(\w+) \.+ +Passed", result.stdout)), expected)
+            self.assertNotIn("\x1b", result.stderr, "only a terminal gets the progress")
+
+    def test_a_build_shows_its_steps_and_its_time_on_a_terminal(self):
+        gate = pathlib.Path(self.data, "gate")
+        os.mkfifo(gate)
+        script = self.make_project(f"add_custom_target(first COMMAND true)\nadd_test(unit true)\n"
+                                   f"add_custom_target(second ALL COMMAND cat {gate} DEPENDS first)")
+        screen, terminal = pty.openpty()
+        self.addCleanup(os.close, screen)
+        os.set_blocking(screen, False)
+        process = subprocess.Popen([script, "test", "release"], stdin=subprocess.DEVNULL, stdout=terminal,
+                                   stderr=terminal, env={**os.environ, "TERM": "xterm"})
+        os.close(terminal)
+        shown = bytearray()
+        with process, gate.open("w", encoding="utf-8"):  # The second step ends when the gate is closed.
+            wait_until(lambda: shown.extend(os.read(screen, 4096)) or re.search(rb"\r +1 of 2 steps, 0:\d\d", shown),
+                       "the progress is shown")
+        self.assertEqual(process.returncode, 0)
 
 
 class HelpTest(unittest.TestCase):
