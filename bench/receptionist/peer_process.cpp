@@ -13,6 +13,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::bench {
 
 namespace {
@@ -58,7 +60,7 @@ std::vector<std::int64_t> peer_process::read_answer() {
   rest.remove_prefix(2);
   std::vector<std::int64_t> numbers;
   while (!rest.empty()) {
-    rest.remove_prefix(std::min(rest.find_first_not_of(' '), rest.size()));
+    rest = trim_front(rest, " ");
     if (rest.empty()) break;
     std::int64_t number = 0;
     const auto [end, error] = std::from_chars(rest.data(), rest.data() + rest.size(), number);

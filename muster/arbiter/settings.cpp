@@ -5,6 +5,7 @@
 #include <filesystem>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/trim.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/os/file.hpp"
 
@@ -144,7 +145,7 @@ result<std::string> read_line_file(const std::string& file, std::string_view sub
     return fail(errc::invalid_argument, "the arbiter's {} cannot be read: {}", subject, content.error().message);
   }
   std::string line{content->begin(), content->end()};
-  line.erase(line.find_last_not_of("\r\n") + 1);
+  line.resize(trim_back(line, "\r\n").size());
   if (line.empty() || line.find_first_of("\r\n") != std::string::npos) {
     return fail(errc::invalid_argument, "the arbiter's {} file '{}' must have exactly one line", subject, file);
   }

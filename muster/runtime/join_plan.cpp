@@ -11,6 +11,7 @@
 
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/duration_text.hpp"
+#include "muster/base/trim.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/config/property_reader.hpp"
@@ -27,18 +28,12 @@ constexpr std::string_view loopback = "tcp -h 127.0.0.1";
 constexpr std::size_t seeds_file_bytes_max = std::size_t{1024} * 1024;
 constexpr std::string_view blanks = " \t\r\n";
 
-std::string_view trimmed(std::string_view text) {
-  const auto begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
-
 /// Splits at the separator, trims each piece and drops empty ones.
 std::vector<std::string> split_trimmed(std::string_view text, char separator) {
   std::vector<std::string> out;
   while (!text.empty()) {
     const auto end = std::min(text.find(separator), text.size());
-    if (const auto piece = trimmed(text.substr(0, end)); !piece.empty()) out.emplace_back(piece);
+    if (const auto piece = trim(text.substr(0, end), blanks); !piece.empty()) out.emplace_back(piece);
     text.remove_prefix(std::min(end + 1, text.size()));
   }
   return out;
@@ -52,7 +47,7 @@ result<std::vector<std::string>> read_seeds_file(const std::string& path) {
   }
   std::vector<std::string> out;
   for (const auto& line : split_trimmed({reinterpret_cast<const char*>(content->data()), content->size()}, '\n')) {
-    if (const auto seed = trimmed(std::string_view{line}.substr(0, line.find('#'))); !seed.empty()) {
+    if (const auto seed = trim(std::string_view{line}.substr(0, line.find('#')), blanks); !seed.empty()) {
       out.emplace_back(seed);
     }
   }

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <vector>
 
+#include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 #include "muster/config/hocon_string.hpp"
 #include "muster/config/text_cursor.hpp"
@@ -79,7 +80,9 @@ constexpr auto command_syntaxes = std::to_array<command_syntax>({
     {"help", "help", "show this list", 0, 0, &make_without_arguments<show_commands>},
 });
 
-bool is_blank(char byte) noexcept { return byte == ' ' || byte == '\t' || byte == '\r'; }
+constexpr std::string_view blank_bytes = " \t\r";
+
+bool is_blank(char byte) noexcept { return blank_bytes.find(byte) != std::string_view::npos; }
 
 void skip_blanks(config::text_cursor& cursor) {
   while (is_blank(cursor.peek())) cursor.skip();
@@ -119,8 +122,7 @@ result<std::string> read_text(config::text_cursor& cursor) {
     }
     return word;
   }
-  std::string_view rest = cursor.rest();
-  while (!rest.empty() && is_blank(rest.back())) rest.remove_suffix(1);
+  const std::string_view rest = trim_back(cursor.rest(), blank_bytes);
   cursor.skip(cursor.rest().size());
   return std::string{rest};
 }

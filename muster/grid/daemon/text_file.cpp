@@ -4,6 +4,8 @@
 
 #include <cerrno>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::os {
 
 result<std::string> read_text_file(const std::filesystem::path& file, std::size_t bytes_max) {
@@ -15,7 +17,7 @@ result<std::string> read_text_file(const std::filesystem::path& file, std::size_
                 file.string());
   }
   // Refuse "a\rb", whose lines are separated by CR alone. Accept "a\r", a single line with a trailing CR.
-  if (text.find('\n') == std::string::npos && text.find('\r') < text.find_last_not_of(" \t\r") + 1) {
+  if (text.find('\n') == std::string::npos && text.find('\r') < trim_back(text, " \t\r").size()) {
     return fail(errc::invalid_argument, "the lines of '{}' end with CR alone: save it with LF or CR LF", file.string());
   }
   constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";

@@ -2,18 +2,13 @@
 
 #include <algorithm>
 
+#include "muster/base/trim.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 
 namespace muster::os {
 namespace {
 
 constexpr std::string_view blanks = " \t\r";
-
-std::string_view trimmed(std::string_view text) {
-  const std::size_t begin = text.find_first_not_of(blanks);
-  if (begin == std::string_view::npos) return {};
-  return text.substr(begin, text.find_last_not_of(blanks) - begin + 1);
-}
 
 }  // namespace
 
@@ -30,7 +25,7 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
   user_accounts out;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const std::size_t end = std::min(text.find('\n'), text.size());
-    const std::string_view line = trimmed(text.substr(0, std::min(text.find_first_of("#\n"), end)));
+    const std::string_view line = trim(text.substr(0, std::min(text.find_first_of("#\n"), end)), blanks);
     text.remove_prefix(std::min(end + 1, text.size()));
     if (line.empty()) continue;
     const std::size_t gap = line.find_first_of(blanks);
@@ -38,7 +33,7 @@ result<user_accounts> parse_user_accounts(std::string_view text, std::string_vie
       return fail(errc::invalid_argument, "{} line {}: '{}' has no user; expected an account, a space and a user",
                   file_name, line_number, line);
     }
-    out.insert_or_assign(std::string{trimmed(line.substr(gap))}, std::string{line.substr(0, gap)});
+    out.insert_or_assign(std::string{trim(line.substr(gap), blanks)}, std::string{line.substr(0, gap)});
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <charconv>
 #include <optional>
 
+#include "muster/base/trim.hpp"
 #include "muster/grid/descriptor/values.hpp"
 
 namespace muster::descriptor {
@@ -17,9 +18,8 @@ class word_reader {
 
   /// Returns the next word, or nullopt at the end. Fails with `invalid_argument` if a quote is not closed.
   [[nodiscard]] result<std::optional<std::string>> next() {
-    const auto start = rest_.find_first_not_of(" \t\r\n");
-    if (start == std::string_view::npos) return std::nullopt;
-    rest_.remove_prefix(start);
+    rest_ = trim_front(rest_, " \t\r\n");
+    if (rest_.empty()) return std::nullopt;
     if (rest_.front() == '"' || rest_.front() == '\'') return read_quoted();
     const auto end = rest_.find_first_of(" \t\r\n");
     const auto word = rest_.substr(0, end);

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <vector>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::descriptor {
 namespace {
 
@@ -22,7 +24,7 @@ std::vector<std::string> split_tags(std::string_view text) {
       tags.back() += c;
     }
   }
-  for (auto& tag : tags) tag.resize(tag.find_last_not_of(' ') + 1);
+  for (auto& tag : tags) tag.resize(trim_back(tag, " ").size());
   std::erase(tags, "");
   return tags;
 }

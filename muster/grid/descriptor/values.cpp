@@ -4,6 +4,8 @@
 #include <charconv>
 #include <cmath>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::descriptor {
 
 namespace {
@@ -21,11 +23,7 @@ template <typename Number>
 
 }  // namespace
 
-std::string_view trim_blanks(std::string_view text) noexcept {
-  constexpr std::string_view blanks = " \t\r\n";
-  text.remove_prefix(std::min(text.find_first_not_of(blanks), text.size()));
-  return text.substr(0, text.find_last_not_of(blanks) + 1);
-}
+std::string_view trim_blanks(std::string_view text) noexcept { return trim(text, " \t\r\n"); }
 
 std::optional<std::int32_t> parse_integer(std::string_view text) noexcept { return parse_number<std::int32_t>(text); }
 

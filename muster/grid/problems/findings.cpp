@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/base/trim.hpp"
 #include "muster/grid/descriptor/plan.hpp"
 
 namespace muster::problems {
@@ -24,7 +25,7 @@ void add_warnings(findings& out, std::string_view daemon, const node_protocol::d
 
 std::string cause_with_output(const node_protocol::server_failure& failure) {
   std::string lines;
-  for (const char c : std::string_view{failure.output}.substr(0, failure.output.find_last_not_of("\r\n") + 1)) {
+  for (const char c : trim_back(failure.output, "\r\n")) {
     if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
   }
   return lines.empty() ? failure.cause : fmt::format("{}{}{}", failure.cause, output_lead, lines);

@@ -3,6 +3,8 @@
 #include <string>
 #include <vector>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::config {
 namespace {
 
@@ -29,12 +31,6 @@ result<std::vector<std::string>> split_entries(std::string_view list) {
   return entries;
 }
 
-std::string trim_blanks(std::string_view text) {
-  const std::size_t first = text.find_first_not_of(" \t");
-  if (first == std::string_view::npos) return {};
-  return std::string{text.substr(first, text.find_last_not_of(" \t") + 1 - first)};
-}
-
 }  // namespace
 
 result<property_map> parse_property_list(std::string_view list) {
@@ -44,10 +40,10 @@ result<property_map> parse_property_list(std::string_view list) {
   for (std::string_view entry : *entries) {
     if (entry.starts_with("--")) entry.remove_prefix(2);
     const std::size_t equals = entry.find('=');
-    const std::string name = trim_blanks(entry.substr(0, equals));
+    const std::string name{trim(entry.substr(0, equals), " \t")};
     // An entry such as -h is probably part of an endpoint that was not put in quotes.
     if (name.empty() || name.starts_with('-')) return fail(errc::invalid_argument, "'{}' is not a property", entry);
-    out[name] = equals == std::string_view::npos ? "1" : trim_blanks(entry.substr(equals + 1));
+    out[name] = equals == std::string_view::npos ? "1" : trim(entry.substr(equals + 1), " \t");
   }
   std::erase_if(out, [](const auto& property) { return property.second.empty(); });
   return out;

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "muster/base/trim.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/settings/common_settings.hpp"
 #include "muster/grid/settings/property_table.hpp"
@@ -17,12 +18,6 @@ struct property_line {
   std::optional<std::string> value;  ///< nullopt if the line has no `=`
 };
 
-std::string trim_whitespace(const std::string& text) {
-  constexpr const char* whitespace = " \t\r";
-  const auto first = text.find_first_not_of(whitespace);
-  return first == std::string::npos ? "" : text.substr(first, text.find_last_not_of(whitespace) - first + 1);
-}
-
 property_line split_line(std::string_view line) {
   property_line out;
   for (std::size_t i = 0; i < line.size() && line[i] != '#'; ++i) {
@@ -34,8 +29,9 @@ property_line split_line(std::string_view line) {
     if (line[i] == '\\' && line.find_first_of("\\#= ", i + 1) == i + 1) ++i;
     (out.value ? *out.value : out.name) += line[i];
   }
-  out.name = trim_whitespace(out.name);
-  if (out.value) out.value = trim_whitespace(*out.value);
+  constexpr std::string_view blanks = " \t\r";
+  out.name = std::string{trim(out.name, blanks)};
+  if (out.value) out.value = std::string{trim(*out.value, blanks)};
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "muster/base/trim.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/settings/arbiter_settings.hpp"
 #include "muster/grid/settings/common_settings.hpp"
@@ -127,8 +128,7 @@ std::optional<http_settings> read_http(value_reader& reader) {
   for (const auto& name : reader.list("Muster.Registry.Http.Hosts")) {
     http.host_names.push_back(name.substr(0, name.find(':')));
   }
-  http.url = reader.text("Muster.Registry.Http.Url");
-  http.url.resize(http.url.find_last_not_of('/') + 1);
+  http.url = trim_back(reader.text("Muster.Registry.Http.Url"), "/");
   return http;
 }
 

@@ -8,6 +8,8 @@
 
 #include <IceSSL/IceSSL.h>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::ice {
 namespace {
 
@@ -63,12 +65,6 @@ std::shared_ptr<IceSSL::ConnectionInfo> tls_connection_info(const Ice::Connectio
   return nullptr;
 }
 
-std::string_view trimmed(std::string_view text) {
-  while (!text.empty() && text.front() == ' ') text.remove_prefix(1);
-  while (!text.empty() && text.back() == ' ') text.remove_suffix(1);
-  return text;
-}
-
 }  // namespace
 
 std::string common_name_of(const std::string& distinguished_name) {
@@ -77,10 +73,10 @@ std::string common_name_of(const std::string& distinguished_name) {
     const auto attribute = take_attribute(rest);
     const auto equals_sign = attribute.find('=');
     if (equals_sign == std::string_view::npos) continue;
-    const auto type = trimmed(attribute.substr(0, equals_sign));
+    const auto type = trim(attribute.substr(0, equals_sign), " ");
     if (type.size() == 2 && std::toupper(static_cast<unsigned char>(type[0])) == 'C' &&
         std::toupper(static_cast<unsigned char>(type[1])) == 'N') {
-      return decode_attribute_value(trimmed(attribute.substr(equals_sign + 1)));
+      return decode_attribute_value(trim(attribute.substr(equals_sign + 1), " "));
     }
   }
   return {};

@@ -6,6 +6,8 @@
 
 #include <Ice/Ice.h>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::ice {
 
 namespace {
@@ -49,7 +51,7 @@ errc code_of(const std::exception_ptr& exception) {
 
 std::string to_one_line(std::string text) {
   std::ranges::replace(text, '\n', ' ');
-  text.erase(text.find_last_not_of(' ') + 1);
+  text.resize(trim_back(text, " ").size());
   return text;
 }
 

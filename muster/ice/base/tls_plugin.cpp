@@ -8,14 +8,15 @@
 #include <fmt/chrono.h>
 #include <fmt/format.h>
 
+#include "muster/base/trim.hpp"
+
 namespace muster::ice {
 
 bool has_secure_endpoint(std::string_view endpoints) {
   // The transport is the first word of an endpoint.
   while (!endpoints.empty()) {
     const auto colon = endpoints.find(':');
-    auto endpoint = endpoints.substr(0, colon);
-    endpoint.remove_prefix(std::min(endpoint.find_first_not_of(" \t\n"), endpoint.size()));
+    const auto endpoint = trim_front(endpoints.substr(0, colon), " \t\n");
     const auto transport = endpoint.substr(0, endpoint.find_first_of(" \t\n"));
     if (transport == "ssl" || transport == "wss") return true;
     endpoints = colon == std::string_view::npos ? std::string_view{} : endpoints.substr(colon + 1);

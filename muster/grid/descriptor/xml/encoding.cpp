@@ -9,6 +9,7 @@
 
 #include <iconv.h>
 
+#include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 #include "muster/grid/descriptor/xml/position.hpp"
 
@@ -33,7 +34,7 @@ std::string_view detect_encoding(std::string_view content) {
 /// The part of `text` that is the XML declaration; empty if there is none.
 std::string_view find_declaration(std::string_view text) {
   while (true) {
-    text.remove_prefix(std::min(text.find_first_not_of(white_space), text.size()));
+    text = trim_front(text, white_space);
     if (!text.starts_with("<!--")) break;
     const std::size_t comment_end = text.find("-->");
     if (comment_end == std::string_view::npos) return {};
