@@ -1,37 +1,17 @@
 // The record as a key of etcd, through its JSON gateway. There, keys and values are base64, 64-bit numbers are strings,
 // and fields that are zero, false or empty are left out.
 
-#include <optional>
-
-#include <openssl/evp.h>
 #include <boost/crc.hpp>
 #include <boost/json/serialize.hpp>
 
 #include "muster/arbiter/back_end.hpp"
 #include "muster/arbiter/json_response.hpp"
-#include "muster/base/bytes.hpp"
+#include "muster/base/base64.hpp"
 
 namespace muster::arbiter {
 namespace {
 
 namespace json = boost::json;
-
-std::string to_base64(std::string_view text) {
-  const bytes plain{text.begin(), text.end()};
-  bytes encoded((plain.size() + 2) / 3 * 4 + 1);
-  const int size = EVP_EncodeBlock(encoded.data(), plain.data(), static_cast<int>(plain.size()));
-  return {encoded.begin(), encoded.begin() + size};
-}
-
-std::optional<std::string> from_base64(std::string_view text) {
-  if (text.empty()) return "";
-  const bytes encoded{text.begin(), text.end()};
-  bytes plain(encoded.size());
-  const int padding = int{text.ends_with("=")} + int{text.ends_with("==")};
-  const int size = EVP_DecodeBlock(plain.data(), encoded.data(), static_cast<int>(encoded.size())) - padding;
-  if (size < 0) return std::nullopt;
-  return std::string{plain.begin(), plain.begin() + size};
-}
 
 /// A new etcd counts its revisions from 1 again, and may even have the old cluster id. So a version also covers the
 /// value, and a write compares both.
@@ -51,8 +31,10 @@ class etcd_back_end final : public back_end {
     if (!response) return fail(response.error());
     if (response->at("/kvs/0").is_null()) return stored_record{};
     const auto revision = response->text_at("/kvs/0/mod_revision");
-    const auto value = from_base64(response->text_at("/kvs/0/value"));
-    if (revision.empty() || !value) return response->failure("the answer is damaged");
+    const auto encoded = response->text_at("/kvs/0/value");
+    const auto value = from_base64(encoded);
+    const bool is_cut = encoded.size() % 4 != 0;  // etcd always pads
+    if (revision.empty() || !value || is_cut) return response->failure("the answer is damaged");
     return at_revision(revision, *value);
   }
 

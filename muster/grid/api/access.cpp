@@ -1,28 +1,16 @@
 #include "muster/grid/api/access.hpp"
-#include "muster/base/ascii.hpp"
 
 #include <algorithm>
 #include <sstream>
 
-#include <boost/archive/iterators/binary_from_base64.hpp>
-#include <boost/archive/iterators/transform_width.hpp>
+#include "muster/base/ascii.hpp"
+#include "muster/base/base64.hpp"
 
 namespace muster::api {
 namespace {
 
 bool has_only(std::string_view text, std::string_view characters) {
   return text.find_first_not_of(characters) == std::string_view::npos;
-}
-
-/// Empty if the text is malformed.
-std::string from_base64(std::string text) {
-  namespace iterators = boost::archive::iterators;
-  using decoder = iterators::transform_width<iterators::binary_from_base64<std::string::const_iterator>, 8, 6>;
-  text.resize(text.find_last_not_of('=') + 1);
-  if (!has_only(in_lower_case(text), "abcdefghijklmnopqrstuvwxyz0123456789+/")) return {};
-  std::string out(text.size() * 3 / 4, '\0');
-  std::copy_n(decoder{text.cbegin()}, out.size(), out.begin());
-  return out;
 }
 
 }  // namespace
@@ -60,7 +48,7 @@ std::optional<authorization> parse_authorization(std::string_view header) {
   std::istringstream{std::string{header}} >> scheme >> value;
   scheme = in_lower_case(scheme);
   if (scheme == "bearer") return authorization{std::nullopt, value};
-  const auto login = scheme == "basic" ? from_base64(value) : "";
+  const auto login = scheme == "basic" ? from_base64(value).value_or("") : "";
   const auto colon = login.find(':');
   if (colon == 0 || colon == std::string::npos) return std::nullopt;
   return authorization{login.substr(0, colon), login.substr(colon + 1)};
