@@ -1,7 +1,6 @@
 // The target, the headers and the body of a request to /api/v1/, and a file of tokens.
 
 #include "fuzz/target.hpp"
-#include "muster/base/invariant.hpp"
 #include "muster/grid/api/access.hpp"
 #include "muster/grid/api/application_body.hpp"
 #include "muster/grid/api/texts.hpp"
@@ -17,7 +16,6 @@ void run(const std::uint8_t* data, std::size_t size) {
   (void)parse_tokens(text);
   (void)check_origin({text, text}, {}, /*uses_tls=*/false);
   (void)read_application_body(text);
-  MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
 }
 
 const fuzz::target registered{"api_target", run};

@@ -6,6 +6,7 @@
 
 #include "muster/base/duration_text.hpp"
 #include "muster/base/trim.hpp"
+#include "muster/base/url.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/os/file.hpp"
 
@@ -106,21 +107,18 @@ result<endpoint> parse_endpoint(std::string_view url) {
   }
   auto malformed =
       fail(errc::invalid_argument, "the arbiter's endpoint '{}' must be http://host:port or https://host:port", url);
-  const bool has_tls = url.starts_with("https://");
-  if (!has_tls && !url.starts_with("http://")) return malformed;
-  auto authority = url.substr(url.find("//") + 2);
-  if (authority.ends_with('/')) authority.remove_suffix(1);
-  const auto colon = authority.rfind(':');
-  if (colon == std::string_view::npos) return malformed;
-  const auto port_number = config::parse_integer(authority.substr(colon + 1)).value_or(0);
-  auto host = authority.substr(0, colon);
-  const bool is_ipv6 = host.starts_with('[') && host.ends_with(']');
-  if (is_ipv6) host = host.substr(1, host.size() - 2);
+  const auto parts = split_url(url);
+  if (!parts || (!parts->target.empty() && parts->target != "/") || !parts->fragment.empty()) return malformed;
+  const auto authority = split_authority(parts->authority);
+  const auto port_number = config::parse_integer(authority.port.value_or("")).value_or(0);
+  const auto host = authority.host;
+  const bool is_ipv6 = authority.has_brackets;
   const bool is_host = !host.empty() && std::ranges::all_of(host, [&](unsigned char letter) {
     return std::isalnum(letter) != 0 || letter == '.' || letter == '-' || letter == '_' || (is_ipv6 && letter == ':');
   });
   if (!is_host || port_number < 1 || port_number > 65535) return malformed;
-  return endpoint{has_tls, std::string{authority}, std::string{host}, static_cast<std::uint16_t>(port_number)};
+  return endpoint{parts->has_tls, std::string{parts->authority}, std::string{host},
+                  static_cast<std::uint16_t>(port_number)};
 }
 
 pod_environment this_pod() {

@@ -1,73 +1,20 @@
 #include "muster/grid/api/texts.hpp"
 
-#include <algorithm>
-#include <charconv>
 #include <chrono>
+#include <utility>
 
 #include <fmt/format.h>
 
 #include "muster/base/duration_text.hpp"
 
 namespace muster::api {
-namespace {
-
-/// Removes the text up to and including the separator, and returns what stood before that.
-std::string_view take_until(std::string_view& text, char separator) {
-  const auto head = text.substr(0, text.find(separator));
-  text.remove_prefix(std::min(text.size(), head.size() + 1));
-  return head;
-}
-
-}  // namespace
-
-std::vector<std::string> parsed_target::values_of(std::string_view key) const {
-  std::vector<std::string> out;
-  for (auto [next, last] = parameters.equal_range(key); next != last; ++next) out.push_back(next->second);
-  return out;
-}
 
 result<parsed_target> parse_target(std::string_view target) {
   if (target.size() > target_bytes_max) {
     return fail(errc::invalid_argument, "a path and its query may have at most {} bytes", target_bytes_max);
   }
-  if (!target.starts_with('/') || !percent_decode(target)) {
-    return fail(errc::invalid_argument, "a path must begin with /, and two hexadecimal digits must follow each %");
-  }
-  parsed_target parsed;
-  for (auto path = take_until(target, '?').substr(1); !path.empty();) {
-    parsed.segments.push_back(percent_decode(take_until(path, '/')).value());
-  }
-  std::string query{target};
-  std::ranges::replace(query, '+', ' ');
-  for (target = query; !target.empty();) {
-    auto value = take_until(target, '&');
-    const auto name = take_until(value, '=');
-    parsed.parameters.emplace(percent_decode(name).value(), percent_decode(value).value());
-  }
-  return parsed;
-}
-
-std::string percent_encode(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    const bool is_plain = (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-';
-    out += is_plain ? std::string(1, c) : fmt::format("%{:02X}", static_cast<unsigned char>(c));
-  }
-  return out;
-}
-
-std::optional<std::string> percent_decode(std::string_view text) {
-  std::string out;
-  while (text.find('%') != std::string_view::npos) {
-    out += take_until(text, '%');
-    unsigned char byte = 0;
-    if (text.size() < 2 || std::from_chars(text.data(), text.data() + 2, byte, 16).ptr != text.data() + 2) {
-      return std::nullopt;
-    }
-    out += static_cast<char>(byte);
-    text.remove_prefix(2);
-  }
-  return out.append(text);
+  if (auto parsed = decode_target(target)) return *std::move(parsed);
+  return fail(errc::invalid_argument, "a path must begin with /, and two hexadecimal digits must follow each %");
 }
 
 result<duration> parse_delay(std::string_view text) {

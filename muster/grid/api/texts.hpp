@@ -1,33 +1,24 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
+#include "muster/base/url.hpp"
 
 /// The forms in which requests and answers write names and times.
 namespace muster::api {
 
 inline constexpr std::size_t target_bytes_max = 65'536;
 
-struct parsed_target {
-  std::vector<std::string> segments;
-  std::multimap<std::string, std::string, std::less<>> parameters;
-
-  /// Of a parameter that may be repeated.
-  [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;
-};
+using muster::parsed_target;
+using muster::percent_decode;
+using muster::percent_encode;
 
 /// Splits `/a/b?c=d&e=f`, and undoes the escapes. Fails with `invalid_argument`.
 [[nodiscard]] result<parsed_target> parse_target(std::string_view target);
-/// Escapes any bytes for a segment or a parameter.
-[[nodiscard]] std::string percent_encode(std::string_view text);
-[[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
 
 /// How long a withdrawn member of a group keeps running before its restart, unless the caller says otherwise.
 inline constexpr std::string_view restart_delay_default = "1s";

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/base/duration_text.hpp"
+#include "muster/base/url.hpp"
 
 namespace muster::descriptor {
 namespace {
@@ -17,14 +18,11 @@ bool read_positive(std::string_view text, Number& number) {
 
 /// Reads `HOST` or `HOST:PORT`. An IPv6 address stands in brackets.
 bool read_authority(std::string_view text, health_check& check) {
-  if (const auto colon = text.rfind(':'); colon != std::string_view::npos && !text.ends_with(']')) {
-    if (!read_positive(text.substr(colon + 1), check.port)) return false;
-    text = text.substr(0, colon);
-  }
-  const bool has_brackets = text.starts_with('[') && text.ends_with(']');
-  check.host = has_brackets ? text.substr(1, text.size() - 2) : text;
+  const auto authority = split_authority(text);
+  if (authority.port && !read_positive(*authority.port, check.port)) return false;
+  check.host = authority.host;
   return check.port != 0 && !check.host.empty() &&
-         check.host.find_first_of(has_brackets ? "[]@/" : "[]@/:") == std::string::npos;
+         check.host.find_first_of(authority.has_brackets ? "[]@/" : "[]@/:") == std::string::npos;
 }
 
 bool read_target(std::string_view text, health_check& check) {
@@ -36,16 +34,13 @@ bool read_target(std::string_view text, health_check& check) {
     check.host = "localhost";
     return text.find(':') == std::string_view::npos ? read_positive(text, check.port) : read_authority(text, check);
   }
-  const bool has_tls = text.starts_with("https://");
-  if (!has_tls && !text.starts_with("http://")) return text == "ice";
-  text.remove_prefix(text.find("//") + 2);
-  text = text.substr(0, text.find('#'));
-  const auto authority = text.substr(0, text.find_first_of("/?"));
-  check.protocol = has_tls ? check_protocol::https : check_protocol::http;
-  check.port = has_tls ? 443 : 80;
-  check.path = text.substr(authority.size());
+  const auto url = split_url(text);
+  if (!url) return text == "ice";
+  check.protocol = url->has_tls ? check_protocol::https : check_protocol::http;
+  check.port = url->has_tls ? 443 : 80;
+  check.path = url->target;
   if (!check.path.starts_with('/')) check.path.insert(0, 1, '/');
-  return read_authority(authority, check);
+  return read_authority(url->authority, check);
 }
 
 }  // namespace

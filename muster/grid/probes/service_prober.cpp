@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 #include <vector>
+#include "muster/base/url.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
@@ -38,15 +39,8 @@ std::string url_of(const os::port_check& request) {
 }
 
 std::optional<descriptor::health_check> redirect_target(const os::port_check& request, const std::string& location) {
-  auto base = url_of(request);
-  if (location.starts_with("http://") || location.starts_with("https://")) {
-    base.clear();
-  } else if (location.starts_with('/')) {
-    base.resize(location.starts_with("//") ? base.find('/') : base.find('/', base.find("//") + 2));
-  } else if (!location.starts_with('?')) {
-    base.resize(base.rfind('/') + 1);
-  }
-  return descriptor::parse_check_target(base + location);
+  const auto authority = catalog::authority_of(request.host, request.port);
+  return descriptor::parse_check_target(resolve_location({request.has_tls, authority, request.path, ""}, location));
 }
 
 /// One probe on its way through redirects, and through the other endpoints of an adapter.

@@ -3,22 +3,21 @@
 #include <algorithm>
 #include <cctype>
 
+#include "muster/base/url.hpp"
 #include "muster/config/number_text.hpp"
 
 namespace muster::config {
 
 result<host_and_port> parse_host_port(std::string_view text) {
-  const std::size_t colon = text.rfind(':');
-  std::string_view host = colon == std::string_view::npos ? std::string_view{} : text.substr(0, colon);
-  const std::string_view port = colon == std::string_view::npos ? text : text.substr(colon + 1);
+  // A text without a colon is the port alone.
+  const auto authority = split_authority(text);
+  const std::string_view host = authority.port ? authority.host : std::string_view{};
+  const std::string_view port = authority.port.value_or(text);
   const auto number = parse_integer(port);
   if (!number || *number < 0 || *number > 65535 || port.front() == '+') {
     return fail(errc::invalid_argument, "the port must be a number from 0 to 65535");
   }
-  const bool in_brackets = host.size() > 2 && host.front() == '[' && host.back() == ']';
-  if (in_brackets) {
-    host = host.substr(1, host.size() - 2);
-  } else if (host.find_first_of(":[]") != std::string_view::npos) {
+  if (authority.has_brackets ? host.empty() : host.find_first_of(":[]") != std::string_view::npos) {
     return fail(errc::invalid_argument, "write an IPv6 address in brackets");
   }
   const auto is_invalid = [](unsigned char c) { return std::isspace(c) != 0 || std::iscntrl(c) != 0 || c == '/'; };

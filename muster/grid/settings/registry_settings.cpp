@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "muster/base/trim.hpp"
+#include "muster/base/url.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/settings/arbiter_settings.hpp"
 #include "muster/grid/settings/common_settings.hpp"
@@ -215,8 +216,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   if (const auto& right = settings.access.anonymous_right; right != "none" && right != "read" && right != "register") {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Anonymous={}: expected none, read or register", right);
   }
-  if (const auto url = reader.raw("Muster.Registry.Http.Url");
-      !url.empty() && !url.starts_with("http://") && !url.starts_with("https://")) {
+  if (const auto url = reader.raw("Muster.Registry.Http.Url"); !url.empty() && !split_url(url)) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Url={}: expected a URL such as https://grid.example",
                 url);
   }

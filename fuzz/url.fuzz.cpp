@@ -1,0 +1,35 @@
+// A URL from a descriptor, a registration, a setting or a redirect, and the target of a request.
+
+#include <cstdint>
+#include <string>
+
+#include "fuzz/target.hpp"
+#include "muster/base/invariant.hpp"
+#include "muster/base/url.hpp"
+
+namespace fuzz_url {
+namespace {
+
+void run(const std::uint8_t* data, std::size_t size) {
+  using namespace muster;
+  const std::string text{data, data + size};
+  (void)decode_target(text);
+  MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
+  MUSTER_INVARIANT(split_url(resolve_location({false, "a", "/b", ""}, text)).has_value(), "a redirect leads to a URL");
+
+  const auto url = split_url(text);
+  if (!url) return;
+  const auto authority = split_authority(url->authority);
+  std::string joined = url->has_tls ? "https://" : "http://";
+  joined.append(authority.has_brackets ? "[" : "").append(authority.host).append(authority.has_brackets ? "]" : "");
+  if (authority.port) joined.append(":").append(*authority.port);
+  joined.append(url->target).append(url->fragment);
+  MUSTER_INVARIANT(joined == text, "the parts of a URL lose no byte");
+  const auto relative = resolve_location(*url, "x");
+  MUSTER_INVARIANT(split_url(relative).value_or(url_parts{}).authority == url->authority, "a path keeps the host");
+}
+
+const fuzz::target registered{"url", run};
+
+}  // namespace
+}  // namespace fuzz_url

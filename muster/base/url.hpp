@@ -1,0 +1,55 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+// Splits URLs of HTTP. Each caller decides which hosts, ports and paths it allows. Replicas split stored URLs again,
+// so a change here must not change what a URL means (docs/internals/adr/0027-urls-have-a-parser-of-our-own.md).
+namespace muster {
+
+/// Views into the URL, with their escapes. Each may be empty.
+struct url_parts {
+  bool has_tls{};
+  std::string_view authority;
+  std::string_view target;    ///< the path and the query
+  std::string_view fragment;  ///< with its `#`
+};
+
+/// Returns nullopt unless the text begins with `http://` or `https://`, in lower case.
+[[nodiscard]] std::optional<url_parts> split_url(std::string_view text) noexcept;
+
+/// Views into the authority.
+struct authority_parts {
+  std::string_view host;  ///< without the brackets of an IPv6 address
+  bool has_brackets{};
+  std::optional<std::string_view> port;  ///< what follows the colon; it need not be a number
+};
+
+/// Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT`. A user and a password stay a part of the host.
+[[nodiscard]] authority_parts split_authority(std::string_view text) noexcept;
+
+/// The URL to which the `location` of a redirect from `base` leads. Segments such as `..` stay as they are.
+[[nodiscard]] std::string resolve_location(const url_parts& base, std::string_view location);
+
+struct parsed_target {
+  std::vector<std::string> segments;
+  std::multimap<std::string, std::string, std::less<>> parameters;
+
+  /// Of a parameter that may be repeated.
+  [[nodiscard]] std::vector<std::string> values_of(std::string_view key) const;
+};
+
+/// Splits `/a/b?c=d&e=f`, and undoes the escapes. Returns nullopt if the first `/` is missing or an escape is
+/// malformed.
+[[nodiscard]] std::optional<parsed_target> decode_target(std::string_view target);
+
+/// Escapes any bytes for a segment or a parameter.
+[[nodiscard]] std::string percent_encode(std::string_view text);
+/// Returns nullopt unless two hexadecimal digits follow each `%`.
+[[nodiscard]] std::optional<std::string> percent_decode(std::string_view text);
+
+}  // namespace muster
