@@ -29,5 +29,10 @@ TEST(utf8, finds_the_longest_valid_prefix) {
   EXPECT_EQ(utf8_prefix_length(std::string_view{"a\0b", 3}), 3U);
 }
 
+TEST(utf8, escapes_each_invalid_byte_and_keeps_the_rest) {
+  EXPECT_EQ(escape_invalid_utf8("na\xc3\xafve \\"), "na\xc3\xafve \\");
+  EXPECT_EQ(escape_invalid_utf8("\xff-\xfe-\xe2\x82"), R"(\xff-\xfe-\xe2\x82)");
+}
+
 }  // namespace
 }  // namespace muster

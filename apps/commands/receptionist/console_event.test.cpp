@@ -74,7 +74,7 @@ TEST(console_event, escapes_control_characters_in_received_text) {
   EXPECT_EQ(text_line.find('\n'), std::string::npos);
   EXPECT_EQ(text_line.find('\x1b'), std::string::npos);
   EXPECT_EQ(to_json_line(received, instant{}),
-            "{\"event\":\"received\",\"text\":\"a\\nb\\u001b[2Jc \xef\xbf\xbd\",\"t_us\":0}");
+            "{\"event\":\"received\",\"text\":\"a\\nb\\u001b[2Jc \\\\xff\",\"t_us\":0}");
 }
 
 RC_GTEST_PROP(console_event, any_text_gives_one_line_of_valid_json, ()) {

@@ -2,7 +2,7 @@
 
 #include <boost/json/serialize.hpp>
 
-#include "muster/base/utf8.hpp"
+#include "muster/grid/api/json_text.hpp"
 
 namespace muster::api {
 namespace {
@@ -52,7 +52,7 @@ registry::admin_answer<void> call::then(void (*describe)(const call&)) const {
   };
 }
 
-json::string text(std::string_view value) { return json::string_view{escape_invalid_utf8(value)}; }
+json::string text(std::string_view value) { return to_json_text(value); }
 
 json::value text_or_null(std::string_view value) { return value.empty() ? json::value{} : json::value(text(value)); }
 

@@ -6,7 +6,7 @@
 
 namespace muster::api {
 
-/// Replaces each byte that is not valid UTF-8 with U+FFFD, because JSON allows only UTF-8.
+/// Writes each byte that is not valid UTF-8 as `\xNN` (see `escape_invalid_utf8`), because JSON allows only UTF-8.
 [[nodiscard]] boost::json::string to_json_text(std::string_view text);
 
 }  // namespace muster::api
