@@ -27,6 +27,7 @@ void run(const std::uint8_t* data, std::size_t size) {
     input = input.subspan(piece.size());
   }
   MUSTER_INVARIANT(is_valid == outcome.has_value() && in_pieces == at_once, "the pieces make no difference");
+  MUSTER_INVARIANT(at_once.replies.size() <= 4 * size, "replies are not much larger than their requests");
 
   bytes encoded;
   for (const bytes& frame : at_once.frames) net::append_request(encoded, frame);

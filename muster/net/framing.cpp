@@ -7,12 +7,14 @@
 
 #include <boost/endian/conversion.hpp>
 
+#include "muster/net/node_object.hpp"
+
 namespace muster::net {
 namespace {
 
 using namespace std::string_view_literals;
 
-enum class wire_type : std::uint8_t { request = 0, validate = 3, close = 4 };
+enum class wire_type : std::uint8_t { request = 0, batch = 1, reply = 2, validate = 3, close = 4 };
 
 // A header: the magic number, protocol 1.0, encoding 1.0, the type, the compression status, and the message's size.
 constexpr std::size_t header_bytes = 14;
@@ -51,7 +53,8 @@ std::array<std::uint8_t, frame_offset(long_size)> request_head(std::size_t frame
   return head;
 }
 
-bool decode_request(byte_view message, decoded_messages& out) {
+/// Takes the frame out of a request as `append_request` writes it. Returns false for any other request.
+bool decode_plain_frame(byte_view message, decoded_messages& out) {
   if (message.size() <= frame_size_offset) return false;
   const std::size_t offset = frame_offset(message[frame_size_offset]);
   if (message.size() < offset) return false;
@@ -62,11 +65,27 @@ bool decode_request(byte_view message, decoded_messages& out) {
   return true;
 }
 
+bool decode_requests(request_form form, byte_view message, decoded_messages& out) {
+  bytes body;
+  if (!call_node_object(form, message.subspan(header_bytes), out.frames, body)) return false;
+  if (body.empty()) return true;
+  auto header = validate_header;
+  header[type_offset] = static_cast<std::uint8_t>(wire_type::reply);
+  boost::endian::store_little_u32(&header[size_offset], static_cast<std::uint32_t>(header_bytes + body.size()));
+  out.replies.insert(out.replies.end(), header.begin(), header.end());
+  out.replies.insert(out.replies.end(), body.begin(), body.end());
+  return true;
+}
+
 bool decode_message(byte_view message, decoded_messages& out) {
   const wire_type type{message[type_offset]};
-  if (message[compression_offset] > 1 || (type != wire_type::request && message.size() != header_bytes)) return false;
+  const bool has_body = type == wire_type::request || type == wire_type::batch;
+  if (message[compression_offset] > 1 || (!has_body && message.size() != header_bytes)) return false;
   switch (type) {
-    case wire_type::request: return decode_request(message, out);
+    case wire_type::request:
+      return decode_plain_frame(message, out) || decode_requests(request_form::single, message, out);
+    case wire_type::batch: return decode_requests(request_form::batch, message, out);
+    case wire_type::reply: return false;
     case wire_type::validate: ++out.validations; return true;
     case wire_type::close: out.has_close = true; return true;
   }

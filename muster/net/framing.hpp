@@ -6,7 +6,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 
-/// The three messages on a connection between nodes (docs/internals/protocols/cluster.md). The source is the page
+/// The messages on a connection to a node (docs/internals/protocols/cluster.md). The source is the page
 /// "Protocol Messages" of Ice's manual, and the bytes of release 0.1.0 in tests/golden/framing-1.hex.
 namespace muster::net {
 
@@ -23,6 +23,7 @@ struct decoded_messages {
   std::vector<bytes> frames{};
   std::size_t validations{0};
   bool has_close{false};
+  bytes replies{};  ///< the messages that answer twoway requests, such as `ice_ping`; nodes send no such requests
 
   friend bool operator==(const decoded_messages&, const decoded_messages&) = default;
 };
@@ -32,8 +33,8 @@ class message_decoder {
  public:
   explicit message_decoder(std::size_t frame_bytes_max) noexcept : message_bytes_max_{request_bytes(frame_bytes_max)} {}
 
-  /// Adds the messages that `input` completes to `out`. Fails with `corrupt` at the first one that no node would send;
-  /// the connection must then be closed.
+  /// Adds the messages that `input` completes to `out`. Fails with `corrupt` at the first one that is malformed,
+  /// compressed or a reply; the connection must then be closed.
   [[nodiscard]] result<void> decode(byte_view input, decoded_messages& out);
   [[nodiscard]] bool is_within_message() const noexcept { return !partial_.empty(); }
 

@@ -32,14 +32,20 @@ TEST(framing, decodes_input_that_is_split_anywhere) {
   }
 }
 
-TEST(framing, refuses_a_request_with_any_wrong_byte_before_its_frame) {
+TEST(framing, takes_no_frame_from_a_request_with_a_wrong_byte_before_its_frame) {
+  // Another request id makes a twoway call, and another name a call that a oneway client may make without effect.
+  const auto is_in_id = [](std::size_t offset) { return offset >= 14 && offset < 18; };
+  const auto is_in_name = [](std::size_t offset) {
+    return (offset >= 19 && offset < 23) || (offset >= 26 && offset < 33);
+  };
   for (std::size_t offset = 0; offset < request_bytes(0); ++offset) {
+    if (is_in_id(offset)) continue;
     bytes input;
     append_request(input, bytes(5));
     input[offset] ^= 2;
     decoded_messages received;
-    EXPECT_FALSE(message_decoder{5}.decode(input, received)) << offset;
-    EXPECT_TRUE(received.frames.empty());
+    EXPECT_EQ(message_decoder{5}.decode(input, received).has_value(), is_in_name(offset)) << offset;
+    EXPECT_TRUE(received.frames.empty()) << offset;
   }
 }
 

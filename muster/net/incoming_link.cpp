@@ -31,7 +31,9 @@ void incoming_link::await_input() {
 void incoming_link::await_input_locked() {
   if (!connection_) return;
   task read = [self = shared_from_this()] { self->handle_input(); };
-  if (!is_read_by_pool_) {
+  if (!replies_.empty()) {
+    context_->loop.when_ready(connection_->socket(), readiness::writable, std::move(read));
+  } else if (!is_read_by_pool_) {
     context_->loop.when_ready(connection_->socket(), readiness::readable, std::move(read));
   } else if (!context_->poller->when_readable(connection_->socket(), std::move(read))) {
     drop();
@@ -43,10 +45,11 @@ void incoming_link::handle_input() {
   {
     const std::lock_guard lock{mutex_};
     if (!connection_) return;
-    if (!connection_->receive(input) || input.has_close) {
-      drop();
-    } else if (connection_->is_within_message()) {
-      last_partial_input_ = context_->now();
+    if (replies_.empty()) {
+      read_input(input);
+    } else {
+      write_replies();
+      if (replies_.empty() && is_read_by_pool_) context_->loop.forget(connection_->socket());
     }
   }
   std::erase_if(input.frames, [&](const bytes& frame) {
@@ -60,18 +63,38 @@ void incoming_link::handle_input() {
   context_->loop.after(reading_pause, [self = shared_from_this()] { self->await_input(); });
 }
 
+void incoming_link::read_input(decoded_messages& input) {
+  if (!connection_->receive(input) || input.has_close) return drop();
+  if (connection_->is_within_message() || !input.replies.empty()) last_progress_ = context_->now();
+  replies_ = std::move(input.replies);
+  write_replies();
+}
+
+void incoming_link::write_replies() {
+  while (replies_written_bytes_ < replies_.size()) {
+    const auto written = connection_->write(byte_view{replies_}.subspan(replies_written_bytes_));
+    if (!written) break;  // a broken connection may still hold frames, so it is read to its end
+    if (*written == 0) return;
+    replies_written_bytes_ += *written;
+    last_progress_ = context_->now();
+  }
+  replies_ = bytes{};
+  replies_written_bytes_ = 0;
+}
+
 void incoming_link::send_heartbeat() {
   const std::lock_guard lock{mutex_};
   if (!connection_) return;
-  if (connection_->is_within_message() && context_->now() - last_partial_input_ > stalled_message_timeout) {
-    return drop();
-  }
-  send_or_drop(validate_message());
+  const bool is_within_message = connection_->is_within_message() || !replies_.empty();
+  if (is_within_message && context_->now() - last_progress_ > stalled_message_timeout) return drop();
+  // A heartbeat must not land in the middle of a reply.
+  if (replies_.empty()) send_or_drop(validate_message());
 }
 
 void incoming_link::close() {
   const std::lock_guard lock{mutex_};
   if (!connection_) return;
+  if (!replies_.empty()) return drop();
   if (std::exchange(is_read_by_pool_, false)) {
     context_->poller->forget(connection_->socket());
     await_input_locked();

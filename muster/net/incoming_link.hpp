@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <mutex>
 #include <string>
@@ -9,7 +10,10 @@
 namespace muster::net {
 
 /// A connection that a peer has opened. A thread of the actor pool reads it and passes the frames to the receiver.
-/// The link waits for more input only afterwards, so the frames stay in order. Thread-safe. Internal to this folder.
+/// The link waits for more input only afterwards, so the frames stay in order.
+///
+/// The peer may also be an Ice client that probes the node. While its replies do not fit into the socket, the link
+/// reads nothing, so it holds at most the replies to one read. Thread-safe. Internal to this folder.
 class incoming_link : public std::enable_shared_from_this<incoming_link> {
  public:
   incoming_link(std::shared_ptr<socket_context> context, std::unique_ptr<connection> open);
@@ -19,12 +23,16 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
   /// Also drops the connection if the peer reads nothing, or has stalled within a message.
   void send_heartbeat();
   /// Sends the close message. The loop's thread then waits for the peer to close, because the pool may end first.
+  /// A peer that has not taken its replies is dropped at once.
   void close();
 
  private:
   void handle_input();
   // The caller of the functions below holds `mutex_`.
+  /// Waits for room in the socket instead, while replies are unsent.
   void await_input_locked();
+  void read_input(decoded_messages& input);
+  void write_replies();
   void send_or_drop(byte_view message);
   void drop();
 
@@ -34,7 +42,9 @@ class incoming_link : public std::enable_shared_from_this<incoming_link> {
 
   std::mutex mutex_;                        // never held while calling the receiver
   std::unique_ptr<connection> connection_;  // null once it has ended
-  instant last_partial_input_{};
+  instant last_progress_{};                 // when a part of a message was last read, or a part of `replies_` written
+  bytes replies_;                           // empty once all is written; until then TLS needs it unchanged
+  std::size_t replies_written_bytes_{0};
   bool is_read_by_pool_;
 };
 

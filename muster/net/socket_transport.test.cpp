@@ -1,5 +1,7 @@
 #include "muster/net/socket_transport.hpp"
 
+#include "muster/net/framing.hpp"
+#include "muster/net/node_object.test.hpp"
 #include "muster/net/sockets.hpp"
 #include "muster/net/transport.test.hpp"
 #include "muster/os/actor_pool.hpp"
@@ -44,6 +46,45 @@ TEST(socket_transport, drops_a_connection_that_speaks_another_protocol) {
   ASSERT_TRUE(tests::eventually([&] { return ::send(stranger.get(), request.data(), request.size(), 0) > 0; }));
   char answer = 0;
   EXPECT_TRUE(tests::eventually([&] { return ::recv(stranger.get(), &answer, 1, 0) == 0; }));
+}
+
+TEST(socket_transport, does_not_buffer_replies_without_limit_for_a_client_that_pings_and_never_reads) {
+  const testing::test_node a{{.silence_timeout = std::chrono::hours{1}}};
+  const testing::test_node b;
+  const auto client = begin_connect({"127.0.0.1", std::stoi(a.port())}).value();
+  // The reply repeats the unknown name, so few requests fill the sockets.
+  const bytes ping = testing::ice_call{.name = std::string(60'000, 'x')}.message();
+  decoded_messages expected;
+  ASSERT_TRUE(message_decoder{ping.size()}.decode(ping, expected));
+
+  // The node has stopped reading if the socket stays full while the node reads many frames from another peer.
+  constexpr std::size_t sent_bytes_max = std::size_t{256} << 20U;
+  std::size_t sent_bytes = 0;
+  std::size_t frames = 0;
+  for (int refusals = 0; refusals < 100;) {
+    const byte_view rest = byte_view{ping}.subspan(sent_bytes % ping.size());
+    if (const auto sent = ::send(client.get(), rest.data(), rest.size(), MSG_NOSIGNAL); sent > 0) {
+      sent_bytes += static_cast<std::size_t>(sent);
+      ASSERT_LT(sent_bytes, sent_bytes_max);
+      refusals = 0;
+    } else {
+      ASSERT_EQ(errno, EAGAIN);
+      b.send(a.address, "x");
+      ASSERT_TRUE(a.receiver->wait_for_frames(++frames));
+      ++refusals;
+    }
+  }
+
+  // Once the client reads, it gets every reply.
+  const std::size_t expected_bytes = validate_message().size() + sent_bytes / ping.size() * expected.replies.size();
+  std::size_t received_bytes = 0;
+  bytes buffer(std::size_t{1} << 20U);
+  EXPECT_TRUE(tests::eventually([&] {
+    for (ssize_t size = 0; (size = ::recv(client.get(), buffer.data(), buffer.size(), 0)) > 0;) {
+      received_bytes += static_cast<std::size_t>(size);
+    }
+    return received_bytes >= expected_bytes;
+  }));
 }
 
 TEST(socket_transport, keeps_each_senders_order_while_the_receiver_asks_for_pauses) {
