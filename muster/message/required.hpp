@@ -7,6 +7,7 @@
 
 #include "muster/actor/request.hpp"
 #include "muster/message/sendable.hpp"
+#include "muster/message/unnamed_reply.hpp"
 
 /// Compile-time errors that explain why a type cannot be sent between nodes.
 namespace muster::message {
@@ -62,6 +63,7 @@ inline constexpr bool has_named_answer<std::variant<Alternatives...>> = (has_nam
 }  // namespace required_detail
 
 /// Does not compile unless messages of type T can be sent to other nodes. The error says what is wrong with T.
+/// A request whose answer has no name gets only a warning, because it works while both actors are on one node.
 template <typename T>
 constexpr void require_sendable() {
   if constexpr (actor_kernel::is_variant<T>) {
@@ -73,9 +75,9 @@ constexpr void require_sendable() {
         named_message<T>,
         "a message to other nodes needs a name: static constexpr std::string_view message_name = \"shop.api\";");
     if constexpr (request_message<T>) {
-      static_assert(required_detail::has_named_answer<reply_of<T>>,
-                    "the type of this request's reply_to has no message_name, so no answer could come from another "
-                    "node: give that type a message_name, or wrap it in a struct that has one");
+      if constexpr (!required_detail::has_named_answer<reply_of<T>>) {
+        required_detail::warn_of_unnamed_reply<T, reply_of<T>>();
+      }
     }
     if constexpr (kind_of<T>() == kind::aggregate) {
       required_detail::check_members<T>();

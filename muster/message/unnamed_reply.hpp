@@ -1,0 +1,25 @@
+#pragma once
+
+// Compilers hide warnings that arise in a system header, and an installed Muster's headers are system headers. A line
+// marker without the flag 3 makes the rest of this file ordinary code ("Preprocessor Output" in the manual of GNU cpp).
+// The pragma only keeps -Wpedantic quiet about the marker, whose number is that of the line after it.
+// clang-format off
+#pragma GCC system_header
+# 9 __FILE__
+// clang-format on
+
+namespace muster::message::required_detail {
+
+template <typename Reply>
+[[deprecated(
+    "the type of this request's reply_to has no message_name, so no answer can come from another node: give that type "
+    "a message_name, or wrap it in a struct that has one")]] constexpr void
+reply_without_a_name() noexcept {}
+
+/// Instantiating this makes the compiler warn. It shows both types, and the line of the program that needs them.
+template <typename Request, typename Reply>
+constexpr void warn_of_unnamed_reply() noexcept {
+  reply_without_a_name<Reply>();
+}
+
+}  // namespace muster::message::required_detail
