@@ -14,19 +14,26 @@ RELEASED = SOURCES / "tests/released"
 
 PROJECT = """cmake_minimum_required(VERSION 3.25)
 project(users LANGUAGES CXX)
+function(check_targets release)
+  file(STRINGS ${RELEASED}/${release}/targets.txt targets)
+  foreach(target IN LISTS targets)
+    if(NOT TARGET ${target})
+      message(SEND_ERROR "the target ${target} of ${release} is missing")
+    endif()
+  endforeach()
+endfunction()
 find_package(muster 0.1 REQUIRED COMPONENTS registry)
-file(STRINGS ${RELEASED}/0.1.0/targets.txt targets)
-foreach(target IN LISTS targets)
-  if(NOT TARGET ${target})
-    message(SEND_ERROR "the target ${target} is missing")
-  endif()
-endforeach()
+check_targets(0.1.0)
+find_package(muster 0.2 REQUIRED COMPONENTS arbiter registry)
+check_targets(0.2.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat chat.cpp)
 foreach(program first second chat)
   target_link_libraries(${program} PRIVATE muster::runtime)
 endforeach()
+add_executable(third ${RELEASED}/0.2.0/program.cpp)
+target_link_libraries(third PRIVATE muster::actors muster::arbiter muster::testing)
 """
 
 
@@ -59,12 +66,30 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_the_program_of_0_1_0_runs(self):
         self.assertEqual(run(self.built("second")), "done\n")
 
-    def test_every_include_path_of_0_1_0_leads_to_a_header(self):
-        headers = (RELEASED / "0.1.0/headers.txt").read_text().split()
+    def test_the_program_of_0_2_0_runs(self):
+        self.assertEqual(run(self.built("third")), "done\n")
+
+    def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
+        """test_packages.py links the other modules: muster-actors, muster and muster-registry."""
+        self.built("third")
+        [compiled] = self.build.glob("CMakeFiles/third.dir/**/program.cpp.o")
+        [folder] = self.prefix.glob("**/pkgconfig")
+        flags = run("env", f"PKG_CONFIG_PATH={folder}", "pkg-config", "--libs", "muster-arbiter").split()
+        run(os.environ["MUSTER_CXX"], compiled, *flags, "-o", self.build / "by_pkg_config")
+        self.assertEqual(run(self.build / "by_pkg_config"), "done\n")
+
+    def check_include_paths(self, release):
+        headers = (RELEASED / release / "headers.txt").read_text().split()
         source = self.build / "headers.cpp"
         source.write_text("".join(f"#include <{header}>\n" for header in headers))
         run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
             f"-I{self.prefix}/include/muster/slice", source)
+
+    def test_every_include_path_of_0_1_0_leads_to_a_header(self):
+        self.check_include_paths("0.1.0")
+
+    def test_every_include_path_of_0_2_0_leads_to_a_header(self):
+        self.check_include_paths("0.2.0")
 
     def test_the_readmes_program_finds_the_actor_of_another_node(self):
         chat = self.built("chat")
