@@ -1,0 +1,186 @@
+"""What releases 0.1.0 and 0.2.0 stored opens whole. Their README.md in tests/released says what the files hold."""
+
+import json
+import os
+import shutil
+import unittest
+from pathlib import Path
+from unittest import mock
+
+import Ice
+from support import objects
+from support.api import Api
+from support.commands import muster
+from support.descriptors import XML
+from support.grid import wait_until
+from support.ice_client import IceGrid
+from support.node_test import State
+from support.operator_test import OperatorTest
+from support.services import Agent, ttl
+from support.stored import RELEASES, restore, restore_directory
+
+DESCRIBE = ("object describe one", "object describe three", "object describe shop", "adapter endpoints dynamic",
+            "application describe Shop", "application describe app", "server describe a")
+
+
+class EachRelease:
+    """The tests of the files that every release has."""
+
+    release = ""
+
+    def setUp(self):
+        super().setUp()
+        self.enterContext(mock.patch.dict(os.environ, TZ="UTC"))  # icegridadmin prints local times
+        self.stored = RELEASES / self.release
+        self.master = restore(self.grid, self.release, "Master")
+
+    def text(self, name):
+        return (self.stored / name).read_text("utf-8")
+
+    def check_export(self, replica):
+        file = self.grid.scratch / "export.json"
+        muster("db", "export", replica.database, file)
+        self.assertEqual(json.loads(file.read_text("utf-8")), json.loads(self.text("export.json")))
+
+    def test_the_master_shows_what_it_showed_then_and_accepts_changes(self):
+        muster("db", "check", self.master.database)
+        self.check_export(self.master)
+        self.master.start()
+        self.assertEqual(self.grid.icegridadmin(*DESCRIBE), self.text("described.txt"))
+        self.assertRaises(IceGrid.ObjectNotRegisteredException, self.admin.getObjectInfo, Ice.Identity("two"))
+        objects.add(self.master, "four")
+        self.assertEqual(objects.object_names(self.master), {"four"})
+
+    def test_the_slave_applies_the_changes_that_the_master_has_logged_and_replaces_it(self):
+        self.master.start()
+        slave = restore(self.grid, self.release, "slave1").start()
+        objects.wait_active_slaves(self.master, 1)
+        self.assertNotIn("snapshot", slave.log())
+        self.muster("replicas", "promote", "slave1")
+        slave.wait_phase("serving")
+        self.assertEqual(self.grid.icegridadmin(*DESCRIBE), self.text("described.txt"))
+
+    def test_the_export_is_imported_whole(self):
+        self.master.database += "-imported"
+        muster("db", "import", self.stored / "export.json", self.master.database)
+        self.check_export(self.master)
+        self.master.start()
+        self.assertEqual(self.grid.icegridadmin(*DESCRIBE), self.text("described.txt"))
+
+    def test_the_event_log_reads_as_it_did_then_and_is_continued(self):
+        shutil.copyfile(self.stored / "events-1.log", Path(self.master.database, "events-1.log"))
+        self.assertEqual(muster("events", self.master.database), self.text("events.txt"))
+        objects.add(self.master.start(), "four")
+        wait_until(lambda: "event=add_object subject=four" in muster("events", self.master.database), "it is recorded")
+        self.assertTrue(muster("events", self.master.database).startswith(self.text("events.txt")))
+
+    def test_the_master_keeps_the_instance_name_of_its_default_locator(self):
+        """Without IceGrid.InstanceName, the master must take the name "TestGrid" from Ice.Default.Locator, which is
+        "TestGrid/Locator:...". `objects.add` connects to that locator, so it fails if the master has another name."""
+        self.master.start(**{"IceGrid.InstanceName": None, "Ice.Default.Locator": self.grid.locator,
+                             "IceGrid.Registry.AdminPermissionsVerifier": "IceGrid/NullPermissionsVerifier"})
+        objects.add(self.master, "hello")
+
+    def start_node_without_a_master(self):
+        self.slave = restore(self.grid, self.release, "slave1").start(wait=False)
+        wait_until(self.slave.accepts_clients, "the slave serves its copy")
+        self.node = restore_directory(self.grid.add_node("node1"), self.release).start()
+
+    def check_servers(self):
+        self.assertEqual(self.ask("a.Hello", self.slave, property_name="Colour"), "red")
+        self.assertFalse(self.admin.isServerEnabled("off"))
+        self.assertEqual((self.node.server_directory("a") / "data/precious").read_text(), "kept\n")
+
+
+class Release010Test(EachRelease, OperatorTest):
+    release = "0.1.0"
+
+    def test_a_node_opens_its_directory_without_a_master(self):
+        self.start_node_without_a_master()
+        self.check_servers()
+
+    def test_services_and_rollouts_wait_until_the_absent_slave_is_forgotten(self):
+        self.master.start()
+        self.grid.add_node("node1").start()
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML)
+        self.wait_state("a", State.Inactive)
+        changes = (("services", "register", "web", "--port", "80"), ("app", "sync", file, "loud", "--rolling"))
+        for change in changes:
+            self.assertIn("upgrade replica 'slave1'", self.muster(*change, status=1))
+        self.muster("replicas", "forget", "slave1")
+        for change in changes:
+            self.muster(*change)
+        self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
+
+    def test_services_wait_until_the_absent_slave_is_upgraded(self):
+        self.master.start()
+        register = ("services", "register", "web", "--port", "80")
+        self.assertIn("upgrade replica 'slave1'", self.muster(*register, status=1))
+        restore(self.grid, self.release, "slave1").start()
+        wait_until(lambda: self.muster(*register), "the master knows the slave's version")
+        self.assertIn("web", self.muster("services", "list", "--replica", "slave1"))
+
+
+class Release020Test(EachRelease, OperatorTest):
+    release = "0.2.0"
+
+    def test_a_node_opens_its_directory_without_a_master_and_is_still_drained(self):
+        self.start_node_without_a_master()
+        self.assertFalse(self.admin.isServerEnabled("a"))
+        Api(self.slave).post("/nodes/node1/resume")
+        self.check_servers()
+
+    def start_with_tokens(self):
+        """Returns the token of each right."""
+        self.master.start(**{"Muster.Registry.Http.Tokens": self.stored / "tokens.txt"})
+        return dict(line.split() for line in self.text("secrets.txt").splitlines())
+
+    def test_each_token_has_its_right_and_no_more(self):
+        for right, token in self.start_with_tokens().items():
+            api, agent = Api(self.master, f"Bearer {token}"), Agent(self.master.http_port)
+            agent.headers = api.headers
+            api.get("/status")
+            agent.register(f"by-{right}", status=403 if right == "read" else 200)
+            api.post("/applications/sync", '<icegrid><application name="empty"/></icegrid>',
+                     status=200 if right == "admin" else 403)
+        Api(self.master, f"Bearer {token[:-1]}").get("/status", status=401)
+
+    def test_the_services_are_listed_as_they_were_and_their_checks_go_on(self):
+        agent = Agent(self.master.http_port, headers={"X-Consul-Token": self.start_with_tokens()["register"]})
+        for name, entries in json.loads(self.text("services.json")).items():
+            self.assertEqual(agent.get(f"health/service/{name}"), entries)
+        self.assertEqual([check["CheckID"] for check in agent.get("health/checks/db")], ["db-http", "db-tcp"])
+        agent.put("check/fail/service:web-1")
+        agent.put("check/pass/service:web-2")
+        agent.put("service/maintenance/web-3?enable=false")
+        agent.register("web-4", Check=ttl())
+        agent.wait_health({"web-1": "critical", "web-2": "passing", "web-3": "passing", "web-4": "passing"})
+
+    def start_with_the_interrupted_rollout(self):
+        self.master.start()
+        self.grid.open_gate("r2")
+        self.grid.add_node("node2").start()
+        wait_until(lambda: "2 of 3" in self.problems()["rollout_interrupted rolled"], "the rollout is a problem")
+        for name in ("r1", "r2", "r3"):
+            self.wait_state(name, State.Active)
+        self.assertEqual(self.versions(), ["2", "2", "1"])
+
+    def versions(self):
+        return [self.ask(f"r{number}.Hello", property_name="Version") for number in (1, 2, 3)]
+
+    def test_the_rollout_is_resumed(self):
+        self.start_with_the_interrupted_rollout()
+        self.muster("app", "resume", "rolled")
+        self.assertEqual(self.versions(), ["2"] * 3)
+        self.assertNotIn("rollout_interrupted rolled", self.problems())
+
+    def test_the_rollout_is_undone(self):
+        self.start_with_the_interrupted_rollout()
+        self.muster("app", "undo", "rolled")
+        self.assertEqual(self.versions(), ["1"] * 3)
+        self.assertNotIn("rollout_interrupted rolled", self.problems())
+
+
+if __name__ == "__main__":
+    unittest.main()
