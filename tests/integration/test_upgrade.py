@@ -1,4 +1,7 @@
-"""Rolling upgrades of a cluster and of a registry, from an earlier release (`RELEASED`) to this build (`MUSTER`)."""
+"""Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
+
+Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
+"""
 
 import os
 import signal
@@ -11,13 +14,17 @@ from support.grid import MUSTER, PATIENCE_S, Grid, wait_until
 from support.ice_client import communicator, locator_of
 from support.members import PATIENT, Member, MemberTest, once_each
 from support.objects import wait_active_slaves
+from support.placement_test import start_serving, wait_served
 from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
-import test_placement as placement
 import test_routing as routing
 
 assert "MUSTER_RELEASED" in os.environ, "MUSTER_RELEASED names the released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
+
+
+def version_of(program):
+    return run(program, "--version").stdout.split()[1]
 
 
 class ClusterTest(unittest.TestCase):
@@ -75,8 +82,8 @@ class MixedMembersTest(MemberTest):
         old_node = self.cluster.add("old")
         old_node.program = RELEASED
         old_node.start()
-        placement.start_serving(members, timeout_ms=25_000)
-        placement.wait_served(members)
+        start_serving(members, timeout_ms=25_000)
+        wait_served(members)
         members[0].quit()
         # The singleton registers under the key "leader".
         wait_until(lambda: [ref["node"] for ref in old_node.listing("leader")["refs"]] == ["B"],
@@ -157,30 +164,22 @@ class RegistryTest(unittest.TestCase):
         names = self.run_admin(master, "object list").split()
         self.assertLessEqual({"before", "with-slave", "after", "shop"}, set(names))
 
-    def test_services_and_handovers_wait_for_the_last_released_replica(self):
-        master, slave = self.start("Master", MUSTER), self.start("slave1", RELEASED)
-        wait_active_slaves(master, 1)
-        register = ("services", "register", "web", "--port", "80", "--locator", self.grid.locator)
-        self.assertIn("upgrade replica 'slave1'", muster(*register, status=1))
-        self.assertIn("upgrade", muster("replicas", "promote", "slave1", "--locator", self.grid.locator, status=1))
-        self.deploy(master)
-        self.assertEqual(self.content(slave), self.content(master))
-        slave.stop()
-        slave.program = MUSTER
-        slave.start()
-        wait_until(lambda: muster(*register), "the master knows the slave's version")
-        self.assertIn("web", muster("services", "list", "--replica", "slave1", "--locator", self.grid.locator))
-
-    def test_a_current_master_opens_a_log_file_of_a_released_slave(self) -> None:
-        master = self.start("Master", MUSTER)
-        old = self.grid.add("old")
-        old.program = RELEASED
-        old.start(**{"Ice.StdErr": os.path.join(old.directory, "stderr")})
+    def check_log_file_of_a_slave(self, master_program, slave_program):
+        master = self.start("Master", master_program)
+        slave = self.grid.add("slave1")
+        slave.program = slave_program
+        slave.start(**{"Ice.StdErr": os.path.join(slave.directory, "stderr")})
         wait_active_slaves(master, 1)
         with communicator(self.grid.locator_of(master)) as client:
             session = locator_of(client).getLocalRegistry().createAdminSession("test", "any")
-            wait_until(lambda: session.getAdmin().pingRegistry("old"), "the master lists the slave")
-            self.assertNotEqual(session.openRegistryStdErr("old", -1).read(10_000)[1], [])
+            wait_until(lambda: session.getAdmin().pingRegistry("slave1"), "the master lists the slave")
+            self.assertNotEqual(session.openRegistryStdErr("slave1", -1).read(10_000)[1], [])
+
+    def test_a_current_master_opens_a_log_file_of_a_released_slave(self):
+        self.check_log_file_of_a_slave(MUSTER, RELEASED)
+
+    def test_a_released_master_opens_a_log_file_of_a_current_slave(self):
+        self.check_log_file_of_a_slave(RELEASED, MUSTER)
 
     def test_the_current_version_reads_the_event_log_and_an_export_of_the_released_version(self):
         master = self.start("Master", RELEASED)

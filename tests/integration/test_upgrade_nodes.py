@@ -2,19 +2,26 @@
 
 import signal
 import unittest
+from pathlib import Path
 
-from support.descriptors import XML, application, server
+from support.commands import run
+from support.descriptors import GATE, application, server
 from support.grid import MUSTER, wait_until
 from support.node_test import State
 from support.operator_test import OperatorTest
-from test_upgrade import RELEASED
+from test_rolling import ROLLING, server_xml
+from test_upgrade import RELEASED, version_of
 
 
 class MixedGridTest(OperatorTest):
-    def start_mixed(self, registry_program, node_program):
+    def start_mixed(self, registry_program, node_program, slave_program=None):
         self.master = self.grid.add("Master")
         self.master.program = registry_program
         self.master.start()
+        if slave_program:
+            self.slave = self.grid.add("slave1")
+            self.slave.program = slave_program
+            self.slave.start()
         self.node = self.grid.add_node("node1")
         self.start_node(node_program)
 
@@ -36,38 +43,23 @@ class MixedGridTest(OperatorTest):
         self.admin.removeApplication("app")
         self.assertFalse(self.node.server_directory("a").exists())
 
+    def check_drain(self):
+        self.deploy(server("a", activation="always"))
+        pid = self.wait_new_process("a")
+        self.muster("nodes", "drain", "node1", "--delay", "0")
+        self.wait_state("a", State.Inactive)
+        self.muster("nodes", "resume", "node1")
+        self.wait_new_process("a", pid)
+
     def test_a_released_node_serves_a_current_registry(self):
         self.start_mixed(MUSTER, RELEASED)
         self.check_life_of_a_server()
-        self.assertIn("upgrade it", self.muster("nodes", "drain", "node1", status=1))
+        self.check_drain()
 
-    def roll(self, *targets, status=0):
-        file = self.grid.scratch / "app.xml"
-        file.write_text(XML.replace("on-demand", "always"))
-        return self.muster("app", "sync", file, *targets, "--rolling", status=status)
-
-    def test_a_rollout_is_not_written_until_a_released_slave_is_upgraded_or_forgotten(self):
-        self.start_mixed(MUSTER, RELEASED)
-        self.roll()
-        slaves = [self.grid.add(name) for name in ("kept", "retired")]
-        for slave in slaves:
-            slave.program = RELEASED
-            slave.start()
-        slaves[1].stop()
-        self.wait_problems("slave_missing retired")
-        self.assertIn("upgrade replica 'kept'", self.roll("loud", status=1))
-        slaves[0].stop()
-        slaves[0].program = MUSTER
-        slaves[0].start()
-        wait_until(lambda: "upgrade replica 'retired'" in self.roll("loud", status=1), "the upgrade is known")
-        self.muster("replicas", "forget", "retired")
-        self.roll("loud")
-        self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
-
-    def test_a_released_master_gets_no_update_that_should_roll(self):
+    def test_a_current_node_serves_a_released_registry(self):
         self.start_mixed(RELEASED, MUSTER)
-        self.assertIn("0.2 or later", self.roll(status=1))
-        self.assertEqual(self.admin.getAllApplicationNames(), [])
+        self.check_life_of_a_server()
+        self.check_drain()
 
     def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
         self.start_mixed(MUSTER, RELEASED)
@@ -78,23 +70,81 @@ class MixedGridTest(OperatorTest):
         self.sync(server("a", {"A": "2"}, activation="always"))
         self.wait_new_process("a", pid)
 
-    def test_a_current_node_serves_a_released_registry(self):
-        self.start_mixed(RELEASED, MUSTER)
-        self.check_life_of_a_server()
-        self.assertIn("Muster 0.2 or later", self.muster("status", status=1))
+    def file(self, version, exe="test_server", **properties_of):
+        servers = [server_xml(name, {"Version": version, **properties_of.get(name, {})}, exe, "always")
+                   for name in "ab"]
+        path = self.grid.scratch / f"{version}.xml"
+        path.write_text(f"""<icegrid><application name="app"><replica-group id="group"/>
+          <node name="node1">{"".join(servers)}</node></application></icegrid>""")
+        return str(path)
 
-    def test_the_servers_of_a_released_node_restart_at_the_first_upgrade_and_not_at_the_next(self):
-        self.start_mixed(RELEASED, RELEASED)
+    def versions(self):
+        return [self.ask(f"{name}.Hello", property_name="Version") for name in "ab"]
+
+    def check_rollouts(self, master_program, other_program):
+        """The slave, the node and the command have the other version."""
+        self.start_mixed(master_program, other_program, slave_program=other_program)
+        self.muster("app", "sync", self.file("1"), "--wait")
+        for file, status in ((self.file("2"), 0), (self.file("3", exe="missing"), 1)):
+            result = run(other_program, "app", "sync", file, *ROLLING, "--locator", self.grid.locator)
+            self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+            self.assertEqual(self.versions(), ["2", "2"])
+        self.assertEqual(*(str(self.grid.admin(one).getApplicationInfo("app")) for one in self.grid.replicas))
+        self.wait_problems(replica="slave1")
+
+    def test_a_current_master_rolls_an_update_and_takes_a_bad_one_back_among_released_programs(self):
+        self.check_rollouts(MUSTER, RELEASED)
+
+    def test_a_released_master_rolls_an_update_and_takes_a_bad_one_back_among_current_programs(self):
+        self.check_rollouts(RELEASED, MUSTER)
+
+    def test_a_current_slave_replaces_a_released_master_and_resumes_its_rollout(self):
+        self.start_mixed(RELEASED, RELEASED, slave_program=MUSTER)
+        self.muster("app", "sync", self.file("1"), "--wait")
+        self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
+        self.wait_state("b", State.Activating)
+        self.master.kill()
+        self.slave.stop()
+        self.slave.replica_name = "Master"
+        self.node.wait_up(self.slave.start())
+        wait_until(lambda: "rollout_interrupted app" in self.problems(), "the new master knows the rollout")
+        self.grid.open_gate("b")
+        self.wait_state("b", State.Active)
+        self.muster("app", "resume", "app")
+        self.assertEqual(self.versions(), ["2", "2"])
+        self.assertNotIn("rollout_interrupted app", self.problems())
+
+    def test_the_servers_of_a_released_node_keep_running_when_it_reloads_into_the_current_program(self):
+        installed = Path(self.grid.directory, "muster")
+        installed.symlink_to(RELEASED)
+        self.start_mixed(RELEASED, installed)
         self.deploy(server("a", activation="always"))
-        old_pid = self.wait_new_process("a")
+        pid = self.wait_new_process("a")
         self.wait_registered("a")
         self.master.stop()
         self.master.program = MUSTER
-        self.master.start()
-        self.node.kill()  # as SIGUSR2 does to it
-        self.start_node(MUSTER)
-        pid = self.wait_new_process("a", old_pid)
+        self.node.wait_up(self.master.start())
+        self.assertEqual(self.column("version", "nodes", "list"), [version_of(RELEASED)])
+
+        installed.unlink()
+        installed.symlink_to(MUSTER)
         self.node.signal(signal.SIGUSR2)
+        self.node.wait_log("event=server_adopted")
+        self.node.wait_up()
+        self.assertEqual(Path(f"/proc/{self.node.process.pid}/exe").readlink(), Path(MUSTER).resolve())
+        self.assertEqual(self.column("version", "nodes", "list"), [version_of(MUSTER)])
+        self.assertEqual((self.ask("a.Hello"), self.admin.getServerPid("a")), ("a", pid))
+        self.assertEqual(self.grid.journal("a"), ["started"])
+        self.admin.stopServer("a")
+        self.wait_new_process("a", pid)
+
+    def test_a_current_node_adopts_the_servers_of_a_released_node_that_was_killed(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.deploy(server("a", activation="always"))
+        pid = self.wait_new_process("a")
+        self.wait_registered("a")
+        self.node.kill()
+        self.start_node(MUSTER)
         self.node.wait_log("event=server_adopted")
         self.assertEqual((self.ask("a.Hello"), self.admin.getServerPid("a")), ("a", pid))
 

@@ -1,12 +1,37 @@
-"""A slave and a node of the released version, beside replicas that have an arbiter."""
+"""Replicas with an arbiter, of which some run the released version."""
 
 import unittest
 
 from support import objects
 from support.descriptors import application, server
-from support.grid import wait_until
+from support.grid import MUSTER, wait_until
 from support.takeover import PATIENT, TakeoverTest
 from test_upgrade import RELEASED
+
+
+class MixedReplicasTest(TakeoverTest):
+    def test_a_rolling_upgrade_under_load_loses_no_change(self):
+        for replica in self.add_replicas(PATIENT):
+            replica.program = RELEASED
+        master, *slaves = self.start_all()
+        self.start_load()
+        for replica in (*slaves, master):
+            self.assertEqual(replica.stop(), 0)
+            replica.program = MUSTER
+            self.start_all()
+            self.wait_progress()
+        self.settle()
+
+    def test_each_version_takes_over_from_a_killed_master_of_the_other_and_loses_no_change(self):
+        old, _ = self.add_replicas(PATIENT, ("old", "new"))
+        old.program = RELEASED
+        master, slave = self.start_all()
+        self.start_load()
+        for _ in range(2):
+            master.kill()
+            self.assertEqual(self.settle(), [slave])
+            self.wait_progress()
+            master, slave = self.start_all()
 
 
 class ReleasedMembersTest(TakeoverTest):
@@ -16,7 +41,7 @@ class ReleasedMembersTest(TakeoverTest):
         objects.wait_active_slaves(master, len(replicas))
         return master
 
-    def test_a_released_slave_and_node_follow_each_new_master_and_the_slave_is_never_listed(self):
+    def test_a_released_slave_without_arbiter_and_a_node_follow_each_new_master_and_the_slave_is_never_listed(self):
         *current, old = self.add_replicas(PATIENT, ("a", "b", "c", "old"))
         for replica in current:
             replica.start(wait=False)

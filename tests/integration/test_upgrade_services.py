@@ -1,0 +1,63 @@
+"""Registered services, tokens and handovers among replicas of the released version and of this build."""
+
+import unittest
+
+from support.api import Api
+from support.commands import run
+from support.grid import MUSTER
+from support.objects import wait_active_slaves
+from support.ports import free_port
+from support.services import Agent, ServiceTest, Web, ttl, wait_equal
+from test_upgrade import RELEASED, version_of
+
+
+class MixedServicesTest(ServiceTest):
+    def start_mixed(self, master_program, slave_program):
+        """The master's program makes the token that both replicas accept."""
+        tokens = self.grid.scratch / "tokens"
+        token = run(master_program, "token", "web", "--right", "register", "--file", tokens).stdout.strip()
+        seeds = [f"127.0.0.1:{free_port()}" for _ in range(2)]
+        for name, program, seed in zip(("Master", "slave1"), (master_program, slave_program), seeds):
+            replica = self.grid.add(name, **{"Muster.Registry.Http.Tokens": tokens, "cluster.name": "shop",
+                                             "cluster.listen": seed, "cluster.seeds": ",".join(seeds)})
+            replica.program, replica.agent = program, Agent(replica.http_port, headers={"X-Consul-Token": token})
+            replica.start()
+        self.master, self.slave = self.grid.replicas
+        wait_active_slaves(self.master, 1)
+        self.assertEqual({row["name"]: row["version"] for row in Api(self.master).get("/replicas")},
+                         {"Master": version_of(master_program), "slave1": version_of(slave_program)})
+
+    def wait_health(self, **expected):
+        for replica in self.grid.replicas:
+            replica.agent.wait_health(expected)
+
+    def check_services_across_a_handover(self, master_program, slave_program):
+        self.start_mixed(master_program, slave_program)
+        wait_equal(lambda: len(self.json("cluster", "members")), 2)
+        web = self.enterContext(Web())
+        self.master.agent.register("called", Tags=["v1"], Check={"HTTP": web.url, "Interval": "100ms"})
+        self.slave.agent.register("renewed", Meta={"zone": "a"}, Check=ttl())
+        self.slave.agent.put("check/warn/service:renewed")
+        self.slave.agent.register("resting")
+        self.muster("services", "maintenance", "resting", "--reason", "new disk")
+        self.wait_health(called="passing", renewed="warning", resting="critical")
+
+        self.muster("replicas", "promote", "slave1")
+        self.slave.wait_phase("serving")
+        wait_active_slaves(self.slave, 1)
+        web.response = b"HTTP/1.0 500 Broken\r\n\r\n"
+        self.master.agent.put("check/pass/service:renewed")
+        self.master.agent.put("service/maintenance/resting?enable=false")
+        self.wait_health(called="critical", renewed="passing", resting="passing")
+        self.master.agent.put("service/deregister/called")
+        self.wait_health(renewed="passing", resting="passing")
+
+    def test_a_released_master_hands_its_services_over_to_a_current_slave(self):
+        self.check_services_across_a_handover(RELEASED, MUSTER)
+
+    def test_a_current_master_hands_its_services_over_to_a_released_slave(self):
+        self.check_services_across_a_handover(MUSTER, RELEASED)
+
+
+if __name__ == "__main__":
+    unittest.main()
