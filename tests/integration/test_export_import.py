@@ -63,6 +63,10 @@ class StockTest(TransferTest):
         return muster("db", "import", "--from-icegrid", self.stock_grid.locator, self.master.database, *options,
                       status=status)
 
+    def test_status_does_not_say_that_icegrid_has_not_answered(self):
+        output = muster("status", "--locator", self.stock_grid.locator, "-u", "me", "-p", "any", status=1)
+        self.assertIn("needs a registry that runs Muster", output)
+
     def test_a_running_registry_is_imported_repeatedly(self) -> None:
         self.assertIn("(applications: 3, objects: 4, adapters: 3)\nleft out", self.import_stock())
         self.assertIn("the same data", self.import_stock())

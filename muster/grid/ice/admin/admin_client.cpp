@@ -224,6 +224,8 @@ result<api::response> admin_client::call(const api::request& asked) const {
     return answer;
   } catch (const Ice::FacetNotExistException&) {
     return fail(errc::incompatible, "this command needs a registry that runs Muster 0.2 or later");
+  } catch (const Ice::OperationNotExistException&) {
+    return fail(errc::incompatible, "this command needs a registry that runs Muster, and this one runs IceGrid");
   } catch (const Ice::ObjectNotExistException&) {
     return fail(errc::unavailable, "the session with the registry has ended");
   } catch (const Ice::Exception&) {
