@@ -1,11 +1,11 @@
 # muster_compile_together(<target> [file...])
 #
-# With MUSTER_UNITY, compiles up to 30 sources of the target as one unit, except for the named files. The batches are
+# With MUSTER_UNITY, compiles up to 40 sources of the target as one unit, except for the named files. The batches are
 # large because headers take most of the build time: with batches of six, the build takes a third longer. For a batch of
-# 30 a compiler needs up to 2.3 GB, so ./dev limits the number of parallel compilers.
+# 40 a compiler needs up to 2.3 GB, so ./dev limits the number of parallel compilers.
 function(muster_compile_together target)
   if(MUSTER_UNITY)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 30)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
     if(ARGN)
       set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
     endif()
