@@ -17,7 +17,7 @@ namespace {
 
 using namespace muster::apps;
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char character : text) {
     const auto byte = static_cast<unsigned char>(character);
@@ -32,29 +32,29 @@ std::string quoted(std::string_view text) {
 }
 
 std::string subscription_line(std::string_view command, const subscribe_key& parsed) {
-  return fmt::format("{} {}{}", command, quoted(parsed.key), parsed.name ? " " + quoted(*parsed.name) : "");
+  return fmt::format("{} {}{}", command, in_quotes(parsed.key), parsed.name ? " " + in_quotes(*parsed.name) : "");
 }
 
 /// Writes a command as a line, with all its arguments in quotes.
 struct writer {
   std::string operator()(const register_actor& parsed) const {
-    return fmt::format("register {} {}{}", quoted(parsed.key), quoted(parsed.name),
+    return fmt::format("register {} {}{}", in_quotes(parsed.key), in_quotes(parsed.name),
                        parsed.outlives_actor ? " --keep" : "");
   }
   std::string operator()(const deregister_actor& parsed) const {
-    return fmt::format("deregister {} {}", quoted(parsed.key), quoted(parsed.name));
+    return fmt::format("deregister {} {}", in_quotes(parsed.key), in_quotes(parsed.name));
   }
-  std::string operator()(const stop_actor& parsed) const { return "stop " + quoted(parsed.name); }
-  std::string operator()(const find_key& parsed) const { return "find " + quoted(parsed.key); }
+  std::string operator()(const stop_actor& parsed) const { return "stop " + in_quotes(parsed.name); }
+  std::string operator()(const find_key& parsed) const { return "find " + in_quotes(parsed.key); }
   std::string operator()(const subscribe_key& parsed) const { return subscription_line("subscribe", parsed); }
   std::string operator()(const unsubscribe_key& parsed) const {
     return subscription_line("unsubscribe", {parsed.key, parsed.name});
   }
   std::string operator()(const send_text& parsed) const {
-    return fmt::format("send {} {}", quoted(parsed.key), quoted(parsed.text));
+    return fmt::format("send {} {}", in_quotes(parsed.key), in_quotes(parsed.text));
   }
-  std::string operator()(const watch_key& parsed) const { return "watch " + quoted(parsed.key); }
-  std::string operator()(const show_keys& parsed) const { return "keys " + quoted(parsed.prefix); }
+  std::string operator()(const watch_key& parsed) const { return "watch " + in_quotes(parsed.key); }
+  std::string operator()(const show_keys& parsed) const { return "keys " + in_quotes(parsed.prefix); }
   std::string operator()(const show_members&) const { return "members"; }
   std::string operator()(const show_stats&) const { return "stats"; }
   std::string operator()(const leave_cluster&) const { return "leave"; }

@@ -14,7 +14,7 @@
 namespace fuzz_hocon {
 namespace {
 
-std::string quoted(std::string_view text) {
+std::string in_quotes(std::string_view text) {
   std::string out = "\"";
   for (const char character : text) {
     const auto byte = static_cast<unsigned char>(character);
@@ -38,7 +38,7 @@ void run(const std::uint8_t* data, std::size_t size) {
   }
   // Write the values as JSON and read them back. A name such as "a.b" becomes one quoted key, not nested objects.
   std::string json = "{";
-  for (const auto& [name, value] : *values) json += quoted(name) + ": " + quoted(value) + ",\n";
+  for (const auto& [name, value] : *values) json += in_quotes(name) + ": " + in_quotes(value) + ",\n";
   const auto round_trip = muster::config::read_hocon(json + "}", "output", bounds);
   MUSTER_INVARIANT(round_trip && *round_trip == *values, "a round trip gives the same value");
 }
