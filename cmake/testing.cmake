@@ -34,6 +34,11 @@ elseif(MUSTER_SANITIZE)
   set(MUSTER_TEST_ENVIRONMENT ENVIRONMENT "RC_PARAMS=max_success=30")
 endif()
 
+# ./dev test gives ctest three slots for each processor. These are the values of a test's property PROCESSORS.
+set(MUSTER_SLOTS_WAITING 1)  # it mostly waits for timeouts and for other processes
+set(MUSTER_SLOTS_BUSY 2)     # it keeps a processor busy
+set(MUSTER_SLOTS_PARALLEL 4) # it keeps several processors busy
+
 # test-targets.tsv tells tools/test-targets what to build for a test. Each line has three fields: the test's name, the
 # targets that it needs, and nothing; or the start of the names in a GoogleTest program, its target, and its sources.
 set(MUSTER_TEST_TARGETS ${PROJECT_BINARY_DIR}/test-targets.tsv)
@@ -67,7 +72,8 @@ function(muster_test target)
   set(prefix "${MUSTER_TEST_PREFIX}${arg_LABEL}.")
   list(TRANSFORM arg_SOURCES PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/ REGEX "^[^/]")
   file(APPEND ${MUSTER_TEST_TARGETS} "${prefix}\t${target}\t${arg_SOURCES}\n")
-  set(properties LABELS ${arg_LABEL} TIMEOUT 300 ${MUSTER_TEST_ENVIRONMENT} ${arg_PROPERTIES})
+  set(properties LABELS ${arg_LABEL} TIMEOUT 300 PROCESSORS ${MUSTER_SLOTS_BUSY}
+      ${MUSTER_TEST_ENVIRONMENT} ${arg_PROPERTIES})
   if(MUSTER_SANITIZE)
     set(program ${PROJECT_BINARY_DIR}/tests/${target})
     configure_file(${PROJECT_SOURCE_DIR}/cmake/test_suites.cmake.in ${target}_suites.cmake @ONLY)

@@ -48,5 +48,5 @@ endif()
 foreach(world replicas takeover peers nodes allocations placement routing services)
   muster_test_command(sim.seeds_of_${world} NEEDS muster-sim
       COMMAND muster-sim --world ${world} --seeds ${seeds_of_${world}} --quiet
-      PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS 2 COST 1000)
+      PROPERTIES LABELS sim TIMEOUT 900 PROCESSORS ${MUSTER_SLOTS_PARALLEL} COST 1000)
 endforeach()

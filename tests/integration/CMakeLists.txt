@@ -76,8 +76,14 @@ if(TARGET muster)
     elseif(subject MATCHES "^(install|packages|released_programs|without_ice)$")
       set(needs muster muster_placement muster_routing muster_discovery muster_testing muster_arbiter)
     endif()
+    set(slots ${MUSTER_SLOTS_WAITING})
+    if(subject MATCHES "^(subproject|without_ice)$")
+      set(slots ${MUSTER_SLOTS_PARALLEL})
+    elseif(subject MATCHES "^(.*_scale|compiler_messages|install|names|packages|released_programs|sessions)$")
+      set(slots ${MUSTER_SLOTS_BUSY})
+    endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}
-        PROPERTIES LABELS integration TIMEOUT 900 COST 100
+        PROPERTIES LABELS integration TIMEOUT 900 COST 100 PROCESSORS ${slots}
         ENVIRONMENT "MUSTER_BINARY=$<TARGET_FILE:muster>;MUSTER_CLIENTS=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};MUSTER_SANITIZED=${MUSTER_SANITIZE};MUSTER_BUILD=${PROJECT_BINARY_DIR};MUSTER_CXX=${CMAKE_CXX_COMPILER};PYTHONDONTWRITEBYTECODE=1")
   endforeach()
 endif()

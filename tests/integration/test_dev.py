@@ -1,6 +1,7 @@
 """`./dev run` and `./dev run --cluster` in a terminal, with the programs of the tested build."""
 
 import contextlib
+import fcntl
 import os
 import pathlib
 import pty
@@ -247,7 +248,8 @@ class SmallProjectTest(DevTest):
         self.assertIn("the upgrade tests need the released commit", result.stderr)
 
     def test_the_tests_that_build_again_run_only_with_all(self):
-        self.make_project("add_test(integration.locate true)\nadd_test(integration.subproject true)")
+        self.make_project("add_test(integration.locate true)\nadd_test(integration.subproject true)\n"
+                          "file(TOUCH ${PROJECT_BINARY_DIR}/test-targets.tsv)")
         for options, expected in (([], ["locate"]), (["--all"], ["locate", "subproject"]),
                                   (["--all", "--added"], ["subproject"])):
             result = self.run_tests(*options)
@@ -256,17 +258,18 @@ class SmallProjectTest(DevTest):
 
     def test_a_build_shows_its_steps_and_its_time_on_a_terminal(self):
         gate = pathlib.Path(self.data, "gate")
-        os.mkfifo(gate)
         script = self.make_project(f"add_custom_target(first COMMAND true)\nadd_test(unit true)\n"
-                                   f"add_custom_target(second ALL COMMAND cat {gate} DEPENDS first)")
+                                   f"add_custom_target(second ALL COMMAND flock {gate} true DEPENDS first)")
         screen, terminal = pty.openpty()
         self.addCleanup(os.close, screen)
         os.set_blocking(screen, False)
+        lock = gate.open("wb")
+        fcntl.flock(lock, fcntl.LOCK_EX)
         process = subprocess.Popen([script, "test", "release"], stdin=subprocess.DEVNULL, stdout=terminal,
                                    stderr=terminal, env={**os.environ, "TERM": "xterm"})
         os.close(terminal)
         shown = bytearray()
-        with process, gate.open("w", encoding="utf-8"):  # The second step ends when the gate is closed.
+        with process, lock:  # The second step waits for this lock.
             wait_until(lambda: shown.extend(os.read(screen, 4096)) or re.search(rb"\r +1 of 2 steps, 0:\d\d", shown),
                        "the progress is shown")
         self.assertEqual(process.returncode, 0)
