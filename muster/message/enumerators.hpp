@@ -54,6 +54,7 @@ class enumerators {
   }
 
   // The casts below may exceed the range of an enum without a fixed underlying type. The results are only printed.
+  // From clang 20 on such a cast is no constant expression, so 0 stands in for it.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wconversion"
 #ifdef __clang__
@@ -61,9 +62,16 @@ class enumerators {
 #pragma GCC diagnostic ignored "-Wenum-constexpr-conversion"
 #endif
 #endif
-  template <std::size_t... Offsets>
-  static constexpr std::string_view signature_for_range(std::index_sequence<Offsets...>) {
-    return signature_with<static_cast<E>(static_cast<number>(first + static_cast<std::int64_t>(Offsets)))...>();
+  template <std::int64_t Value>
+  static constexpr bool can_cast = requires {
+    typename std::integral_constant<E, static_cast<E>(static_cast<number>(Value))>;
+  };
+
+  template <std::int64_t... Offsets>
+  static constexpr table scan_range(std::integer_sequence<std::int64_t, Offsets...>) {
+    return scan(
+        signature_with<static_cast<E>(static_cast<number>(can_cast<first + Offsets> ? first + Offsets : 0))...>(),
+        {can_cast<first + Offsets>...});
   }
 #pragma GCC diagnostic pop
 
@@ -77,9 +85,8 @@ class enumerators {
     return false;
   }
 
-  static constexpr table scan() {
+  static constexpr table scan(std::string_view rest, const std::array<bool, count>& was_cast) {
     table out;
-    std::string_view rest = signature_for_range(std::make_index_sequence<count>{});
     constexpr std::string_view marker = "Values = ";
     rest.remove_prefix(rest.find(marker) + marker.size() + 1);  // + 1: the opening bracket
     // `rest` now begins like "color::red, (color)1, ...". Split it at commas. A comma inside brackets belongs to a
@@ -91,7 +98,7 @@ class enumerators {
       const char c = rest[i];
       const bool ends_list = depth == 0 && (c == '}' || c == '>');
       if (ends_list || (depth == 0 && c == ',')) {
-        out.is_enumerator[index] = is_name(rest.substr(begin, i - begin));
+        out.is_enumerator[index] = was_cast[index] && is_name(rest.substr(begin, i - begin));
         out.has_any = out.has_any || out.is_enumerator[index];
         ++index;
         begin = i + 2;  // skips ", "
@@ -104,7 +111,7 @@ class enumerators {
     return out;
   }
 
-  static constexpr table scanned = scan();
+  static constexpr table scanned = scan_range(std::make_integer_sequence<std::int64_t, count>{});
 };
 
 }  // namespace muster::message
