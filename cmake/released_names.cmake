@@ -48,7 +48,10 @@ endif()
 
 # muster_released_target(<name> library...): defines muster::<name>, which links the libraries muster_<library>.
 function(muster_released_target name)
-  set(target muster_released_${name})
+  set(target muster_${name})
+  if(TARGET ${target})
+    set(target muster_released_${name})
+  endif()
   add_library(${target} INTERFACE)
   add_library(muster::${name} ALIAS ${target})
   set_target_properties(${target} PROPERTIES EXPORT_NAME ${name})
@@ -57,7 +60,7 @@ function(muster_released_target name)
   set_property(GLOBAL APPEND PROPERTY MUSTER_RELEASED_TARGETS_OF_${module} ${target})
 endfunction()
 
-# A parent project may also link a library by the name of its archive.
+# A parent project also sees the targets muster_<name>. These are not promised, but stay unless a folder has the name.
 add_library(muster_actors ALIAS muster_runtime)
 add_library(muster_os_base ALIAS muster_os)
 
