@@ -15,6 +15,7 @@ namespace {
 template <typename Sabotage>
 std::vector<std::string_view> names_of(std::size_t count) {
   std::vector<std::string_view> out;
+  out.reserve(count);
   for (std::size_t i = 0; i < count; ++i) out.push_back(to_string(static_cast<Sabotage>(i)));
   return out;
 }

@@ -70,6 +70,7 @@ std::vector<double> time_receptionist_turns(std::size_t count) {
     (void)table.subscribe(any_key{key_of(i * count / 100)}, muster::receptionist::subscriber_id{1});
   }
   std::vector<gossip::change> changes;
+  changes.reserve(count);
   for (std::size_t i = 0; i < count; ++i) {
     changes.push_back({gossip::shared_text{key_of(i)}, leaver_origin, actor_entry(), /*vanished=*/false});
   }

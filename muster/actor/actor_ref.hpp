@@ -148,7 +148,7 @@ class actor_ref : public any_ref {
   /// Like `tell`, but returns an error instead of making a dead letter: `unavailable` (stopped or unreachable),
   /// `limit_exceeded` (mailbox full, or message too large to send to another node), `unsupported` (this message type
   /// cannot be sent to another node) or `invalid_argument` (null ref).
-  [[nodiscard]] result<void> try_tell(M message) const {
+  [[nodiscard]] result<void> try_tell(M message) const {  // NOLINT(performance-unnecessary-value-param): it is moved
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
     return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::report),
                                    *target_);

@@ -176,6 +176,7 @@ class test_cluster {
   [[nodiscard]] bool is_running(const std::string& name) const { return nodes_.contains(name); }
   [[nodiscard]] std::vector<std::string> running() const {
     std::vector<std::string> out;
+    out.reserve(nodes_.size());
     for (const auto& [name, process] : nodes_) out.push_back(name);
     return out;
   }

@@ -20,7 +20,6 @@ cluster::cluster(const scenario& settings, sabotage defect, prng& random, trace&
             .disconnects_reported_percent = settings.disconnects_reported_percent},
            clock_,
            random,
-           log,
            *this},
       arbiter_{settings.nodes, defect, clock_, random, log},
       world_{.settings = settings_,

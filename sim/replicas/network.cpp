@@ -9,11 +9,10 @@ namespace {
 constexpr duration stall_check_interval = std::chrono::milliseconds{200};
 }
 
-network::network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& message_receiver)
+network::network(const options& settings, scheduler& clock, prng& random, receiver& message_receiver)
     : options_{settings},
       clock_{clock},
       random_{random},
-      log_{log},
       receiver_{message_receiver},
       links_{settings.nodes, random},
       process_ids_(settings.nodes, 0) {}

@@ -42,7 +42,7 @@ class network {
     duration stalled_stream_timeout{std::chrono::seconds{8}};
   };
 
-  network(const options& settings, scheduler& clock, prng& random, trace& log, receiver& message_receiver);
+  network(const options& settings, scheduler& clock, prng& random, receiver& message_receiver);
 
   void process_started(node_index machine);
   void process_ended(node_index machine);
@@ -97,7 +97,6 @@ class network {
   options options_;
   scheduler& clock_;
   prng& random_;
-  trace& log_;
   receiver& receiver_;
   sim::links links_;
   std::vector<connection> connections_;

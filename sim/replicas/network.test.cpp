@@ -30,7 +30,7 @@ class recorder final : public network::receiver {
 
 struct network_fixture {
   explicit network_fixture(network::style style, link_quality quality = {})
-      : net{{.nodes = 3, .style = style}, clock, random, log, receiver} {
+      : net{{.nodes = 3, .style = style}, clock, random, receiver} {
     net.links().set_quality(quality);
     for (node_index i = 0; i < 3; ++i) net.process_started(i);
   }
@@ -47,7 +47,6 @@ struct network_fixture {
 
   scheduler clock;
   prng random{3};
-  trace log;
   recorder receiver;
   network net;
 };

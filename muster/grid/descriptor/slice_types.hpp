@@ -2,7 +2,8 @@
 
 /// Forward declarations of IceGrid's descriptors. Their definitions are in `<IceGrid/Admin.h>`, which is large. Headers
 /// that need only the names include this file instead.
-namespace IceGrid {  // NOLINT(readability-identifier-naming): the name comes from IceGrid
+// NOLINTBEGIN(readability-identifier-naming): the names come from IceGrid
+namespace IceGrid {
 struct ApplicationDescriptor;
 struct ApplicationInfo;
 struct ApplicationUpdateDescriptor;
@@ -12,3 +13,4 @@ struct ServerInstanceDescriptor;
 struct TemplateDescriptor;
 class ServerDescriptor;
 }  // namespace IceGrid
+// NOLINTEND(readability-identifier-naming)

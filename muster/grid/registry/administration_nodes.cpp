@@ -74,7 +74,7 @@ admin_result<std::string> administration::host_of(const process_name& process) c
     return refuse({errc::not_found, fmt::format("no node `{}' is connected or named by an application", name)},
                   admin_failure::node_unknown, name);
   }
-  if (const auto meant = state->replica_meant_by(name);
+  if (auto meant = state->replica_meant_by(name);
       meant == settings_.replica_name || state->replicas->find(meant) != nullptr)
     return meant;
   return refuse({errc::not_found, fmt::format("no active replica is named '{}'", name)}, admin_failure::replica_unknown,

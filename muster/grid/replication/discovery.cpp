@@ -36,6 +36,7 @@ void discovery::end_by(instant limit) noexcept { deadline_ = std::min(deadline_,
 
 std::vector<self_description> discovery::descriptions() const {
   std::vector<self_description> out;
+  out.reserve(answers_.size());
   for (const auto& candidate : answers_) {
     out.push_back(candidate.replica);
   }

@@ -8,7 +8,7 @@
 #include "muster/config/property_map.hpp"
 
 namespace IceSSL {  // NOLINT(readability-identifier-naming): Ice names it
-class Certificate;
+class Certificate;  // NOLINT(readability-identifier-naming)
 }
 
 namespace muster::ice {

@@ -54,6 +54,7 @@ void channel_links::abort() {
 std::vector<std::shared_ptr<cluster_link>> channel_links::all_links() const {
   std::vector<std::shared_ptr<cluster_link>> out;
   const std::lock_guard lock{mutex_};
+  out.reserve(links_.size());
   for (const auto& [address, link] : links_) out.push_back(link);
   return out;
 }

@@ -83,7 +83,7 @@ class remote_verifier final : public permissions_verifier {
   void check(const std::string& user, const std::string& password, const Ice::Context& context,
              verdict_done done) override {
     call_verifier(
-        [&](auto on_reply, auto on_failed) {
+        [&](const auto& on_reply, const auto& on_failed) {
           object_->checkPermissionsAsync(user, password, on_reply, on_failed, /*sent=*/nullptr, context);
         },
         std::move(done));
@@ -99,7 +99,7 @@ class remote_ssl_verifier final : public ssl_permissions_verifier {
 
   void authorise(const Glacier2::SSLInfo& connection, const Ice::Context& context, verdict_done done) override {
     call_verifier(
-        [&](auto on_reply, auto on_failed) {
+        [&](const auto& on_reply, const auto& on_failed) {
           object_->authorizeAsync(connection, on_reply, on_failed, /*sent=*/nullptr, context);
         },
         std::move(done));

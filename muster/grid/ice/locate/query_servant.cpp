@@ -40,7 +40,7 @@ void write_reply(IceInternal::IncomingBase& incoming, const bytes& reply, const 
 /// A callback for a filter's result, which answers the request with the bytes from `make_reply`.
 template <typename Items, typename MakeReply>
 registry_filters::filter_done<Items> answer_with(IceInternal::Incoming& incoming, const Ice::Current& current,
-                                                 MakeReply make_reply) {
+                                                 const MakeReply& make_reply) {
   return [pending = IceInternal::IncomingAsync::create(incoming), current, make_reply](const result<Items>& filtered) {
     if (!filtered) return fail_dispatch(*pending, filtered.error());
     try {

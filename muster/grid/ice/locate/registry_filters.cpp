@@ -17,7 +17,7 @@ void registry_filters::run(const std::string& lane, Chain filters, std::string s
     for (const auto& filter : filters) *items = filter->filter(subject, *items, connection, context);
   };
   threads_->run(lane, {std::move(call), [items, done] { done(std::move(*items)); },
-                       [done](const error& cause) { done(fail(cause)); }});
+                       [done = std::move(done)](const error& cause) { done(fail(cause)); }});
 }
 
 void registry_filters::filter_group(std::string_view filter_id, std::string group, Ice::StringSeq adapters,
