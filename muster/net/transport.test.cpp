@@ -1,6 +1,7 @@
 #include "muster/net/transport.test.hpp"
 
 #include "muster/net/cluster_address.hpp"
+#include "tests/support/free_port.hpp"
 
 namespace muster::net {
 namespace {
@@ -330,8 +331,10 @@ TEST(cluster_transport, releases_its_receiver_when_it_stops) {
 
 TEST(cluster_transport, tries_the_endpoints_of_an_address_in_order_and_resolves_their_hosts) {
   const test_node a;
-  const test_node b{{.listen = "tcp -h localhost"}};
-  EXPECT_EQ(b.address, "tcp -h localhost -p " + b.port());
+  // Without a port, Ice publishes a host's addresses in place of its name if it has several.
+  const std::string named = "tcp -h localhost -p " + std::to_string(tests::free_port());
+  const test_node b{{.listen = named}};
+  EXPECT_EQ(b.address, named);
   raw_peer closed_port;
   closed_port.stop_listening();
   ASSERT_EQ(a.send(closed_port.address() + ':' + b.address, "x"), send_outcome::accepted);

@@ -7,6 +7,7 @@ import unittest
 from support.descriptors import application, server
 from support.grid import INSTANCE, wait_until
 from support.nodes import NodeGrid
+from support.objects import wait_active_slaves
 
 APPLICATION = """<icegrid>
   <application name="Shop">
@@ -115,6 +116,7 @@ class AdminTest(unittest.TestCase):
         shop.write_text(APPLICATION.replace('name="Shop">', 'name="Shop" import-default-templates="true">'))
         self.master.stop()
         self.master.start(f"--IceGrid.Registry.DefaultTemplates={templates}")
+        wait_active_slaves(self.master, 1)  # icegridadmin may ask the slave for the master
         self.assertIn(str(templates), self.admin(f'application add "{shop}"', succeeds=False))
         templates.write_text(TEMPLATES)
         self.admin(f'application add "{shop}"')
