@@ -415,7 +415,7 @@ class BackupTest(unittest.TestCase):
             for name in ("other", "another"):
                 add(master, name)
             slave.start(wait=False)
-            slave.wait_phase("refused")
+            slave.wait_phase("refused").wait_accepting()
             self.assertEqual(object_names(slave), {"common", "after-the-copy"})
             slave.stop()
             master.stop()
@@ -441,7 +441,7 @@ class BackupTest(unittest.TestCase):
             for name in ("instead", "instead as well"):
                 add(master, name)
             slave.start(wait=False)
-            slave.wait_phase("refused")
+            slave.wait_phase("refused").wait_accepting()
             for replica in (master, slave):
                 replica.wait_log("--initdb-from-replica")
             self.assertEqual(object_names(slave), {"lost", "lost as well"})

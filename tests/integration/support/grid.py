@@ -221,6 +221,11 @@ class Replica(Member):
                 raise AssertionError(f"{self.name} does not serve:\n{self.grid.last_logs()}")
             time.sleep(0.02)
 
+    def wait_accepting(self):
+        """Waits until the client endpoint is open. A starting replica reports its phase before that."""
+        wait_until(self.accepts_clients, f"{self.name} accepts clients")
+        return self
+
     def accepts_clients(self):
         try:
             with socket.create_connection(("127.0.0.1", self.client_port), timeout=1):
