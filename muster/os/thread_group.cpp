@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "muster/os/started_programs.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -33,6 +34,7 @@ void* thread_group::thread_main(void* raw_args) noexcept {
   std::unique_ptr<start_args> args{static_cast<start_args*>(raw_args)};
   thread_group& group = args->group;
   set_name(pthread_self(), group.name_);
+  unblock_signals_in_started_programs();
   args->body();
   args.reset();
   group.on_thread_exit();
