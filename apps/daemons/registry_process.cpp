@@ -2,6 +2,7 @@
 
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <future>
@@ -25,6 +26,7 @@
 #include "muster/grid/plugins/plugin_libraries.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/settings/common_settings.hpp"
 #include "muster/grid/settings/tls_endpoints.hpp"
 #include "muster/grid/store/copied_database.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -57,6 +59,17 @@ os::health to_health(const registry::published_state& state, bool is_open, const
           .serial = state.serial.value(),
           .trouble = state.trouble,
           .problems = state.problems.size()};
+}
+
+/// Whether one of the replica's object adapters, or its way to the master, has an endpoint with TLS.
+bool ice_uses_tls(const config::property_map& properties) {
+  const auto listens_with_tls = [&](const auto& property) {
+    return property.first.ends_with(".Endpoints") &&
+           std::ranges::any_of(config::resolved_endpoints(properties, property.second),
+                               &config::endpoint_text::is_encrypted);
+  };
+  return std::ranges::any_of(properties, listens_with_tls) ||
+         ice::has_secure_endpoint(config::value_of(properties, "Ice.Default.Locator"));
 }
 
 ice::password_check make_password_check(os::crypt_password_worker& worker) {
@@ -186,6 +199,7 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
       std::make_unique<ice::filter_threads>(ice::filter_threads::limits{}, log_));
   facade_ = std::make_shared<ice::plugin_facade>(options.filters);
   if (auto offered = ice::offer_facade(properties_, facade_); !offered) return offered;
+  if (settings_.http && settings_.http->uses_tls) https_files_.emplace(properties_, net::tls_use::https, log_);
   // Creating the communicator also reads the TLS certificates and keys, and initializes the plug-ins.
   auto communicator = ice::make_communicator(settings_, properties_, log_);
   if (!communicator) return fail(std::move(communicator).error());
@@ -358,6 +372,14 @@ result<void> registry_process::start_http() {
                              std::move(pages), std::bind_front(&front_end::http_door::take, &*http_door_));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
+  if (!https_files_) return {};
+  return https_files_->start(std::bind_front(&registry_process::renew_https_certificate, this));
+}
+
+result<void> registry_process::renew_https_certificate(const net::tls_context& renewed) {
+  if (auto replaced = http_->replace_certificate(renewed.get()); !replaced) return replaced;
+  // IceSSL keeps the certificate that it read at the start. If Ice uses that one, its expiry still needs a warning.
+  if (!ice_uses_tls(properties_)) certificate_.replace(net::certificate_text(renewed));
   return {};
 }
 
@@ -431,6 +453,7 @@ void registry_process::pass_role_on() {
 registry_process::~registry_process() {
   if (arbiter_ && has_started_) pass_role_on();
   if (http_door_) http_door_->stop();
+  if (https_files_) https_files_->stop();
   http_.reset();
   dns_.reset();
   cluster_.reset();

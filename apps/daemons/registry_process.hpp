@@ -31,6 +31,7 @@
 #include "muster/grid/store/data_directory.hpp"
 #include "muster/grid/store/lmdb_store.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
+#include "muster/net/tls_files.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::apps {
@@ -65,6 +66,7 @@ class registry_process final : public daemon_process {
   [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords);
   [[nodiscard]] std::string map_warning() const;
   [[nodiscard]] result<void> start_http();
+  [[nodiscard]] result<void> renew_https_certificate(const net::tls_context& renewed);
   [[nodiscard]] result<void> start_dns();
   [[nodiscard]] std::string http_url() const;
   void announce_services();
@@ -100,6 +102,7 @@ class registry_process final : public daemon_process {
   std::shared_ptr<registry::administration> administration_;
   std::optional<front_end::http_door> http_door_;
   std::unique_ptr<os::http_server> http_;
+  std::optional<net::tls_files> https_files_;  ///< renews the certificate of `http_`
   std::unique_ptr<os::dns_server> dns_;
   probes::service_prober prober_{settings_.services};
   std::unique_ptr<cluster_door> cluster_;

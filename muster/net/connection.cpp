@@ -48,7 +48,7 @@ connection::connection(std::shared_ptr<socket_context> context, os::file_descrip
       socket_{std::move(socket)},
       side_{side},
       decoder_{side == connection_side::listening ? 2 * context_->frame_bytes_max : 0} {
-  if (context_->tls) tls_.emplace(context_->tls, socket_.get(), side);
+  if (context_->tls) tls_.emplace(context_->tls->current(), socket_.get(), side);
 }
 
 connection::~connection() {

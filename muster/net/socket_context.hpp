@@ -4,7 +4,7 @@
 
 #include "muster/net/event_loop.hpp"
 #include "muster/net/link_context.hpp"
-#include "muster/net/tls_context.hpp"
+#include "muster/net/tls_files.hpp"
 #include "muster/os/socket_poller.hpp"
 
 namespace muster::net {
@@ -16,7 +16,7 @@ struct socket_context : link_context {
 
   duration connect_timeout{};
   std::size_t in_flight_bytes_max{0};
-  tls_context tls;                            ///< null without TLS
+  std::unique_ptr<tls_files> tls;             ///< null without TLS
   std::shared_ptr<os::socket_poller> poller;  ///< if null, `loop` reads the frames
   event_loop loop;
 };

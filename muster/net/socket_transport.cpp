@@ -22,6 +22,7 @@ class socket_transport final : public counting_transport {
     stop();
     (void)context_->wait_until_idle(options_.stop_timeout);
     context_->loop.stop();  // destroys the links that remain
+    if (context_->tls) context_->tls->stop();
   }
 
   result<std::string> start(std::shared_ptr<cluster::transport_receiver> receiver) override {
@@ -173,9 +174,9 @@ result<std::shared_ptr<counting_transport>> make_socket_transport(transport_opti
   context->connect_timeout = options.connect_timeout;
   context->poller = std::move(poller);
   if (context->is_secure) {
-    auto tls = make_tls_context(options.properties);
-    if (!tls) return fail(std::move(tls).error());
-    context->tls = *std::move(tls);
+    context->tls = std::make_unique<tls_files>(options.properties, tls_use::cluster, log);
+    if (auto read = context->tls->read(); !read) return fail(std::move(read).error());
+    if (auto started = context->tls->start(); !started) return fail(std::move(started).error());
   }
   if (auto started = context->loop.start(); !started) return fail(std::move(started).error());
   return std::make_shared<socket_transport>(std::move(options), std::move(context));

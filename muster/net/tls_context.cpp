@@ -49,14 +49,14 @@ bool use_authorities(SSL_CTX* context, const std::string& path) {
                                                        : SSL_CTX_load_verify_file(context, path.c_str())) == 1;
 }
 
-result<void> read_tls_files(SSL_CTX* context, const config::property_map& properties) {
+result<void> read_tls_files(SSL_CTX* context, const config::property_map& properties, tls_use use) {
   const std::filesystem::path directory = config::value_of(properties, "IceSSL.DefaultDir");
   const auto path_of = [&](std::string_view name) { return (directory / config::value_of(properties, name)).string(); };
   const auto refuse = [&](std::string_view name, std::string_view expected) {
     return fail(errc::invalid_argument, "{}: '{}' cannot be used ({}); expected {}", name, path_of(name),
                 take_tls_error(), expected);
   };
-  if (!use_authorities(context, path_of("IceSSL.CAs"))) {
+  if (use == tls_use::cluster && !use_authorities(context, path_of("IceSSL.CAs"))) {
     return refuse("IceSSL.CAs", "a file of CA certificates (PEM), or a directory of such files");
   }
   const auto password = config::value_of(properties, "IceSSL.Password");
@@ -74,7 +74,7 @@ result<void> read_tls_files(SSL_CTX* context, const config::property_map& proper
 
 }  // namespace
 
-result<tls_context> make_tls_context(const config::property_map& properties) {
+result<tls_context> make_tls_context(const config::property_map& properties, tls_use use) {
   // A static pool or actor system still uses OpenSSL when the handlers of `exit` run.
   OPENSSL_init_ssl(OPENSSL_INIT_NO_ATEXIT, nullptr);
   ERR_clear_error();
@@ -90,7 +90,15 @@ result<tls_context> make_tls_context(const config::property_map& properties) {
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_num_tickets(context, 0);
   SSL_CTX_set_mode(context, SSL_MODE_ENABLE_PARTIAL_WRITE | SSL_MODE_RELEASE_BUFFERS);
-  if (auto read = read_tls_files(context, properties); !read) return fail(std::move(read).error());
+  if (auto read = read_tls_files(context, properties, use); !read) return fail(std::move(read).error());
+  return out;
+}
+
+std::string certificate_text(const tls_context& context) {
+  const std::unique_ptr<BIO, decltype(&BIO_free)> memory{BIO_new(BIO_s_mem()), &BIO_free};
+  if (!memory || PEM_write_bio_X509(memory.get(), SSL_CTX_get0_certificate(context.get())) != 1) return {};
+  std::string out(BIO_ctrl_pending(memory.get()), '\0');
+  BIO_read(memory.get(), out.data(), static_cast<int>(out.size()));
   return out;
 }
 

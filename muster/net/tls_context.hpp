@@ -1,6 +1,7 @@
 #pragma once
 
 #include <array>
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -12,16 +13,24 @@
 
 namespace muster::net {
 
-/// A node's certificate and key, and the authorities that it trusts. Internal to this folder.
+/// A node's certificate and key, and the authorities that it trusts.
 using tls_context = std::shared_ptr<SSL_CTX>;
+
+enum class tls_use : std::uint8_t {
+  cluster,  ///< both sides of a connection verify each other
+  https,    ///< the context has no authorities, and only carries a server's certificate and key
+};
 
 /// The properties that a `tls_context` honours. They mean what Ice's manual says.
 inline constexpr std::array<std::string_view, 6> tls_properties{
     "IceSSL.CAs", "IceSSL.CertFile", "IceSSL.DefaultDir", "IceSSL.KeyFile", "IceSSL.Password", "IceSSL.VerifyPeer"};
 
-/// Reads the files. Both sides of a connection will verify each other. Fails with `invalid_argument` and a message that
-/// names the property.
-[[nodiscard]] result<tls_context> make_tls_context(const config::property_map& properties);
+/// Reads the files. Fails with `invalid_argument` and a message that names the property.
+[[nodiscard]] result<tls_context> make_tls_context(const config::property_map& properties,
+                                                   tls_use use = tls_use::cluster);
+
+/// Returns the context's own certificate as PEM.
+[[nodiscard]] std::string certificate_text(const tls_context& context);
 
 /// Returns the first reason in this thread's queue of OpenSSL errors, and clears the queue.
 [[nodiscard]] std::string take_tls_error();

@@ -63,6 +63,11 @@ std::string common_name_in(const X509* certificate) {
 
 }  // namespace
 
+std::string node_name_in(const X509* certificate) {
+  const std::string name = alternative_name_in(certificate);
+  return name.empty() ? common_name_in(certificate) : name;
+}
+
 tls_session::tls_session(const tls_context& context, int socket, connection_side side)
     : session_{SSL_new(context.get()), &SSL_free} {
   BIO* const reader = BIO_new_socket(socket, BIO_NOCLOSE);
@@ -112,9 +117,7 @@ result<std::size_t> tls_session::write(byte_view content) {
 
 std::string tls_session::peer_name() const {
   const X509* const certificate = SSL_get0_peer_certificate(session_.get());
-  if (certificate == nullptr) return {};
-  const std::string name = alternative_name_in(certificate);
-  return name.empty() ? common_name_in(certificate) : name;
+  return certificate != nullptr ? node_name_in(certificate) : std::string{};
 }
 
 }  // namespace muster::net

@@ -15,6 +15,9 @@ namespace muster::net {
 
 enum class connection_side : std::uint8_t { connecting, listening };
 
+/// The first alternative name of the form `URI:muster:NAME` in the certificate, or else its last CN, or empty.
+[[nodiscard]] std::string node_name_in(const X509* certificate);
+
 /// TLS on a socket that never blocks. Unlike Asio's TLS stream, it reads and writes on the calling thread. One thread
 /// at a time may use it. Internal to this folder.
 class tls_session {
@@ -28,7 +31,7 @@ class tls_session {
   /// Returns how much was written. After 0, the next call must pass the same bytes.
   [[nodiscard]] result<std::size_t> write(byte_view content);
 
-  /// The first alternative name of the form `URI:muster:NAME` in the peer's certificate, or else its last CN, or empty.
+  /// Applies `node_name_in` to the peer's certificate. Empty if there is none.
   [[nodiscard]] std::string peer_name() const;
 
  private:

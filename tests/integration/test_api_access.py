@@ -1,5 +1,8 @@
 """Who gets into /api/v1/, and what each right shows."""
 
+import contextlib
+import http.client
+import shutil
 import ssl
 import unittest
 
@@ -7,7 +10,7 @@ from support.api import OPERATIONS, Api, events, login
 from support.certificates import Authority
 from support.commands import muster, run
 from support.descriptors import XML, script
-from support.grid import wait_until
+from support.grid import PATIENCE_S, wait_until
 from support.operator_test import OperatorTest
 
 HTTP = "Muster.Registry.Http."
@@ -114,12 +117,49 @@ class AccessTest(OperatorTest):
 
     def test_tls_uses_the_replicas_certificate(self):
         authority = Authority(self.grid.directory, "ca")
-        self.start_master(wait=False, **authority.issue("localhost"), **{HTTP + "Tls": "1"})
-        self.master.wait_log("event=serving")
-        api = Api(self.master, tls=ssl.create_default_context(cafile=authority.path("ca.pem")))
+        self.start_with_https(authority.issue("localhost"))
+        api = self.https_api(authority)
         self.assertEqual(api.post("/applications/sync", XML + " " * 100000)["outcome"], "added")
         with api.open("GET", "/stream") as stream:
             self.assertIn("app", next(events(stream))[1]["applications"])
+
+    def start_with_https(self, certificate, **properties):
+        self.start_master(wait=False, **certificate, **properties, **{HTTP + "Tls": "1"})
+        self.master.wait_log("event=serving")
+
+    def https_api(self, authority):
+        return Api(self.master, tls=ssl.create_default_context(cafile=authority.path("ca.pem")))
+
+    def test_a_renewed_certificate_is_not_ignored_and_a_bad_one_is(self):
+        old, new = (Authority(self.grid.directory, name) for name in ("old", "new"))
+        files, renewed = old.issue("localhost", days=3), new.issue("localhost", days=100)
+        self.start_with_https(files)
+        old_api, new_api = self.https_api(old), self.https_api(new)
+        wait_until(lambda: "certificate_expiring" in str(old_api.get("/status")), "the old certificate is a problem")
+
+        with old_api.open("GET", "/stream") as stream:
+            shutil.copy(renewed["IceSSL.CertFile"], files["IceSSL.CertFile"])
+            self.master.wait_log("event=tls_files_refused used_by=https")
+            self.assertEqual(old_api.get("/applications"), [])
+
+            shutil.copy(renewed["IceSSL.KeyFile"], files["IceSSL.KeyFile"])
+            self.master.wait_log("event=tls_files_renewed used_by=https")
+            new_api.post("/applications/sync", XML)
+            self.assertTrue(any("app" in data.get("applications", ()) for _, data in events(stream)))
+        self.master.wait_log("event=problem_ended kind=certificate_expiring")
+        self.assertEqual(self.master.log().count("event=tls_files_refused"), 1)
+
+    def test_a_renewal_does_not_hide_the_expired_certificate_that_ice_still_uses(self):
+        authority = Authority(self.grid.directory, "ca")
+        self.start_with_https(authority.issue("localhost", days=-1), **{
+            "IceGrid.Registry.Server.Endpoints": "tcp -h 127.0.0.1:ssl -h 127.0.0.1"})
+        authority.issue("localhost", days=100)
+        self.master.wait_log("event=tls_files_renewed")
+        context = ssl.create_default_context(cafile=authority.path("ca.pem"))
+        with contextlib.closing(http.client.HTTPSConnection("localhost", self.master.http_port, timeout=PATIENCE_S,
+                                                            context=context)) as connection:
+            connection.request("GET", "/health")
+            self.assertIn("the certificate has expired", connection.getresponse().read().decode())
 
     def test_wrong_settings_stop_the_start_and_name_the_property(self):
         damaged = self.grid.scratch / "damaged"

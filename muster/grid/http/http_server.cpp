@@ -161,6 +161,15 @@ class http_server::loop {
 
   [[nodiscard]] std::uint16_t port() const noexcept { return port_; }
 
+  result<void> replace_certificate(SSL_CTX* certificate) {
+    if (pool_.options.certificate == nullptr) return fail(errc::invalid_argument, "the server does not use TLS");
+    const auto tls = std::make_shared<asio::ssl::context>(asio::ssl::context::tls_server);
+    if (auto copied = copy_certificate(certificate, tls->native_handle()); !copied) return copied;
+    // OpenSSL counts references, so the previous context lives as long as its connections.
+    inbox_->post([this, tls] { pool_.tls = std::move(*tls); });
+    return {};
+  }
+
  private:
   void accept() {
     acceptor_.async_accept([this](error_code ec, tcp::socket socket) { on_accepted(ec, std::move(socket)); });
@@ -235,5 +244,9 @@ result<std::unique_ptr<http_server>> http_server::start(const http_options& opti
 }
 
 std::uint16_t http_server::port() const noexcept { return loop_->port(); }
+
+result<void> http_server::replace_certificate(ssl_ctx_st* certificate) {
+  return loop_->replace_certificate(certificate);
+}
 
 }  // namespace muster::os

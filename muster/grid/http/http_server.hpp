@@ -59,6 +59,9 @@ class http_server {
   ~http_server();
 
   [[nodiscard]] std::uint16_t port() const noexcept;
+  /// New connections get a copy of this context's certificate, chain and key; open ones keep theirs. Fails with
+  /// `invalid_argument` if the context lacks them, or if the server was started without TLS. Thread-safe.
+  [[nodiscard]] result<void> replace_certificate(ssl_ctx_st* certificate);
 
  private:
   class loop;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -27,6 +28,9 @@ class own_certificate {
   own_certificate() = default;
   explicit own_certificate(const config::property_map& properties);
 
+  /// Says that the process now shows this certificate. That also holds for the copies of this object.
+  void replace(const std::string& pem);
+
   /// A warning if the certificate has expired or is not valid yet. Peers refuse such a certificate without telling its
   /// owner why. Returns nothing if the certificate is valid, or if this class cannot read the file (such as PKCS12).
   [[nodiscard]] std::optional<std::string> warning() const;
@@ -34,8 +38,12 @@ class own_certificate {
   [[nodiscard]] std::string early_warning(std::int64_t wall_clock_ms) const;
 
  private:
+  struct shared_state;
+
+  [[nodiscard]] std::shared_ptr<IceSSL::Certificate> current() const;
+
   std::string file_;
-  std::shared_ptr<IceSSL::Certificate> certificate_;
+  std::shared_ptr<shared_state> state_;  ///< null if no file is set
 };
 
 }  // namespace muster::ice
