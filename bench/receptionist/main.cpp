@@ -1,5 +1,6 @@
 // ./dev bench receptionist: compares Muster's receptionist with Erlang's pg (process groups) on one machine. This
 // program starts all nodes. A Muster node is this same program, run with --peer; an Erlang node runs pg_peer.erl.
+// Some measurements also compare with CAF, whose side is the program in caf/.
 #include <signal.h>
 
 #include <algorithm>
@@ -16,6 +17,7 @@
 #include "bench/receptionist/measures.hpp"
 #include "bench/receptionist/muster_peer.hpp"
 #include "bench/receptionist/raw_peer.hpp"
+#include "bench/receptionist/tcp_peer.hpp"
 #include "bench/suite.hpp"
 
 namespace muster::bench {
@@ -26,7 +28,9 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"many-changes", "100,000 registrations under different keys -> all visible at a remote node",
        measure_many_changes},
       {"first-message", "a newcomer's first message, compared with a known peer's", measure_first_message},
-      {"remote-messages", "round trips and a stream of messages between two processes", measure_remote_messages},
+      {"remote-messages", "round trips, asks and a stream of messages between two processes", measure_remote_messages},
+      {"local-actors", "spawning, ping-pong and asks within a process, compared with CAF", measure_local_actors},
+      {"growth", "the time per open ask, child, watcher and timer, with 20,000 and 200,000", measure_growth},
       {"threads", "threads of an idle node beyond its pool", measure_threads},
       {"reads", "lookup and find of a key with 100 remote actors", measure_reads},
       {"throughput", "register and deregister on one node, acknowledged", measure_throughput},
@@ -53,10 +57,11 @@ struct arguments {
   int rounds = 5;
   std::filesystem::path json;
   std::filesystem::path directory = std::filesystem::temp_directory_path();
-  std::vector<std::string> products{"pg", "muster"};
+  std::vector<std::string> products{"pg", "muster", "caf"};
   std::filesystem::path pg_source = MUSTER_BENCH_PG_SOURCE;
   muster_node_options peer;
   bool is_raw_peer = false;  ///< run only the cluster transport, as a baseline for the "one-change" measurement
+  bool is_tcp_peer = false;  ///< run only a TCP socket, as a baseline for the "remote-messages" measurement
 };
 
 std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
@@ -81,8 +86,8 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   app.add_option("--directory", out.directory, "The folder for the nodes' temporary logs")
       ->check(CLI::ExistingDirectory)
       ->capture_default_str();
-  app.add_option("--products", out.products, "Measure only pg, or only muster")
-      ->check(CLI::IsMember({"pg", "muster"}))
+  app.add_option("--products", out.products, "Measure only these products")
+      ->check(CLI::IsMember({"pg", "muster", "caf"}))
       ->delimiter(',');
   app.add_option("--pg-source", out.pg_source, "The source file of the Erlang nodes")
       ->check(CLI::ExistingFile)
@@ -94,12 +99,21 @@ std::optional<int> read_arguments(int argc, char** argv, arguments& out) {
   app.add_flag("--keep-majority", out.peer.keep_majority)->group("");
   app.add_flag("--spin", out.peer.should_spin)->group("");
   app.add_flag("--raw-peer", out.is_raw_peer)->group("");
+  app.add_flag("--tcp-peer", out.is_tcp_peer)->group("");
   try {
     app.parse(argc, argv);
   } catch (const CLI::ParseError& error) {
     return app.exit(error) == 0 ? 0 : 2;
   }
   return std::nullopt;
+}
+
+/// Returns the path of CAF's side, or nothing if that program was not built.
+std::string find_caf_program(const std::filesystem::path& own_program) {
+  const auto program = own_program.parent_path() / "bench-caf-peer";
+  if (std::filesystem::exists(program)) return program.string();
+  fmt::print(stderr, "bench-receptionist: CAF is left out, because {} is missing\n", program.string());
+  return {};
 }
 
 int measure(const arguments& args, const std::string& command) {
@@ -110,7 +124,13 @@ int measure(const arguments& args, const std::string& command) {
                            .pg_source = args.pg_source,
                            .folder = folder};
   env.sides.clear();
-  for (const auto& name : args.products) env.sides.push_back(name == "pg" ? side::pg : side::muster);
+  for (const auto& name : args.products) {
+    if (name == "caf") {
+      env.caf_program = find_caf_program(env.own_program);
+    } else {
+      env.sides.push_back(name == "pg" ? side::pg : side::muster);
+    }
+  }
   suite plan{.program = "bench-receptionist",
              .command = command,
              .file_prefix = "receptionist-",
@@ -130,6 +150,7 @@ int run(int argc, char** argv) {
   arguments args;
   if (const auto code = read_arguments(argc, argv, args)) return *code;
   if (args.is_raw_peer) return serve_as_raw_peer();
+  if (args.is_tcp_peer) return serve_as_tcp_peer();
   if (!args.peer.name.empty()) return serve_as_muster_peer(args.peer);
   if (args.list_only) {
     for (const auto& entry : all_receptionist_measurements()) fmt::print("{:16}{}\n", entry.name, entry.description);

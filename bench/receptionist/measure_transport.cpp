@@ -1,9 +1,12 @@
 #include <filesystem>
 #include <iterator>
+#include <string>
+#include <utility>
 #include <vector>
 
 #include <fmt/format.h>
 
+#include "bench/interleaved.hpp"
 #include "bench/receptionist/measures.hpp"
 
 namespace muster::bench {
@@ -14,27 +17,134 @@ double thread_count_of(peer_process& node) {
   return static_cast<double>(std::distance(begin(threads), end(threads)));
 }
 
+/// Returns the mean nanoseconds of a message in the command `bursts`.
+double ns_per_message(peer_process& sender, std::size_t bursts, std::size_t size, std::size_t unanswered_max) {
+  const auto total_ns = sender.ask(fmt::format("bursts {} {} {}", bursts, size, unanswered_max)).at(0);
+  return static_cast<double>(total_ns) / static_cast<double>(bursts * size);
+}
+
+/// The samples of one product.
+struct remote_samples {
+  void add_round_trip(const receptionist_context& env, peer_process& sender) {
+    (void)ns_per_message(sender, 1'000, 1, 1);  // warms up
+    round_trip_us.push_back(ns_per_message(sender, env.scaled(10'000), 1, 1) / 1e3);
+  }
+  void add_stream(const receptionist_context& env, peer_process& sender) {
+    stream_rate.push_back(1e9 / ns_per_message(sender, env.scaled(500), 1'000, 4));
+  }
+  void add_asks(const receptionist_context& env, peer_process& sender) {
+    const auto count = env.scaled(10'000);
+    const auto totals = sender.ask(fmt::format("asks {}", count));
+    ask_us.push_back(static_cast<double>(totals.at(0)) / static_cast<double>(count) / 1e3);
+    ask_segments.push_back(static_cast<double>(totals.at(1)) / static_cast<double>(count));
+  }
+  void add_integers(const receptionist_context& env, peer_process& sender) {
+    const auto count = env.scaled(100'000);
+    const auto total_bytes = sender.ask(fmt::format("integers {}", count)).at(0);
+    integer_bytes.push_back(static_cast<double>(total_bytes) / static_cast<double>(count));
+  }
+
+  std::vector<double> round_trip_us;
+  std::vector<double> stream_rate;
+  std::vector<double> ask_us;
+  std::vector<double> ask_segments;
+  std::vector<double> integer_bytes;
+};
+
+/// Two connected processes that form no cluster: those of CAF, or of bare TCP.
+struct connected_pair {
+  connected_pair(receptionist_context& env, const std::string& name, const std::vector<std::string>& command)
+      : sender{name + " a", command, env.folder.make(name) / "log"},
+        receiver{name + " b", command, env.folder.make(name) / "log"} {
+    sender.ask(fmt::format("connect {}", receiver.ask("publish").at(0)));
+  }
+
+  peer_process sender;
+  peer_process receiver;
+};
+
+struct remote_comparison {
+  void sample_cluster(receptionist_context& env, side contender) {
+    peer_group nodes{env, contender, /*count=*/2};
+    nodes[1].ask("echo");
+    remote_samples& samples = contender == side::pg ? erlang : own;
+    samples.add_round_trip(env, nodes[0]);
+    if (contender == side::muster) samples.add_asks(env, nodes[0]);
+    samples.add_stream(env, nodes[0]);
+    if (contender == side::muster) samples.add_integers(env, nodes[0]);
+  }
+  void sample_bare_tcp(receptionist_context& env) {
+    connected_pair pair{env, "tcp", {env.own_program, "--tcp-peer"}};
+    bare_tcp.add_round_trip(env, pair.sender);
+  }
+  void sample_caf(receptionist_context& env) {
+    if (env.caf_program.empty()) return;
+    connected_pair pair{env, "caf", {env.caf_program}};
+    caf.add_round_trip(env, pair.sender);
+    caf.add_stream(env, pair.sender);
+  }
+  [[nodiscard]] std::vector<row> rows() const;
+
+  remote_samples own;
+  remote_samples erlang;
+  remote_samples caf;
+  remote_samples bare_tcp;
+};
+
+std::vector<row> remote_comparison::rows() const {
+  const std::string measurement = "remote-messages";
+  const std::string round_trip = "round trip between actors of two processes, mean";
+  return {
+      {.measurement = measurement,
+       .label = "small messages to another process",
+       .unit = "1/s",
+       .stock = erlang.stream_rate,
+       .muster = own.stream_rate,
+       .constant = caf.stream_rate,
+       .targets = {at_least(5, times_stock)},
+       .remark = "limit: CAF"},
+      {.measurement = measurement,
+       .label = round_trip,
+       .unit = "µs",
+       .stock = erlang.round_trip_us,
+       .muster = own.round_trip_us,
+       .constant = bare_tcp.round_trip_us,
+       .targets = {at_most(0.8, times_stock), at_most(1.4, times_constant)},
+       .remark = "limit: bare TCP"},
+      {.measurement = measurement,
+       .label = round_trip + ", compared with CAF",
+       .unit = "µs",
+       .muster = own.round_trip_us,
+       .constant = caf.round_trip_us,
+       .remark = "limit: CAF"},
+      {.measurement = measurement,
+       .label = "`ask` to another process, mean",
+       .unit = "µs",
+       .muster = own.ask_us,
+       .constant = own.round_trip_us,
+       .targets = {at_most(1.15, times_constant)},
+       .remark = "limit: a round trip"},
+      {.measurement = measurement,
+       .label = "TCP segments of such an `ask`, in both directions",
+       .unit = "segments",
+       .muster = own.ask_segments},
+      {.measurement = measurement,
+       .label = "an integer on the wire",
+       .unit = "bytes",
+       .muster = own.integer_bytes,
+       .targets = {at_most(16, absolute)}},
+  };
+}
+
 }  // namespace
 
 void measure_remote_messages(receptionist_context& env) {
-  const row round_trip{.measurement = "remote-messages",
-                       .label = "round trip between actors of two processes, mean",
-                       .unit = "µs",
-                       .targets = {at_most(0.8, times_stock)}};
-  const row stream{.measurement = "remote-messages",
-                   .label = "small messages to another process",
-                   .unit = "1/s",
-                   .targets = {at_least(2, times_stock)}};
-  measure_interleaved(env, {round_trip, stream}, [&](side contender) {
-    peer_group nodes{env, contender, /*count=*/2};
-    nodes[1].ask("echo");
-    const auto ns_per_message = [&](std::size_t bursts, std::size_t size, std::size_t unanswered_max) {
-      const auto total_ns = nodes[0].ask(fmt::format("bursts {} {} {}", bursts, size, unanswered_max)).at(0);
-      return static_cast<double>(total_ns) / static_cast<double>(bursts * size);
-    };
-    (void)ns_per_message(1'000, 1, 1);  // warms up
-    return std::vector{ns_per_message(env.scaled(10'000), 1, 1) / 1e3, 1e9 / ns_per_message(env.scaled(500), 1'000, 4)};
+  remote_comparison comparison;
+  interleaved(env.rounds, env.sides.size() + 2, [&](std::size_t n) {
+    if (n < env.sides.size()) return comparison.sample_cluster(env, env.sides[n]);
+    n == env.sides.size() ? comparison.sample_bare_tcp(env) : comparison.sample_caf(env);
   });
+  for (auto& line : comparison.rows()) env.rows.push_back(std::move(line));
 }
 
 void measure_threads(receptionist_context& env) {

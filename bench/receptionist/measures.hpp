@@ -23,6 +23,9 @@ void measure_first_message(receptionist_context& env);
 // measure_transport.cpp
 void measure_remote_messages(receptionist_context& env);
 void measure_threads(receptionist_context& env);
+// measure_actors.cpp
+void measure_local_actors(receptionist_context& env);
+void measure_growth(receptionist_context& env);
 // measure_reads.cpp
 void measure_reads(receptionist_context& env);
 void measure_throughput(receptionist_context& env);

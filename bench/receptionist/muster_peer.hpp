@@ -34,6 +34,17 @@ namespace muster::bench {
 ///     echo               registers an actor for `bursts`
 ///     bursts N M K       sends N bursts of M messages to the `echo` actor of another node, which answers each burst;
 ///                        at most K bursts are unanswered; returns nanoseconds
+///     asks N             asks that `echo` actor N times; returns nanoseconds and TCP segments (muster only)
+///     integers N         sends N integers to the node of that actor; returns the bytes on the wire (muster only)
+///     start-actors N     spawns N actors; returns nanoseconds, as do the next two (local_actors.hpp, muster only)
+///     ping-pong N        makes N round trips between two local actors (muster only)
+///     local-asks N       asks a local actor N times (muster only)
+///     holder             registers an actor for the next two commands of another node (crowds.hpp, muster only)
+///     open-asks WHERE N  opens N asks to a holder that is `local` or `remote`, and then has them answered; returns
+///                        nanoseconds, as do the next three (muster only)
+///     watchers WHERE N   lets N actors watch such a holder, and stops it (muster only)
+///     children N         lets an actor spawn N children and stop (muster only)
+///     timers N           lets an actor set N timers and cancel them (muster only)
 ///     settle             releases free heap memory to the operating system
 ///     heap               returns the bytes in use
 ///     traffic            returns the frames, bytes and gossip bytes sent so far (muster only)
@@ -53,6 +64,7 @@ class muster_peer {
   using numbers = std::vector<std::int64_t>;
   using words = std::vector<std::string>;
 
+  void add_actor_commands();
   numbers spawn(std::size_t count);
   numbers follow(const std::string& key);
   numbers register_one(const std::string& key);

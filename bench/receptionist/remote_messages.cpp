@@ -8,6 +8,8 @@
 
 #include "bench/receptionist/await_actor.hpp"
 #include "bench/receptionist/followed_keys.hpp"
+#include "bench/receptionist/repeated_asks.hpp"
+#include "bench/receptionist/tcp_counters.hpp"
 
 namespace muster::bench {
 namespace {
@@ -19,6 +21,7 @@ struct echo_request {
 };
 
 constexpr std::string_view echo_key = "echo";
+constexpr std::string_view integers_key = "integers";
 
 class burst_sender final : public actor<work> {
  public:
@@ -57,6 +60,8 @@ void register_echo_actor(muster_node& node) {
         if (request.reply_to) request.reply_to->tell(work{std::exchange(count, 0)});
       });
   node.services().tell(receptionist::register_{service_key<echo_request>{echo_key}, echo});
+  const auto sink = node.system().spawn<work>("integers", [](const work&) {});
+  node.services().tell(receptionist::register_{service_key<work>{integers_key}, sink});
 }
 
 std::int64_t time_bursts(muster_node& node, const burst_plan& plan) {
@@ -68,6 +73,26 @@ std::int64_t time_bursts(muster_node& node, const burst_plan& plan) {
     throw std::runtime_error{"a message was lost"};
   }
   return now_ns() - start_ns;
+}
+
+ask_totals time_remote_asks(muster_node& node, std::size_t count) {
+  const auto echo = await_actor(node, service_key<echo_request>{echo_key});
+  const auto segments_before = read_tcp_counters().segments;
+  const auto elapsed_ns = time_asks(node.system(), echo, count);
+  return {.elapsed_ns = elapsed_ns, .tcp_segments = read_tcp_counters().segments - segments_before};
+}
+
+std::int64_t count_bytes_of_integers(muster_node& node, std::size_t count) {
+  constexpr std::size_t burst_size = 2'000;
+  const auto echo = await_actor(node, service_key<echo_request>{echo_key});
+  const auto sink = await_actor(node, service_key<work>{integers_key});
+  const auto bytes_before = read_tcp_counters().bytes;
+  for (std::size_t number = 1; number <= count; ++number) {
+    if (const auto sent = sink.try_tell(work{number}); !sent) throw std::runtime_error{sent.error().message};
+    // The ask follows the burst through the connection, so its answer shows that the burst has left.
+    if (number % burst_size == 0 || number == count) (void)time_asks(node.system(), echo, /*count=*/1);
+  }
+  return read_tcp_counters().bytes - bytes_before;
 }
 
 }  // namespace muster::bench

@@ -7,7 +7,8 @@
 
 namespace muster::bench {
 
-/// Registers an actor that takes numbered messages, and answers those that ask for it.
+/// Registers an actor that takes numbered messages, and answers those that ask for it. Also registers an actor
+/// that takes integers and does nothing.
 void register_echo_actor(muster_node& node);
 
 struct burst_plan {
@@ -19,5 +20,16 @@ struct burst_plan {
 /// Lets an actor send bursts of messages to another node's echo actor. Returns the nanoseconds until the last answer.
 /// Throws if a message is lost.
 [[nodiscard]] std::int64_t time_bursts(muster_node& node, const burst_plan& plan);
+
+struct ask_totals {
+  std::int64_t elapsed_ns{0};
+  std::int64_t tcp_segments{0};
+};
+/// Lets an actor ask another node's echo actor `count` times, one request at a time.
+[[nodiscard]] ask_totals time_remote_asks(muster_node& node, std::size_t count);
+
+/// Sends the integers from 1 to `count` to another node. Returns the bytes that have crossed this node's connections
+/// meanwhile, in both directions.
+[[nodiscard]] std::int64_t count_bytes_of_integers(muster_node& node, std::size_t count);
 
 }  // namespace muster::bench

@@ -46,7 +46,8 @@ class pg_environment {
 struct receptionist_context {
   int rounds = 5;  ///< how often each measurement is repeated
   bool quick = false;
-  std::string own_program;  ///< the path of this program, which also runs as each Muster node
+  std::string own_program;    ///< the path of this program, which also runs as each Muster node
+  std::string caf_program{};  ///< the path of bench-caf-peer, or empty if CAF is left out
   std::vector<side> sides{side::pg, side::muster};
   std::filesystem::path pg_source;
   work_directory& folder;

@@ -1,0 +1,13 @@
+#pragma once
+
+namespace muster::bench {
+
+/// Runs one blocking TCP socket without any framework, as a baseline for a round trip. Answers these commands on
+/// standard input:
+///
+///     publish        listens on loopback and returns the port; then returns all bytes of the first connection
+///     connect PORT   connects to such a process
+///     bursts N 1 1   makes N round trips of 16 bytes; returns nanoseconds
+int serve_as_tcp_peer();
+
+}  // namespace muster::bench
