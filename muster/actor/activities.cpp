@@ -31,7 +31,7 @@ void cell::cancel_activities() noexcept {
       if (target) refs::target(target)->remove_watcher(this);
     }
   }
-  for (const auto& child : children_) {
+  for (cell* const child : children_) {
     child->handle_stop(stop_now_.load(std::memory_order_relaxed) ? stop_when::now : stop_when::drained);
   }
 }

@@ -422,7 +422,10 @@ void cell::finish_stop() noexcept {
 
 // --- children and stop requests ---
 
-void cell::add_child(boost::intrusive_ptr<cell> child) { children_.push_back(std::move(child)); }
+void cell::add_child(cell& child) noexcept {
+  children_.push_back(child);
+  has_passed_on_stop_now_ = has_passed_on_stop_without_waiting_ = false;
+}
 
 void cell::deliver_stop() {
   was_asked_to_stop_ = true;
@@ -430,20 +433,19 @@ void cell::deliver_stop() {
   stop_requested_ = true;
   // If `stop_when::now` arrives while the children still handle their queued messages, pass it on to them.
   if (phase_ != phase::stopping || !stop_now_.load(std::memory_order_relaxed)) return;
-  for (const auto& child : children_) {
-    child->handle_stop(stop_when::now);
-  }
+  if (std::exchange(has_passed_on_stop_now_, true)) return;
+  for (cell* const child : children_) child->handle_stop(stop_when::now);
 }
 
 void cell::deliver_stop_without_waiting() {
   stop_requested_ = was_asked_to_stop_ = true;
-  for (const auto& child : children_) child->stop_without_waiting();
+  if (!std::exchange(has_passed_on_stop_without_waiting_, true)) {
+    for (cell* const child : children_) child->stop_without_waiting();
+  }
   // The next instance must not wait either.
   if (may_renew()) stash_.push_back(std::make_unique<stop_without_waiting_signal>());
 }
 
-void cell::deliver_child_stopped(const endpoint_ptr& stopped) {
-  std::erase_if(children_, [&](const auto& child) { return child == stopped; });
-}
+void cell::deliver_child_stopped(const endpoint_ptr& stopped) { children_.erase(static_cast<cell&>(*stopped)); }
 
 }  // namespace muster::actor_kernel

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/cell_list.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/lease.hpp"
 #include "muster/actor/mailbox.hpp"
@@ -114,7 +115,7 @@ class cell : public endpoint, public runnable {
     if (on_drained_countdown_ == 0) on_drained_countdown_ = on_drained_messages_max;
   }
   [[nodiscard]] bool accepts_children() const noexcept { return phase_ == phase::running && !stop_requested_; }
-  void add_child(boost::intrusive_ptr<cell> child);
+  void add_child(cell& child) noexcept;
   /// If `notification` is not null, it is delivered instead of `terminated`.
   void watch(const any_ref& target, std::unique_ptr<envelope> notification);
   void unwatch(const any_ref& target);
@@ -172,6 +173,8 @@ class cell : public endpoint, public runnable {
   void publish_unhandled(const message_type& type);
 
  private:
+  friend class cell_list;
+
   static constexpr std::size_t on_drained_messages_max = 1000;
 
   enum class phase : std::uint8_t {
@@ -257,6 +260,9 @@ class cell : public endpoint, public runnable {
   std::atomic<bool> stop_now_{false};
   watcher_set watchers_;
 
+  // Used by the parent's turns or, for a top-level actor, under the lock of the actor system's directory.
+  cell_list::links siblings_;
+
   // Used only during a turn.
   envelope* inbox_{nullptr};  // envelopes already taken from the mailbox, oldest first
   phase phase_{phase::starting};
@@ -267,9 +273,12 @@ class cell : public endpoint, public runnable {
   bool has_failed_to_start_{false};
   bool is_in_on_start_{false};  // or in the constructor; lasts until the coroutines of `on_start` have ended
   bool has_coroutines_{false};  // the current instance has used `coroutines()`
+  // Each of these requests goes to the children only once, however often this actor gets it.
+  bool has_passed_on_stop_now_{false};
+  bool has_passed_on_stop_without_waiting_{false};
   std::uint64_t generation_{0};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
-  std::vector<boost::intrusive_ptr<cell>> children_;
+  cell_list children_;
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none
   std::vector<instant> failure_times_;
   timer_key backoff_timer_{};

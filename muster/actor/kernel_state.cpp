@@ -47,9 +47,8 @@ result<void> kernel_state::add(const boost::intrusive_ptr<cell>& added_cell) {
     if (!locked.by_path.emplace(added_cell->path(), added_cell).second) {
       return fail(errc::already_exists, "an actor already exists at {}", added_cell->path());
     }
-    const auto number = added_cell->incarnation().value();
-    if (added_cell->tree_level() == cell::level::user) locked.user_actors.emplace(number, added_cell.get());
-    if (added_cell->tree_level() == cell::level::system) locked.system_actors.emplace(number, added_cell.get());
+    if (added_cell->tree_level() == cell::level::user) locked.user_actors.push_back(*added_cell);
+    if (added_cell->tree_level() == cell::level::system) locked.system_actors.push_back(*added_cell);
     observers = observers_of(locked, added_cell->path());
     return {};
   });
@@ -83,12 +82,10 @@ std::vector<std::function<void()>> kernel_state::observers_of(const directory& l
   return callbacks;
 }
 
-void kernel_state::handle_ended(const cell& stopped) {
+void kernel_state::handle_ended(cell& stopped) {
   if (stopped.tree_level() == cell::level::child) return;
   run_step(directory_.with([&](directory& locked) {
-    const auto number = stopped.incarnation().value();
-    locked.user_actors.erase(number);
-    locked.system_actors.erase(number);
+    (stopped.tree_level() == cell::level::user ? locked.user_actors : locked.system_actors).erase(stopped);
     return advance_shutdown(locked);
   }));
 }
@@ -179,7 +176,8 @@ kernel_state::shutdown_step kernel_state::advance_shutdown(directory& locked) {
     return {.targets = {}, .is_finished = true};
   }
   // Stop the newest system actor first, because it may depend on older ones.
-  const auto& [number, newest] = *locked.system_actors.rbegin();
+  cell* const newest = locked.system_actors.newest();
+  const auto number = newest->incarnation().value();
   if (std::exchange(locked.awaited_actor, number) == number) return {};  // already asked to stop
   return {.targets = {endpoint_ptr{newest}}, .stop_mode = locked.stop_mode};
 }
@@ -210,7 +208,7 @@ void kernel_state::stop_user_actors() {
     locked.current_phase = phase::stopping_user;
     if (locked.user_actors.empty()) return advance_shutdown(locked);
     shutdown_step next;
-    for (const auto& [number, target] : locked.user_actors) {
+    for (cell* const target : locked.user_actors) {
       next.targets.emplace_back(target);
     }
     return next;

@@ -67,7 +67,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Frees the cell's path and drops the directory's reference to it.
   void remove(const cell& stopped);
   /// Called after the cell's watchers were notified. Advances a shutdown in progress.
-  void handle_ended(const cell& stopped);
+  void handle_ended(cell& stopped);
   /// Adds an ask to the directory, so that `find` can resolve the address to which another node sends the answer.
   /// Returns false after shutdown, because timers do not run then and the ask would never time out.
   [[nodiscard]] bool add_ask(boost::intrusive_ptr<pending_ask> pending);
@@ -110,9 +110,9 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct directory {
     // The keys point into the cells' paths.
     std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
-    // These two hold only top-level actors. The key is the incarnation, which grows with each spawn.
-    std::map<std::uint64_t, cell*> user_actors;
-    std::map<std::uint64_t, cell*> system_actors;
+    // These two hold only top-level actors.
+    cell_list user_actors;
+    cell_list system_actors;
     std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;

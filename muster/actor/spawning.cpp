@@ -78,7 +78,7 @@ result<void> add_and_start(const boost::intrusive_ptr<cell>& new_cell, cell* par
     if (has_own_thread) executor.dismiss(*new_cell);  // ends the thread
     return added;
   }
-  if (parent != nullptr) parent->add_child(new_cell);
+  if (parent != nullptr) parent->add_child(*new_cell);
   new_cell->begin();
   return {};
 }

@@ -4,6 +4,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -81,7 +82,7 @@ class manual_executor final : public actor_executor {
 
  private:
   instant now_{};
-  std::vector<runnable*> ready_;
+  std::deque<runnable*> ready_;
   std::multimap<instant, std::shared_ptr<runnable>> alarms_;
   std::optional<prng> random_;
 };

@@ -1,0 +1,44 @@
+#pragma once
+
+namespace muster::actor_kernel {
+
+class cell;
+
+/// Actors in the order in which they were added. The list holds a reference to each. The links lie in the cells, so
+/// adding and removing take constant time and allocate nothing, and a cell can be in only one list. Not thread-safe.
+class cell_list {
+ public:
+  struct links {
+    cell* older{nullptr};
+    cell* newer{nullptr};
+  };
+  struct iterator {
+    [[nodiscard]] cell* operator*() const noexcept { return current; }
+    iterator& operator++() noexcept;
+    friend bool operator==(iterator, iterator) = default;
+
+    cell* current{nullptr};
+  };
+
+  cell_list() = default;
+  cell_list(const cell_list&) = delete;
+  cell_list& operator=(const cell_list&) = delete;
+  ~cell_list() { clear(); }
+
+  [[nodiscard]] bool empty() const noexcept { return oldest_ == nullptr; }
+  /// Null if the list is empty.
+  [[nodiscard]] cell* newest() const noexcept { return newest_; }
+  [[nodiscard]] iterator begin() const noexcept { return {oldest_}; }
+  [[nodiscard]] iterator end() const noexcept { return {}; }
+
+  void push_back(cell& added) noexcept;
+  /// Does nothing if the cell is in no list. It must not be in another list.
+  void erase(cell& removed) noexcept;
+  void clear() noexcept;
+
+ private:
+  cell* oldest_{nullptr};
+  cell* newest_{nullptr};
+};
+
+}  // namespace muster::actor_kernel

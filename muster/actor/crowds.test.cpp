@@ -1,0 +1,73 @@
+// Tests with many children, watchers and asks. They measure no time; `./dev bench receptionist --only growth` does.
+#include <gtest/gtest.h>
+
+#include <cstddef>
+#include <functional>
+#include <numeric>
+#include <vector>
+
+#include "muster/actor/test_system.hpp"
+
+namespace muster::testing {
+namespace {
+
+/// Records its number when it stops.
+class numbered_child : public actor<int> {
+ public:
+  numbered_child(int number, std::vector<int>& stopped) : number_{number}, stopped_{stopped} {}
+  void receive(context& self, int) override { self.stop(); }
+  void on_stop(context&) override { stopped_.push_back(number_); }
+
+ private:
+  const int number_;
+  std::vector<int>& stopped_;
+};
+
+class crowd : public ::testing::Test {
+ protected:
+  /// Lets the parent spawn further children, whose numbers are their positions in `children_`.
+  void add_children(int count) {
+    parent_.tell(count);
+    env_.run();
+  }
+  static std::vector<int> numbers_below(int limit) {
+    std::vector<int> numbers(static_cast<std::size_t>(limit));
+    std::iota(numbers.begin(), numbers.end(), 0);
+    return numbers;
+  }
+
+  std::vector<int> stopped_;
+  std::vector<actor_ref<int>> children_;
+  test_system env_;
+  actor_ref<int> parent_{env_.system.spawn<int>("parent", [this](actor_context<int>& self, int count) {
+    for (int i = 0; i < count; ++i) {
+      children_.push_back(self.spawn<numbered_child>("", static_cast<int>(children_.size()), std::ref(stopped_)));
+    }
+  })};
+};
+
+TEST_F(crowd, of_children_does_not_stop_in_quadratic_time) {
+#ifdef NDEBUG
+  constexpr int count = 600'000;  // quadratic time would run into the timeout of ctest
+#else
+  constexpr int count = 10'000;  // the sanitizers need too much memory for more
+#endif
+  add_children(count);
+  env_.system.stop(parent_);
+  env_.run();
+  EXPECT_TRUE(parent_.is_stopped());
+  EXPECT_TRUE(stopped_ == numbers_below(count)) << "the oldest child stops first";
+}
+
+TEST_F(crowd, of_children_keeps_its_order_when_the_first_the_last_and_another_have_left) {
+  add_children(5);
+  for (const std::size_t index : {4U, 0U, 2U}) children_[index].tell(0);
+  add_children(1);
+  env_.system.stop(parent_);
+  env_.run();
+  EXPECT_EQ(stopped_, (std::vector{4, 0, 2, 1, 3, 5}));
+  EXPECT_TRUE(parent_.is_stopped());
+}
+
+}  // namespace
+}  // namespace muster::testing
