@@ -69,5 +69,30 @@ TEST_F(crowd, of_children_keeps_its_order_when_the_first_the_last_and_another_ha
   EXPECT_TRUE(parent_.is_stopped());
 }
 
+/// Returns the order in which 100 watchers learn that their target has stopped.
+std::vector<int> order_of_watchers(test_system& env) {
+  std::vector<int> order;
+  const auto target = env.system.spawn<int>("target", [](int) {});
+  for (int number = 1; number <= 100; ++number) {
+    const auto watcher = env.system.spawn<int>("", [&order, target, number](actor_context<int>& self, int message) {
+      message == 0 ? self.watch(target, number) : order.push_back(message);
+    });
+    watcher.tell(0);
+  }
+  env.run();
+  env.system.stop(target);
+  env.run();
+  return order;
+}
+
+TEST_F(crowd, of_watchers_is_not_notified_in_another_order_in_each_run) {
+  // Both systems exist at once, so their actors lie at different addresses.
+  test_system first;
+  test_system second;
+  const auto order = order_of_watchers(first);
+  EXPECT_EQ(order.size(), 100U);
+  EXPECT_EQ(order_of_watchers(second), order);
+}
+
 }  // namespace
 }  // namespace muster::testing

@@ -19,13 +19,15 @@ class watcher_set {
   /// Adds a watcher. If `notify_ended` was already called, notifies the watcher immediately instead.
   void add(const endpoint_ptr& watcher, endpoint& watched);
   void remove(const endpoint_ptr& watcher);
-  /// Tells every watcher that `watched` has stopped, and empties the set.
+  /// Tells every watcher that `watched` has stopped, and empties the set. The order does not depend on addresses in
+  /// memory, so a test can be repeated.
   void notify_ended(const endpoint_ptr& watched);
 
  private:
   struct table;  // not defined here, because Boost's hash set is slow to compile
   struct state {
-    std::unique_ptr<table> watchers;  ///< null until the first watcher is added
+    endpoint_ptr only_watcher{};        ///< used while there is no table
+    std::unique_ptr<table> watchers{};  ///< null until the set has two watchers at once
     bool has_ended{false};
   };
 
