@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <unordered_map>
 
@@ -19,7 +18,7 @@ struct cell::activities {
   };
 
   std::unordered_map<any_ref, std::unique_ptr<envelope>> watched;  // target -> `notification` of `watch`, or null
-  std::map<std::uint64_t, timer> timers;
+  std::unordered_map<std::uint64_t, timer> timers;
   std::unique_ptr<coroutine_set> coroutines;  // set if `has_coroutines_`
 };
 

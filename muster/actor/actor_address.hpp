@@ -54,7 +54,10 @@ namespace actor_kernel {
 template <>
 struct std::hash<muster::actor_address> {
   std::size_t operator()(const muster::actor_address& address) const noexcept {
-    // The path need not be hashed: two actors rarely have the same pair of incarnations.
+    // All addresses by path on a node have the same pair of incarnations. Two actors rarely do.
+    if (address.incarnation == muster::any_incarnation) {
+      return std::hash<std::string>{}(address.path) ^ address.node.incarnation.value();
+    }
     return std::hash<std::uint64_t>{}(address.incarnation.value() * 0x9e3779b97f4a7c15U ^
                                       address.node.incarnation.value());
   }

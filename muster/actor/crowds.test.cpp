@@ -1,9 +1,11 @@
 // Tests with many children, watchers and asks. They measure no time; `./dev bench receptionist --only growth` does.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <cstddef>
 #include <functional>
 #include <numeric>
+#include <unordered_set>
 #include <vector>
 
 #include "muster/actor/test_system.hpp"
@@ -92,6 +94,27 @@ TEST_F(crowd, of_watchers_is_not_notified_in_another_order_in_each_run) {
   const auto order = order_of_watchers(first);
   EXPECT_EQ(order.size(), 100U);
   EXPECT_EQ(order_of_watchers(second), order);
+}
+
+TEST_F(crowd, of_addresses_by_path_on_one_node_does_not_share_one_hash) {
+  std::unordered_set<std::size_t> hashes;
+  for (int number = 0; number < 100; ++number) {
+    const actor_address address{{"a", node_incarnation{1}}, fmt::format("/user/{}", number), any_incarnation};
+    hashes.insert(std::hash<actor_address>{}(address));
+  }
+  EXPECT_EQ(hashes.size(), 100U);
+}
+
+TEST_F(crowd, of_open_asks_fails_oldest_first_when_the_system_stops) {
+  std::vector<int> failed;
+  test_system other{"other"};
+  const probe<actor_ref<int>> silent{other.system};
+  for (const int number : numbers_below(100)) {
+    actor_kernel::ask<int>(env_.system.kernel(), silent.ref(), std::identity{}, std::chrono::hours{1},
+                           [&failed, number](const result<int>&) { failed.push_back(number); });
+  }
+  EXPECT_TRUE(env_.system.shutdown(std::chrono::seconds{1}));
+  EXPECT_EQ(failed, numbers_below(100));
 }
 
 }  // namespace

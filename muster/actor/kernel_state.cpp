@@ -116,6 +116,7 @@ void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matc
       if (matches(*pending)) unanswered.push_back(pending);
     }
   });
+  std::ranges::sort(unanswered, {}, [](const auto& pending) { return pending->incarnation(); });  // oldest first
   for (const auto& pending : unanswered) pending->fail_with(cause);
 }
 
@@ -280,7 +281,10 @@ result<void> kernel_state::give_up(duration timeout) {
 void kernel_state::finish() {
   timers_->close();
   std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> unanswered;
-  directory_.with([&](directory& locked) { unanswered.swap(locked.asks); });
+  directory_.with([&](directory& locked) {
+    unanswered.insert(locked.asks.begin(), locked.asks.end());  // sorts them, so that the oldest fails first
+    locked.asks.clear();
+  });
   for (const auto& [number, pending] : unanswered) {
     pending->handle_system_stopped();
   }

@@ -113,7 +113,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     // These two hold only top-level actors.
     cell_list user_actors;
     cell_list system_actors;
-    std::map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
+    std::unordered_map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};

@@ -18,7 +18,8 @@ void timer_queue::set_alarm(state& locked) {
 void timer_queue::add(const timer_key& key, endpoint_ptr target) {
   state_.with([&](state& locked) {
     if (locked.closed) return;
-    locked.timers.emplace(key, std::move(target));
+    // Timers with equal delays, such as those of asks, arrive in order. The hint spares them the search.
+    locked.timers.emplace_hint(locked.timers.end(), key, std::move(target));
     set_alarm(locked);
   });
 }
