@@ -1,6 +1,9 @@
 #include "muster/actor/actor_address.hpp"
 
 #include <algorithm>
+#include <array>
+#include <charconv>
+#include <limits>
 
 namespace muster {
 
@@ -21,6 +24,24 @@ result<void> check_name(std::string_view subject, std::string_view name, std::si
                 name.substr(0, length_max), length_max, punctuation);
   }
   return {};
+}
+
+std::string numbered_path(std::string_view parent, std::string_view prefix, std::uint64_t number) {
+  std::array<char, std::numeric_limits<std::uint64_t>::digits10 + 1> digits{};
+  char* const digits_end = std::to_chars(digits.data(), digits.data() + digits.size(), number).ptr;
+  std::string path(parent.size() + prefix.size() + static_cast<std::size_t>(digits_end - digits.data()), '\0');
+  std::copy(digits.data(), digits_end, std::ranges::copy(prefix, std::ranges::copy(parent, path.data()).out).out);
+  return path;
+}
+
+std::size_t path_hash::operator()(std::string_view path) const {
+  std::size_t number = 0;
+  std::size_t weight = 1;
+  auto next = path.rbegin();
+  for (; next != path.rend() && *next >= '0' && *next <= '9'; ++next, weight *= 10) {
+    number += weight * static_cast<std::size_t>(*next - '0');
+  }
+  return next != path.rend() && *next == '$' ? number : std::hash<std::string_view>{}(path);
 }
 
 }  // namespace actor_kernel

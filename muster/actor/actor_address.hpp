@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <string>
+#include <string_view>
 
 #include <fmt/format.h>
 
@@ -47,6 +48,16 @@ namespace actor_kernel {
 /// Checks the name of an actor, actor system or node: 1 to `length_max` characters of A-Z a-z 0-9 _ - . : @. Fails with
 /// `invalid_argument` and a message that begins with `subject`.
 [[nodiscard]] result<void> check_name(std::string_view subject, std::string_view name, std::size_t length_max = 255);
+
+/// Joins the three parts to a path. It is several times faster than `fmt::format`, and each spawn and ask needs it.
+[[nodiscard]] std::string numbered_path(std::string_view parent, std::string_view prefix, std::uint64_t number);
+
+/// Hashes a path with a generated name, such as "/user/$17", to its number. Actors that are spawned in a row then lie
+/// next to each other in a table, which spares a large table most of its cache misses.
+struct path_hash {
+  // Without `noexcept`, the tables of libstdc++ store each hash, and need not read the paths again when they grow.
+  [[nodiscard]] std::size_t operator()(std::string_view path) const;
+};
 
 }  // namespace actor_kernel
 }  // namespace muster

@@ -9,7 +9,7 @@ std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_uniq
 
 pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
                          duration timeout)
-    : endpoint{"/system/ask/" + std::to_string(number), actor_incarnation{number},
+    : endpoint{numbered_path("/system/ask", "/", number), actor_incarnation{number},
                local_hash(actor_incarnation{number})},
       kernel_{std::move(kernel)},
       target_{std::move(target)},

@@ -109,7 +109,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   };
   struct directory {
     // The keys point into the cells' paths.
-    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>> by_path;
+    std::unordered_map<std::string_view, boost::intrusive_ptr<cell>, path_hash> by_path;
     // These two hold only top-level actors.
     cell_list user_actors;
     cell_list system_actors;

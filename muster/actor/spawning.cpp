@@ -57,7 +57,7 @@ result<cell::init_args> prepare_spawn(const spawn_location& location, const spaw
       .parent = location.parent,
       .tree_level = location.tree_level,
       // A name that the caller chooses cannot contain '$', so it never collides with a generated name.
-      .path = options.name.empty() ? fmt::format("{}/${}", parent_path_of(location), incarnation.value())
+      .path = options.name.empty() ? numbered_path(parent_path_of(location), "/$", incarnation.value())
                                    : fmt::format("{}/{}", parent_path_of(location), options.name),
       .incarnation = incarnation,
       .options = options,
