@@ -84,7 +84,7 @@ class cell : public endpoint, public runnable {
   void handle_timer(std::uint64_t number) final;
 
   /// Schedules the first turn, which creates the instance. Call it once.
-  void begin() { executor_.execute(*this); }
+  void begin() { executor_.execute_first(*this); }
   /// Queues a signal, even if the mailbox is full. A closed mailbox drops the signal. Any thread may call this.
   void signal(std::unique_ptr<envelope> item);
   /// Queues a message that is already in an envelope. The cell takes ownership of `item` only if the outcome is

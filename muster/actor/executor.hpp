@@ -66,6 +66,9 @@ class actor_executor {
   /// Schedules one turn, in a fair order. The caller keeps `work` alive until it has run, and does not schedule it
   /// again before this turn begins.
   virtual void execute(runnable& work) = 0;
+  /// Like `execute`, for the first turn of an actor. If many come in a row, the executor may let them gather for a
+  /// moment.
+  virtual void execute_first(runnable& work) { execute(work); }
   /// Like `execute`, but may run the turn inside this call, to avoid waking a thread. `work.suits_tellers()` must be
   /// true. The first runnable that `work` schedules may run inside this call too, if its `suits_tellers()` is true.
   /// A turn that runs here must handle only a few messages, call no user code, and schedule its remaining work with

@@ -82,6 +82,11 @@ void actor_pool::execute(runnable& turn) {
   if (!turn_chain::try_set_successor(this, turn)) submit(turn);
 }
 
+void actor_pool::execute_first(runnable& turn) {
+  if (turn.turns() != turn_kind::plain && turn.turns() != turn_kind::brief) return execute(turn);
+  if (!turn_chain::try_set_successor(this, turn)) parts_->shared.execute(turn, turn_threads::urgency::may_gather);
+}
+
 void actor_pool::execute_here(runnable& turn) {
   if (!tellers_help_ || !turn_chain::record_send()) return execute(turn);
   int chain_length = 0;

@@ -50,6 +50,7 @@ class actor_pool final : public actor_executor {
   [[nodiscard]] result<void> admit(runnable& turn) override;
   void dismiss(runnable& turn) override;
   void execute(runnable& turn) override;
+  void execute_first(runnable& turn) override;
   void execute_here(runnable& turn) override;
   /// True if the current turn runs inside `tell`, on the sender's thread (see `options::tellers_help`).
   [[nodiscard]] bool is_at_teller() const noexcept override;

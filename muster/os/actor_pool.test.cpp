@@ -374,6 +374,19 @@ TEST(actor_pool, times_out_an_ask_in_real_time) {
   EXPECT_EQ(answer.get().error().code, errc::timed_out);
 }
 
+TEST(actor_pool, starts_the_last_actors_of_a_rapid_series_of_spawns) {
+  struct starter final : actor<int> {
+    explicit starter(std::atomic<int>& counter) { ++counter; }
+    void receive(context&, int) override {}
+  };
+  std::atomic<int> started{0};
+  actor_system system{"test", {.runs_on = pool_of(2)}};
+  for (int spawned = 0; spawned < 10'000;) {
+    for (int i = 0; i < 500; ++i, ++spawned) system.spawn<starter>("", std::ref(started));
+    ASSERT_TRUE(tests::eventually([&] { return started == spawned; }));
+  }
+}
+
 TEST(actor_pool, gives_a_name_to_only_one_of_several_concurrent_spawns) {
   actor_system system{"pool", {.runs_on = pool_of(2)}};
   for (int round = 0; round < 200; ++round) {

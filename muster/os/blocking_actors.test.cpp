@@ -87,6 +87,33 @@ TEST(blocking_actors, never_delay_system_actors_or_timers) {
   EXPECT_TRUE(system.shutdown(test_timeout));
 }
 
+/// Two actors exchange many messages. Then one of them sends a last message, and blocks until that has arrived.
+void block_after_rapid_exchange(actor_system& system) {
+  struct ball {
+    int remaining{0};
+    actor_ref<ball> reply_to;
+  };
+  const auto arrived = std::make_shared<std::promise<void>>();
+  const auto has_arrived = std::make_shared<std::promise<bool>>();
+  const auto player = [arrived, has_arrived](actor_context<ball>& self, const ball& message) {
+    if (message.remaining == 0) return arrived->set_value();
+    message.reply_to.tell(ball{message.remaining - 1, self.self()});
+    if (message.remaining != 1) return;
+    has_arrived->set_value(arrived->get_future().wait_for(test_timeout) == std::future_status::ready);
+  };
+  system.spawn<ball>("", player).tell(ball{2'000, system.spawn<ball>("", player)});
+  ASSERT_TRUE(has_arrived->get_future().get());
+}
+
+TEST(blocking_actors, do_not_hold_back_a_receiver_after_a_rapid_exchange) {
+  for (const bool reads_sockets : {false, true}) {
+    const auto pool = pool_of(2);
+    ASSERT_TRUE(!reads_sockets || pool->poller());
+    actor_system system{"test", {.runs_on = pool}};
+    for (int round = 0; round < 50; ++round) ASSERT_NO_FATAL_FAILURE(block_after_rapid_exchange(system));
+  }
+}
+
 TEST(blocking_actors, do_not_starve_other_actors) {
   for (const int blocked : {1, 2, 20}) {
     actor_system system{"pool", {.runs_on = pool_of(2)}};

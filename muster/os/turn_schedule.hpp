@@ -77,6 +77,11 @@ class turn_schedule {
     const std::size_t free = free_threads();
     return system_.size() + std::min(waiting_with_slot(), free == 0 ? 0 : free - 1);
   }
+  [[nodiscard]] std::size_t running_shared() const noexcept { return shared_.running; }
+  /// True if only one turn waits, and the thread of a running turn could take it next.
+  [[nodiscard]] bool has_only_a_follower() const noexcept {
+    return shared_.waiting.size() == 1 && shared_.running != 0 && system_.empty() && blocking_.waiting.empty();
+  }
   [[nodiscard]] bool lacks_threads() const noexcept {
     return threads_ < threads_min() || (waiting_with_slot() != 0 && free_threads() < 2);
   }

@@ -31,6 +31,9 @@ constexpr int quick_checks = 20;
 constexpr std::size_t checks_without_new_turn_max = 10;
 /// The maximum number of threads that one check inspects.
 constexpr std::size_t checked_threads_max = 32;
+/// The length of a nap, to which Linux adds a slack of 50 microseconds. If an actor sends a message amid rapid turns
+/// and then blocks, the receiver waits this long.
+constexpr duration nap_length{std::chrono::microseconds{50}};
 
 /// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
 bool is_thread_blocked(pid_t thread) {
@@ -71,11 +74,14 @@ void turn_threads::drain() {
   became_idle_.wait(lock, [&] { return schedule_.is_idle(); });
 }
 
-void turn_threads::execute(runnable& turn) {
+void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   wake_up wake;
   {
     const std::lock_guard lock{mutex_};
     schedule_.push(turn);
+    if (is_napping_ && (turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
+      return wake_monitor_if_needed();
+    }
     wake = on_schedule_changed();
   }
   // Touch no member from here on: the turn may have run, and the pool may be destroyed.
@@ -98,9 +104,17 @@ turn_threads::wake_up turn_threads::on_schedule_changed() {
   // Waking one thread is enough, because that thread calls this function again when it starts a turn.
   wake_up wake;
   if (waking_ < schedule_.startable()) {
-    if (idle_workers_ != nullptr) wake.parker = release_idle_thread();
-    if (polling_ != 0 && !std::exchange(is_interrupting_, true)) wake.poller = poller_;
+    if (idle_workers_ != nullptr) {
+      wake.parker = release_idle_thread();
+    } else if (polling_ != 0 && !std::exchange(is_interrupting_, true)) {
+      wake.poller = poller_;
+    }
   }
+  wake_monitor_if_needed();
+  return wake;
+}
+
+void turn_threads::wake_monitor_if_needed() {
   const monitor_state needed = schedule_.lacks_threads() ? monitor_state::wake_requested
                                : schedule_.lacks_slots() ? monitor_state::check_scheduled
                                                          : monitor_state::idle;
@@ -108,7 +122,6 @@ turn_threads::wake_up turn_threads::on_schedule_changed() {
     monitor_state_ = monitor_state::wake_requested;
     wake_monitor_();
   }
-  return wake;
 }
 
 void turn_threads::work() noexcept {
@@ -157,8 +170,24 @@ void turn_threads::work() noexcept {
 bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   if (is_stopping_) return false;
   turn_chain::record_pause();
+  if (should_nap()) {
+    is_napping_ = true;
+    park(self, lock, nap_length);
+    is_napping_ = false;
+    return true;
+  }
   const auto timeout = schedule_.has_spare_threads() ? std::optional{idle_timeout_} : std::nullopt;
   if (poller_) return poll(lock, spin_, timeout) || !schedule_.has_spare_threads();
+  return park(self, lock, timeout) || !schedule_.has_spare_threads();
+}
+
+bool turn_threads::should_nap() {
+  // A napping thread does not read the sockets, so another thread must.
+  if (is_napping_ || spin_ != duration{0} || (poller_ && polling_ == 0)) return false;
+  return pace_.judge_rapid(shared_turns_started_, schedule_.running_shared(), now());
+}
+
+bool turn_threads::park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout) {
   self.parker.prepare();
   self.next_idle = std::exchange(idle_workers_, &self);
   lock.unlock();
@@ -173,7 +202,7 @@ bool turn_threads::sleep(worker& self, std::unique_lock<std::mutex>& lock) {
   worker** link = &idle_workers_;
   while (*link != &self) link = &(*link)->next_idle;
   *link = self.next_idle;
-  return !schedule_.has_spare_threads();
+  return false;
 }
 
 // --- sockets ---

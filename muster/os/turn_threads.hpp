@@ -18,6 +18,7 @@
 #include "muster/os/socket_poller.hpp"
 #include "muster/os/thread_group.hpp"
 #include "muster/os/thread_parker.hpp"
+#include "muster/os/turn_pace.hpp"
 #include "muster/os/turn_schedule.hpp"
 
 namespace muster::os {
@@ -27,6 +28,10 @@ namespace muster::os {
 ///
 /// A user turn needs one of a fixed number of *slots* to run (see `turn_schedule`). A long turn may *lend* its slot: a
 /// waiting turn starts on another thread, while the long turn keeps running.
+///
+/// While turns are rapid (see `turn_pace`), one idle thread *naps*: it sleeps only for a moment, and then looks for
+/// work by itself. Meanwhile no thread is woken for a single user turn, which a busy thread will most likely take
+/// first.
 ///
 /// A separate thread, the *monitor* (`pool_monitor`), calls `check_threads`. That function starts more threads and
 /// looks for turns that take too long, so `execute` never spends time on either.
@@ -48,7 +53,11 @@ class turn_threads {
   /// Before destruction, call `drain` and then stop the monitor.
   ~turn_threads();
 
-  void execute(runnable& turn);
+  enum class urgency : std::uint8_t {
+    normal,
+    may_gather,  ///< the turn may wait for the end of a nap, even if no thread is busy
+  };
+  void execute(runnable& turn, urgency turn_urgency = urgency::normal);
   /// Waits until no turn runs or waits.
   void drain();
   /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
@@ -79,12 +88,16 @@ class turn_threads {
   void work() noexcept;
   /// Sleeps until there is work. Returns false if the thread should exit.
   [[nodiscard]] bool sleep(worker& self, std::unique_lock<std::mutex>& lock);
+  [[nodiscard]] bool should_nap();
+  /// Sleeps on the stack of idle threads. Returns false if the timeout has ended the sleep.
+  bool park(worker& self, std::unique_lock<std::mutex>& lock, std::optional<duration> timeout);
   /// Waits in the poller, and queues the turns of the sockets that have input. Returns false if nothing happened.
   bool poll(std::unique_lock<std::mutex>& lock, duration spin, std::optional<duration> timeout);
   /// Takes a thread from the stack of idle threads. The caller wakes that thread after unlocking.
   [[nodiscard]] const thread_parker* release_idle_thread();
   /// Call this after each change of the schedule. It wakes the monitor if needed. The caller must call the result.
   [[nodiscard]] wake_up on_schedule_changed();
+  void wake_monitor_if_needed();
   /// Returns false if the operating system refuses another thread.
   [[nodiscard]] bool start_thread(std::unique_lock<std::mutex>& lock);
   /// Lends the slots of long turns to waiting turns. Returns whether it lent any.
@@ -104,6 +117,8 @@ class turn_threads {
   std::shared_ptr<socket_poller> poller_;  // never changes once it is set
   std::size_t polling_{0};                 // threads in `poll`
   bool is_interrupting_{false};            // the poller was interrupted, and no thread has come back with that yet
+  turn_pace pace_;
+  bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};
   int quick_checks_left_{0};  // after a slot was lent, `check_threads` uses a shorter interval for a number of checks

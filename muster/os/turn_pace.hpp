@@ -1,0 +1,37 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::os {
+
+/// Tells whether a pool's turns follow each other faster than a thread can wake up.
+class turn_pace {
+ public:
+  /// Fewer turns say nothing about the pace.
+  static constexpr std::uint64_t turns_min = 16;
+  /// About the time that a thread needs to wake up.
+  static constexpr duration rapid_turn_max{std::chrono::microseconds{10}};
+
+  /// Judges the turns since the last judgement. `turns_started` counts all turns so far, and `busy_threads` have shared
+  /// the work.
+  [[nodiscard]] bool judge_rapid(std::uint64_t turns_started, std::size_t busy_threads, instant now) noexcept {
+    const std::uint64_t turns = turns_started - turns_judged_;
+    if (turns < turns_min) return false;
+    const auto turns_per_thread = static_cast<duration::rep>(turns / std::max<std::size_t>(busy_threads, 1));
+    const bool is_rapid = now - judged_at_ <= turns_per_thread * rapid_turn_max;
+    turns_judged_ = turns_started;
+    judged_at_ = now;
+    return is_rapid;
+  }
+
+ private:
+  std::uint64_t turns_judged_{0};
+  instant judged_at_{};
+};
+
+}  // namespace muster::os
