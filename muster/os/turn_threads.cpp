@@ -35,6 +35,19 @@ constexpr std::size_t checked_threads_max = 32;
 /// and then blocks, the receiver waits this long.
 constexpr duration nap_length{std::chrono::microseconds{50}};
 
+/// Takes the schedule's lock. Its holder keeps it far shorter than a thread needs to sleep and wake up, so try a few
+/// times first.
+void lock_eagerly(std::unique_lock<std::mutex>& lock) {
+  constexpr int attempts_max = 32;
+  for (int attempt = 0; attempt < attempts_max; ++attempt) {
+    if (lock.try_lock()) return;
+#if defined(__x86_64__)
+    __builtin_ia32_pause();
+#endif
+  }
+  lock.lock();
+}
+
 /// True if the thread is blocked, for example on a lock, a socket or a disk (proc(5), /proc/pid/stat).
 bool is_thread_blocked(pid_t thread) {
   std::ifstream file{fmt::format("/proc/self/task/{}/stat", thread)};
@@ -77,7 +90,8 @@ void turn_threads::drain() {
 void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   wake_up wake;
   {
-    const std::lock_guard lock{mutex_};
+    std::unique_lock lock{mutex_, std::defer_lock};
+    lock_eagerly(lock);
     schedule_.push(turn);
     if (is_napping_ && (turn_urgency == urgency::may_gather || schedule_.has_only_a_follower())) {
       return wake_monitor_if_needed();
@@ -149,7 +163,7 @@ void turn_threads::work() noexcept {
     lock.unlock();
     wake();
     successor = turn_chain::run(pool_, *turn, kind, chain_length);
-    lock.lock();
+    lock_eagerly(lock);
     // A pool without an idle thread must read too, or its node would miss probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));
