@@ -74,7 +74,7 @@ turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noe
 
 }  // namespace
 
-cell::cell(init_args args)
+cell::cell(init_args&& args)
     : endpoint{std::move(args.path), args.incarnation, local_hash(args.incarnation)},
       runnable{turn_kind_of(args.options, args.tree_level)},
       kernel_{std::move(args.kernel)},

@@ -141,7 +141,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool has_failed_to_start() const noexcept { return has_failed_to_start_; }
 
  protected:
-  explicit cell(init_args args);
+  explicit cell(init_args&& args);
 
   /// Queues a message. Any thread may call this.
   template <typename Envelope, typename... Args>

@@ -79,7 +79,7 @@ class call_envelope final : public envelope {
 template <typename M>
 class typed_cell final : public cell {
  public:
-  typed_cell(init_args args, std::unique_ptr<instance_factory<M>> factory)
+  typed_cell(init_args&& args, std::unique_ptr<instance_factory<M>> factory)
       : cell{std::move(args)}, factory_{std::move(factory)}, context_{*this} {}
 
   template <typename A>
