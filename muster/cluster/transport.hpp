@@ -47,8 +47,8 @@ class transport_receiver {
   /// A connection to this address broke without a graceful close, or an attempt to connect failed. A refused attempt is
   /// reported by `handle_connection_refused` instead.
   virtual void handle_connection_lost(std::string_view address) = 0;
-  /// No process listens at this address. Also called if the address should belong to another node (see
-  /// `transport::expect`) but leads back to this process. That happens when two hosts have the same address.
+  /// No process listens at this address: each endpoint at which its node may ever have been reached has refused a
+  /// connection (see `dial_plan`). An answer from the wrong process, such as this one, is no refusal.
   virtual void handle_connection_refused(std::string_view address) = 0;
   /// A frame that `send` had accepted never left this process.
   virtual void handle_frame_lost(std::string_view address, const shared_frame& frame) {

@@ -12,59 +12,90 @@ namespace {
 
 class dialer : public std::enable_shared_from_this<dialer> {
  public:
-  dialer(std::shared_ptr<socket_context> context, const cluster_address& address, dial_callback on_done)
+  dialer(std::shared_ptr<socket_context> context, std::string address, const cluster_address& parsed,
+         dial_callback on_done)
       : context_{std::move(context)},
-        endpoints_{config::parse_endpoints(address.text).value()},
-        on_done_{std::move(on_done)} {}
+        address_{std::move(address)},
+        endpoints_{config::parse_endpoints(parsed.text).value()},
+        on_done_{std::move(on_done)},
+        plan_{context_->plan_dial(address_, endpoints_)} {}
 
-  void try_next() {
-    if (!candidates_.empty()) return connect_to_next_candidate();
-    if (next_endpoint_ == endpoints_.size()) return on_done_(fail(failure_));
-    const config::endpoint_text& endpoint = endpoints_[next_endpoint_++];
+  void try_next_endpoint() {
+    const auto index = plan_.current();
+    if (!index) return on_done_(fail(error{plan_.is_refused() ? errc::unavailable : errc::io_error, reason_}));
+    endpoint_ = *index;
+    endpoint_failure_ = failure::somebody_else;
+    const config::endpoint_text& endpoint = endpoints_[endpoint_];
     if (is_websocket(endpoint.transport)) {
-      return handle_failure({errc::unsupported, "ws and wss need Ice; link muster::runtime, not muster::actors"});
+      return handle_error({errc::unsupported, "ws and wss need Ice; link muster::runtime, not muster::actors"});
     }
     context_->loop.resolve(*endpoint.host, [self = shared_from_this(),
                                             port = std::stoi(endpoint.port)](result<std::vector<std::string>> hosts) {
-      if (!hosts) return self->handle_failure(hosts.error());
+      if (!hosts) return self->handle_failure(failure::no_answer, hosts.error().message);
       prefer_version_4(*hosts);
       for (auto& host : *hosts) self->candidates_.push_back({std::move(host), port});
-      self->try_next();
+      self->try_next_candidate();
     });
   }
 
  private:
-  void connect_to_next_candidate() {
+  using failure = cluster::dial_plan::failure;
+
+  void try_next_candidate() {
+    if (candidates_.empty()) {
+      plan_.handle_failure(endpoint_failure_);
+      return try_next_endpoint();
+    }
     const socket_address peer = std::move(candidates_.front());
     candidates_.pop_front();
     auto socket = begin_connect(peer);
-    if (!socket) return handle_failure(socket.error());
+    if (!socket) return handle_error(socket.error());
     const bool leads_to_self = context_->leads_to_self({peer.host, peer.port}, local_address_of(socket->get()).host);
     connection::open(context_, *std::move(socket), connection_side::connecting,
                      [self = shared_from_this(), leads_to_self](result<std::unique_ptr<connection>> opened) {
-                       if (!opened) return self->handle_failure(opened.error());
-                       self->on_done_(dialed_connection{*std::move(opened), leads_to_self});
+                       if (!opened) return self->handle_error(opened.error());
+                       self->handle_opened(*std::move(opened), leads_to_self);
                      });
   }
 
-  void handle_failure(const error& reason) {
-    if (failure_.message.empty() || failure_.code == errc::unavailable) failure_ = reason;
-    try_next();
+  void handle_opened(std::unique_ptr<connection> open, bool leads_to_self) {
+    if (context_->is_somebody_else(address_, leads_to_self, open->peer_name())) {
+      return handle_failure(failure::somebody_else, "another node answers at this address");
+    }
+    on_done_(dialed_connection{std::move(open), leads_to_self, endpoint_});
+  }
+
+  void handle_error(const error& cause) {
+    handle_failure(cause.code == errc::unavailable ? failure::refused : failure::no_answer, cause.message);
+  }
+
+  void handle_failure(failure kind, const std::string& reason) {
+    // An endpoint refuses only if none of its IP addresses is silent.
+    if (kind != failure::somebody_else && endpoint_failure_ != failure::no_answer) endpoint_failure_ = kind;
+    if (reason_.empty() || (kind == failure::no_answer && !has_met_silence_)) reason_ = reason;
+    has_met_silence_ = has_met_silence_ || kind == failure::no_answer;
+    try_next_candidate();
   }
 
   const std::shared_ptr<socket_context> context_;
+  const std::string address_;
   const std::vector<config::endpoint_text> endpoints_;
   const dial_callback on_done_;
-  std::size_t next_endpoint_{0};
-  std::deque<socket_address> candidates_;  // the untried addresses of the current endpoint
-  error failure_;
+  cluster::dial_plan plan_;
+  std::size_t endpoint_{0};                // the index of the current endpoint
+  std::deque<socket_address> candidates_;  // its untried addresses
+  failure endpoint_failure_{};             // the result of its other addresses
+  std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
+  bool has_met_silence_{false};
 };
 
 }  // namespace
 
-void dial(const std::shared_ptr<socket_context>& context, const cluster_address& address, dial_callback on_done) {
-  context->loop.post(
-      [attempt = std::make_shared<dialer>(context, address, std::move(on_done))] { attempt->try_next(); });
+void dial(const std::shared_ptr<socket_context>& context, std::string address, const cluster_address& parsed,
+          dial_callback on_done) {
+  context->loop.post([context, address = std::move(address), parsed, on_done = std::move(on_done)] {
+    std::make_shared<dialer>(context, address, parsed, on_done)->try_next_endpoint();
+  });
 }
 
 }  // namespace muster::net

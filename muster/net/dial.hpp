@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstddef>
 #include <functional>
 #include <memory>
+#include <string>
 
 #include "muster/net/cluster_address.hpp"
 #include "muster/net/connection.hpp"
@@ -11,13 +13,16 @@ namespace muster::net {
 struct dialed_connection {
   std::unique_ptr<connection> open;
   bool leads_to_self{false};
+  std::size_t endpoint{0};  ///< its index in the address
 };
 using dial_callback = std::function<void(result<dialed_connection>)>;
 
-/// Tries the endpoints of `address` in order, and each IP address of their hosts, until one answers. `on_done` runs
-/// later, on the loop's thread. Internal to this folder.
+/// Tries the endpoints of `address` as `cluster::dial_plan` says, and each IP address of their hosts, until a process
+/// answers that may be the expected node. `on_done` runs later, on the loop's thread. Internal to this folder.
 ///
-/// The error is `unavailable` only if all of them refuse, because a node takes that as proof that the process is gone.
-void dial(const std::shared_ptr<socket_context>& context, const cluster_address& address, dial_callback on_done);
+/// The error is `unavailable` only if the plan finds a refusal, which a node may take as proof that the process is
+/// gone.
+void dial(const std::shared_ptr<socket_context>& context, std::string address, const cluster_address& parsed,
+          dial_callback on_done);
 
 }  // namespace muster::net

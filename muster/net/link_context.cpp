@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/net/sockets.hpp"
+
 namespace muster::net {
 namespace {
 
@@ -88,11 +90,47 @@ void link_context::expect(const std::string& address, std::string_view name) {
   } else if (expected_names_.erase(address) != 0 && departed_.size() < departed_max) {
     departed_.insert(address);
   }
+  // A removed node may still run, so what is known about its endpoints stays until another node takes the address.
+  if (!departed_.contains(address)) accepted_endpoints_.erase(address);
 }
 
 bool link_context::has_departed(const std::string& address) const {
   const std::lock_guard lock{mutex_};
   return departed_.contains(address);
+}
+
+cluster::dial_plan link_context::plan_dial(const std::string& address,
+                                           const std::vector<config::endpoint_text>& endpoints) const {
+  std::vector<cluster::dial_plan::endpoint> out(endpoints.size());
+  if (endpoints.size() == 1) return cluster::dial_plan{std::move(out)};
+  const std::vector<std::string> own_hosts = interface_addresses("::");
+  const std::lock_guard lock{mutex_};
+  const auto accepted = accepted_endpoints_.find(address);
+  for (std::size_t index = 0; index < endpoints.size(); ++index) {
+    const config::endpoint_text& endpoint = endpoints[index];
+    out[index].is_on_this_machine =
+        endpoint.is_loopback() || std::ranges::find(own_hosts, endpoint.host.value_or("")) != own_hosts.end();
+    out[index].has_accepted = accepted != accepted_endpoints_.end() && accepted->second.contains(index);
+  }
+  return cluster::dial_plan{std::move(out)};
+}
+
+void link_context::record_accepted(const std::string& address, std::size_t endpoint) {
+  const std::lock_guard lock{mutex_};
+  if (expected_names_.contains(address) || departed_.contains(address)) accepted_endpoints_[address].insert(endpoint);
+}
+
+bool link_context::is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name) {
+  const std::string expected = expected_name_at(address);
+  // A seed may be this process. A removed node is not, and a connection to this process would keep it from being found.
+  if (expected.empty()) return is_this_process && has_departed(address);
+  if (is_this_process) {
+    report_own_address(address, expected);
+    return true;
+  }
+  const bool is_misnamed = is_secure && peer_name != expected;
+  if (is_misnamed) report_misnamed(address, peer_name, expected);
+  return is_misnamed;
 }
 
 void link_context::log_failure(std::string_view event_name, const std::string& address, std::string_view reason) {

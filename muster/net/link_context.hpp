@@ -19,7 +19,9 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/instant.hpp"
+#include "muster/cluster/dial_plan.hpp"
 #include "muster/cluster/transport.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/net/cluster_address.hpp"
 #include "muster/net/transport_options.hpp"
 
@@ -82,6 +84,16 @@ struct link_context {
   /// removed. If such a node refuses a connection, that is not worth logging.
   [[nodiscard]] bool has_departed(const std::string& address) const;
 
+  /// Plans an attempt to connect to `address`, which consists of `endpoints`.
+  [[nodiscard]] cluster::dial_plan plan_dial(const std::string& address,
+                                             const std::vector<config::endpoint_text>& endpoints) const;
+  /// Records that a process that may be the expected node has accepted a connection at the endpoint with this index.
+  /// Call it before the connection carries a frame, and for each open connection after `expect`.
+  void record_accepted(const std::string& address, std::size_t endpoint);
+  /// Whether a connection to `address` has certainly not reached the node that is meant. Logs why. `peer_name` is the
+  /// name in the peer's certificate.
+  [[nodiscard]] bool is_somebody_else(const std::string& address, bool is_this_process, std::string_view peer_name);
+
   /// Logs only the first failure for each address. After `clear_failure(address)`, the next failure is logged again.
   void log_failure(std::string_view event_name, const std::string& address, std::string_view reason);
   void clear_failure(const std::string& address);
@@ -116,6 +128,8 @@ struct link_context {
   mutable std::mutex mutex_;  // no other lock is taken while this one is held
   std::unordered_map<std::string, std::string> expected_names_;
   std::set<std::string, std::less<>> departed_;
+  /// See `record_accepted`. Has only addresses that are in `expected_names_` or `departed_`.
+  std::unordered_map<std::string, std::set<std::size_t>> accepted_endpoints_;
   std::set<std::string, std::less<>> logged_failures_;
   std::size_t connection_count_{0};
   std::condition_variable idle_;

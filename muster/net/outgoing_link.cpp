@@ -70,7 +70,7 @@ void outgoing_link::connect() {
 void outgoing_link::connect_if_idle() {
   if (connection_ || std::exchange(is_dialing_, true)) return;
   context_->add_connection();
-  dial(context_, parsed_,
+  dial(context_, address_, parsed_,
        [self = shared_from_this()](result<dialed_connection> dialed) { self->handle_dialed(std::move(dialed)); });
 }
 
@@ -84,6 +84,7 @@ void outgoing_link::handle_dialed(result<dialed_connection> dialed) {
   if (!dialed) return end_connection(is_refused ? ending::refused : ending::lost);
   connection_ = std::move(dialed->open);
   leads_to_self_ = dialed->leads_to_self;
+  endpoint_ = dialed->endpoint;
   last_heartbeat_ = context_->now();
   ++context_->counters.connections;
   drop_if_unexpected();
@@ -99,15 +100,10 @@ void outgoing_link::check_expected_node() {
 }
 
 void outgoing_link::drop_if_unexpected() {
-  const std::string expected = context_->expected_name_at(address_);
-  if (expected.empty()) return;
-  if (leads_to_self_) {
-    context_->report_own_address(address_, expected);
-    end_connection(ending::refused);
-  } else if (const std::string name = connection_->peer_name(); context_->is_secure && name != expected) {
-    context_->report_misnamed(address_, name, expected);
-    end_connection(ending::lost);
+  if (context_->is_somebody_else(address_, leads_to_self_, connection_->peer_name())) {
+    return end_connection(ending::lost);
   }
+  context_->record_accepted(address_, endpoint_);
 }
 
 void outgoing_link::handle_readable() {

@@ -52,6 +52,7 @@ class outgoing_link : public std::enable_shared_from_this<outgoing_link> {
   std::mutex mutex_;  // never held while calling the receiver
   send_queue queue_;
   std::unique_ptr<connection> connection_;
+  std::size_t endpoint_{0};  // the index of the connection's endpoint in the address
   std::uint64_t ended_connections_{0};
   instant last_heartbeat_{};
   bool is_dialing_{false};

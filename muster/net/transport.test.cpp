@@ -170,15 +170,64 @@ TEST(cluster_transport, reports_each_frame_that_it_drops_when_it_cannot_connect)
   for (const auto& frame : dropped) EXPECT_EQ(frame.address, silent.address());
 }
 
-TEST(cluster_transport, refuses_a_connection_to_itself_when_another_node_is_expected_at_the_address) {
+TEST(cluster_transport, does_not_take_a_node_for_dead_because_its_address_leads_to_this_process) {
   const test_node a;
   a.transport->expect(a.address, "b");
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
-  ASSERT_TRUE(a.receiver->wait_for_refusal(a.address));
+  ASSERT_TRUE(a.receiver->wait_for_loss(a.address));
   EXPECT_TRUE(a.log.wait_for("node_address_is_own", a.address, "not to 'b'"));
   EXPECT_TRUE(a.receiver->received().empty());
   EXPECT_EQ(a.receiver->lost_frames().size(), 1U);
-  EXPECT_EQ(a.receiver->losses(), 0U);
+  EXPECT_EQ(a.receiver->refusals(), 0U);
+}
+
+TEST(cluster_transport, does_not_take_a_silent_node_for_dead_because_of_its_other_endpoint) {
+  const test_node a{{.connect_timeout = 100ms}};
+  const raw_peer silent;
+  raw_peer closed_port;
+  closed_port.stop_listening();
+  for (const std::string& shared_endpoint : {a.address, closed_port.address()}) {
+    const std::string address = silent.address() + ':' + shared_endpoint;
+    a.transport->expect(address, "b");
+    ASSERT_EQ(a.send(address, "x"), send_outcome::accepted);
+    ASSERT_TRUE(a.receiver->wait_for_loss(address));
+  }
+  EXPECT_EQ(a.receiver->refusals(), 0U);
+  EXPECT_TRUE(a.receiver->received().empty());
+}
+
+TEST(cluster_transport, reaches_a_node_whose_first_endpoint_leads_to_this_process) {
+  const test_node a;
+  const test_node b;
+  const std::string address = a.address + ':' + b.address;
+  a.transport->expect(address, "b");
+  ASSERT_EQ(a.send(address, "for a member"), send_outcome::accepted);
+  ASSERT_TRUE(b.receiver->wait_for_frames(1));
+  a.transport->expect(address, {});
+  ASSERT_EQ(a.send(address, "for a removed member", channel::membership), send_outcome::accepted);
+  EXPECT_TRUE(b.receiver->wait_for_frames(2));
+  EXPECT_TRUE(a.receiver->received().empty());
+}
+
+TEST(cluster_transport, reports_the_refusal_of_a_dead_node_whoever_is_at_its_other_endpoint) {
+  const test_node a;
+  const test_node third;
+  const raw_peer silent;
+  for (const std::string& shared_endpoint : {a.address, third.address, silent.address()}) {
+    raw_peer dying;
+    const std::string address = dying.address() + ':' + shared_endpoint;
+    const auto connections_before = a.transport->counters().connections;
+    a.transport->expect(address, "b");
+    a.transport->connect(address, channel::actors);
+    ASSERT_NO_FATAL_FAILURE(dying.accept());
+    ASSERT_TRUE(eventually([&] { return a.transport->counters().connections > connections_before; }));
+    dying.stop_listening();
+    dying.hang_up();
+    ASSERT_TRUE(a.receiver->wait_for_loss(address));
+    ASSERT_EQ(a.send(address, "x", channel::membership), send_outcome::accepted);
+    ASSERT_TRUE(a.receiver->wait_for_refusal(address));
+  }
+  EXPECT_TRUE(third.receiver->received().empty());
 }
 
 /// This happens when a node's own address is among its seeds, the addresses that it contacts to join a cluster.
@@ -212,7 +261,7 @@ TEST(cluster_transport, does_not_keep_a_connection_to_itself_once_another_node_i
   ASSERT_EQ(a.send(a.address, "x"), send_outcome::accepted);
   ASSERT_TRUE(a.receiver->wait_for_frames(1));
   a.transport->expect(a.address, "b");
-  EXPECT_TRUE(a.receiver->wait_for_refusal(a.address));
+  EXPECT_TRUE(a.receiver->wait_for_loss(a.address));
 }
 
 TEST(cluster_transport, uses_a_new_connection_on_each_channel_after_disconnect) {

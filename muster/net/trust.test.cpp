@@ -157,6 +157,17 @@ TEST_F(cluster_trust, nothing_is_sent_to_a_node_with_an_unexpected_name) {
   EXPECT_EQ(text_of(b.receiver->received().front()), "for b");
 }
 
+TEST_F(cluster_trust, a_node_is_reached_although_a_third_node_answers_at_its_first_endpoint) {
+  const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
+  const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};
+  const test_node c{tls_options(authority().issue("/O=Test/CN=c"))};
+  const std::string address = c.address + ':' + b.address;
+  a.transport->expect(address, "b");
+  ASSERT_EQ(a.send(address, "for b"), send_outcome::accepted);
+  EXPECT_TRUE(b.receiver->wait_for_frames(1));
+  EXPECT_TRUE(c.receiver->received().empty());
+}
+
 TEST_F(cluster_trust, a_connection_is_closed_when_the_expected_name_changes) {
   const test_node a{tls_options(authority().issue("/O=Test/CN=a"))};
   const test_node b{tls_options(authority().issue("/O=Test/CN=b"))};

@@ -29,13 +29,13 @@ close_kind close_kind_of(const Ice::ConnectionPtr& connection) {
   return close_kind::graceful;
 }
 
-bool is_refusal(const std::exception_ptr& exception) {
+cluster::dial_plan::failure dial_failure_of(const std::exception_ptr& exception) {
   try {
     std::rethrow_exception(exception);
   } catch (const Ice::ConnectionRefusedException&) {
-    return true;
+    return cluster::dial_plan::failure::refused;
   } catch (...) {
-    return false;
+    return cluster::dial_plan::failure::no_answer;
   }
 }
 
@@ -46,12 +46,12 @@ void close_connection(const Ice::ConnectionPtr& connection, Ice::ConnectionClose
 }  // namespace
 
 cluster_link::cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator,
-                           std::string address, std::string endpoints, std::size_t in_flight_bytes_max,
+                           std::string address, std::string_view endpoints, std::size_t in_flight_bytes_max,
                            std::function<void(const std::shared_ptr<cluster_link>&)> on_idle)
     : context_{std::move(context)},
       communicator_{std::move(communicator)},
       address_{std::move(address)},
-      endpoints_{std::move(endpoints)},
+      endpoints_{config::parse_endpoints(endpoints).value()},
       in_flight_bytes_max_{in_flight_bytes_max},
       on_idle_{std::move(on_idle)} {}
 
@@ -179,28 +179,54 @@ void cluster_link::connect_if_idle() {
 }
 
 void cluster_link::connect() {
+  try_next_endpoint(std::make_shared<dial>(dial{.plan = context_->plan_dial(address_, endpoints_)}));
+}
+
+void cluster_link::try_next_endpoint(const std::shared_ptr<dial>& attempt) {
+  const auto index = attempt->plan.current();
+  if (!index) return handle_not_connected(*attempt);
+  const config::endpoint_text& endpoint = endpoints_[*index];
+  const std::string text = net::format_endpoint(endpoint.transport, endpoint.host.value_or(""), endpoint.port);
   const auto self = shared_from_this();
+  const auto on_failure = [self, attempt](const std::exception_ptr& exception) {
+    self->handle_endpoint_failed(attempt, dial_failure_of(exception), to_text(exception));
+  };
   try {
-    const auto proxy = communicator_->stringToProxy("node -o:" + endpoints_)
+    const auto proxy = communicator_->stringToProxy("node -o:" + text)
                            ->ice_collocationOptimized(false)
                            // Two addresses get separate connections even if they share an endpoint.
                            ->ice_connectionId(address_)
                            ->ice_endpointSelection(Ice::EndpointSelectionType::Ordered);
     proxy->ice_getConnectionAsync(
-        [self](const Ice::ConnectionPtr& connection) { self->handle_connected(connection); },
-        [self](const std::exception_ptr& exception) { self->handle_not_connected(exception); });
+        [self, attempt, index = *index](const Ice::ConnectionPtr& connection) {
+          self->handle_connected(attempt, index, connection);
+        },
+        on_failure);
   } catch (const Ice::Exception&) {
-    handle_not_connected(std::current_exception());
+    on_failure(std::current_exception());
   }
 }
 
-void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
+void cluster_link::handle_endpoint_failed(const std::shared_ptr<dial>& attempt, cluster::dial_plan::failure kind,
+                                          std::string reason) {
+  attempt->plan.handle_failure(kind);
+  if (attempt->reason.empty()) attempt->reason = std::move(reason);
+  try_next_endpoint(attempt);
+}
+
+void cluster_link::handle_connected(const std::shared_ptr<dial>& attempt, std::size_t endpoint,
+                                    const Ice::ConnectionPtr& connection) {
   std::string peer_name;
   if (context_->is_secure) {
     if (auto name = node_name_in_certificate(connection)) peer_name = *std::move(name);
   }
-  last_heartbeat_ = context_->now().time_since_epoch().count();
   const bool is_own_address = leads_to_self(connection);
+  if (context_->is_somebody_else(address_, is_own_address, peer_name)) {
+    close_connection(connection, Ice::ConnectionClose::Forcefully);
+    return handle_endpoint_failed(attempt, cluster::dial_plan::failure::somebody_else,
+                                  "another node answers at this address");
+  }
+  last_heartbeat_ = context_->now().time_since_epoch().count();
   std::string expected_name;
   close_reason reason{};
   {
@@ -210,7 +236,9 @@ void cluster_link::handle_connected(const Ice::ConnectionPtr& connection) {
     expected_name = context_->expected_name_at(address_);
     peer_name_ = peer_name;
     is_own_address_ = is_own_address;
+    endpoint_ = endpoint;
     close_reason_ = reason = reason_to_reject(expected_name);
+    if (reason == close_reason::none) context_->record_accepted(address_, endpoint_);
     connection_ = connection;
     proxy_ = Ice::uncheckedCast<Muster::ClusterNodePrx>(connection->createProxy({"node", ""})->ice_oneway());
     state_ = state::open;
@@ -239,13 +267,14 @@ void cluster_link::check_expected_node() {
     const std::lock_guard lock{mutex_};
     if (state_ != state::open || close_reason_ != close_reason::none) return;
     close_reason_ = reason = reason_to_reject(expected_name);
+    if (reason == close_reason::none) context_->record_accepted(address_, endpoint_);
     to_close = connection_;
     peer_name = peer_name_;
   }
   if (reason != close_reason::none) reject(to_close, reason, peer_name, expected_name);
 }
 
-void cluster_link::handle_not_connected(const std::exception_ptr& exception) {
+void cluster_link::handle_not_connected(const dial& attempt) {
   std::deque<cluster::shared_frame> dropped;
   bool is_closing = false;
   {
@@ -255,10 +284,11 @@ void cluster_link::handle_not_connected(const std::exception_ptr& exception) {
     is_closing = is_closing_;
   }
   report_all_lost(dropped);
-  if (!is_closing && !(is_refusal(exception) && context_->has_departed(address_))) {
-    context_->log_failure("node_not_reached", address_, to_text(exception));
+  const bool is_refused = attempt.plan.is_refused();
+  if (!is_closing && !(is_refused && context_->has_departed(address_))) {
+    context_->log_failure("node_not_reached", address_, attempt.reason);
   }
-  if (is_refusal(exception)) {
+  if (is_refused) {
     context_->receiver.handle_connection_refused(address_);
   } else {
     context_->receiver.handle_connection_lost(address_);
@@ -284,9 +314,7 @@ void cluster_link::handle_closed(const Ice::ConnectionPtr& connection) {
     state_ = should_connect ? state::connecting : state::idle;
   }
   report_all_lost(dropped);
-  if (!is_closing && reason == close_reason::own_address) {
-    context_->receiver.handle_connection_refused(address_);
-  } else if (!is_closing && (reason != close_reason::none || close_kind_of(connection) == close_kind::broken)) {
+  if (!is_closing && (reason != close_reason::none || close_kind_of(connection) == close_kind::broken)) {
     context_->receiver.handle_connection_lost(address_);
   }
   if (should_connect) {

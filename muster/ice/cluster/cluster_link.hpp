@@ -9,6 +9,8 @@
 #include <memory>
 #include <mutex>
 #include <string>
+#include <string_view>
+#include <vector>
 
 #include <Ice/Ice.h>
 #include <Muster/Cluster.h>
@@ -30,7 +32,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
  public:
   /// `endpoints` is `address` in canonical form. `on_idle` is called when a connection ends with no frames queued.
   cluster_link(std::shared_ptr<link_context> context, Ice::CommunicatorPtr communicator, std::string address,
-               std::string endpoints, std::size_t in_flight_bytes_max,
+               std::string_view endpoints, std::size_t in_flight_bytes_max,
                std::function<void(const std::shared_ptr<cluster_link>&)> on_idle);
 
   /// `refused`: there is no room for the frame. `retired`: see `try_retire`; the caller needs a new link.
@@ -63,9 +65,19 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
     own_address,  ///< the address leads back to this process
   };
 
+  /// One attempt to connect. Ice would try all endpoints itself, but reports only the failure of the last one.
+  struct dial {
+    cluster::dial_plan plan;
+    std::string reason{};  ///< for the log: the first failure
+  };
+
   void connect();
-  void handle_connected(const Ice::ConnectionPtr& connection);
-  void handle_not_connected(const std::exception_ptr& exception);
+  void try_next_endpoint(const std::shared_ptr<dial>& attempt);
+  void handle_endpoint_failed(const std::shared_ptr<dial>& attempt, cluster::dial_plan::failure kind,
+                              std::string reason);
+  void handle_connected(const std::shared_ptr<dial>& attempt, std::size_t endpoint,
+                        const Ice::ConnectionPtr& connection);
+  void handle_not_connected(const dial& attempt);
   void handle_closed(const Ice::ConnectionPtr& connection);
   void send_queued_frames();
   void transmit(Muster::ClusterNodePrx& proxy, const cluster::shared_frame& frame);
@@ -85,7 +97,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   const std::shared_ptr<link_context> context_;
   const Ice::CommunicatorPtr communicator_;
   const std::string address_;
-  const std::string endpoints_;
+  const std::vector<config::endpoint_text> endpoints_;
   const std::size_t in_flight_bytes_max_;
   const std::function<void(const std::shared_ptr<cluster_link>&)> on_idle_;
 
@@ -102,6 +114,7 @@ class cluster_link final : public std::enable_shared_from_this<cluster_link> {
   Ice::ConnectionPtr connection_;
   std::shared_ptr<Muster::ClusterNodePrx> proxy_;
   std::string peer_name_;
+  std::size_t endpoint_{0};     // the index of the connection's endpoint
   bool is_own_address_{false};  // the connection leads back to this process
 };
 

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+namespace muster::cluster {
+
+/// One attempt to connect to an address that may have several endpoints. It decides which endpoints a transport tries,
+/// and whether their failures count as a refusal (`transport_receiver::handle_connection_refused`).
+///
+/// Not every endpoint leads to the member. Each machine with Docker has 172.17.0.1, so there the caller finds itself,
+/// a neighbour on its own machine, or a closed port. Without TLS a transport cannot tell who has accepted a connection.
+/// But if the member was ever reached, then at an endpoint that has accepted one. So only those endpoints count.
+class dial_plan {
+ public:
+  struct endpoint {
+    bool is_on_this_machine{false};
+    /// Since the member joined, a process that may be the member has accepted a connection here.
+    bool has_accepted{false};
+  };
+  enum class failure : std::uint8_t {
+    refused,
+    somebody_else,  ///< this process has answered, or one whose certificate has another name
+    no_answer,      ///< any other failure
+  };
+
+  explicit dial_plan(std::vector<endpoint> endpoints) : endpoints_{std::move(endpoints)} {
+    // A member that also has an endpoint on another machine is probably there. So the endpoints on this machine come
+    // last, and new ones are left out once another machine has accepted a connection.
+    for (std::size_t index = 0; index < endpoints_.size(); ++index) {
+      if (!endpoints_[index].is_on_this_machine) order_.push_back(index);
+    }
+    const bool is_elsewhere =
+        std::ranges::any_of(order_, [&](std::size_t index) { return endpoints_[index].has_accepted; });
+    for (std::size_t index = 0; index < endpoints_.size(); ++index) {
+      const endpoint& candidate = endpoints_[index];
+      if (candidate.is_on_this_machine && (candidate.has_accepted || !is_elsewhere)) order_.push_back(index);
+      if (candidate.has_accepted) ++accepted_count_;
+    }
+  }
+
+  /// The index of the endpoint to try now. Empty if the attempt has failed.
+  [[nodiscard]] std::optional<std::size_t> current() const {
+    if (position_ == order_.size() || is_refused()) return std::nullopt;
+    return order_[position_];
+  }
+
+  /// The `current` endpoint has failed.
+  void handle_failure(failure kind) {
+    const bool counts = accepted_count_ == 0 || endpoints_[order_[position_]].has_accepted;
+    ++position_;
+    if (counts && kind == failure::refused) ++refusal_count_;
+    has_silent_endpoint_ = has_silent_endpoint_ || kind == failure::no_answer;
+  }
+
+  /// True if every endpoint that has ever accepted a connection now refuses. If none has, then all must refuse, except
+  /// those at which another process answers.
+  [[nodiscard]] bool is_refused() const noexcept {
+    if (accepted_count_ != 0) return refusal_count_ == accepted_count_;
+    return position_ == order_.size() && refusal_count_ != 0 && !has_silent_endpoint_;
+  }
+
+ private:
+  std::vector<endpoint> endpoints_;
+  std::vector<std::size_t> order_;  // indexes into `endpoints_`
+  std::size_t position_{0};         // in `order_`
+  std::size_t accepted_count_{0};
+  std::size_t refusal_count_{0};
+  bool has_silent_endpoint_{false};
+};
+
+}  // namespace muster::cluster
