@@ -108,11 +108,12 @@ std::size_t majority_lease::size_to_remember() const {
 
 void majority_lease::add(slot index, const member_ptr& member, instant now) {
   const auto matches = [&](const absent_voter& absentee) {
-    return absentee.name == member->name || absentee.address == member->address;
+    return absentee.name == member->name || (absentee.has_answered && absentee.address == member->address);
   };
   // When a lone participant meets a member, it cannot tell who joins whom, so it counts as a newcomer again.
   is_self_established_ = is_self_established_ && !voters_.empty();
-  std::erase_if(absent_voters_, matches);  // a process has ended if a new member has taken its name or address
+  // A process has ended if a new member has taken its name, or the address at which it used to answer.
+  std::erase_if(absent_voters_, matches);
   votes_.add(member, now);
   // `votes_` keeps a separate count of votes between us and each other member Y. In that count, the new member can vote
   // in our favour only once Y knows the new member. Our pings tell the others about it, so ping them all soon.
@@ -137,7 +138,7 @@ void majority_lease::remove(slot index, bool has_left, instant now) {
                                 own_tie_break());
   const voter& removed = found->second;
   if (!has_left && !removed.is_stopped && removed.is_established && !removed_by_majority) {
-    absent_voters_.push_back({removed.member->name, removed.member->address});
+    absent_voters_.push_back({removed.member->name, removed.member->address, removed.has_answered});
   }
   if (has_left) votes_.set_stopped(*removed.member, now);
   votes_.set_removed(*removed.member, now);

@@ -45,6 +45,12 @@ class majority_lease {
   /// lease after `add` are ignored, because the connection attempt may date from before the member started. When that
   /// lease has passed, `update` asks for one more probe.
   void set_stopped(slot index, instant now);
+  /// Whether a refusal at the member's address shows that its process has ended. That needs an earlier answer from the
+  /// member at that address, to this participant or to one that has confirmed the refusal. Otherwise the address may
+  /// lead to another machine from here.
+  [[nodiscard]] bool trusts_refusal(slot index) const {
+    return voters_.at(index).has_answered || voters_.at(index).is_stopped;
+  }
   /// False if another call of `set_stopped` would change nothing.
   [[nodiscard]] bool wants_refusal(slot index) const {
     return !voters_.at(index).is_stopped && !voters_.at(index).has_refused_early;
@@ -111,6 +117,7 @@ class majority_lease {
   struct absent_voter {
     std::string name;
     std::string address;
+    bool has_answered{false};
   };
 
   /// The set of members in which a majority is required.

@@ -166,6 +166,23 @@ void participant::protocol::probe_failed(std::uint64_t sequence) {
   }
 }
 
+bool participant::protocol::trusts_refusal(const member& target) const {
+  if (!majority_lease_) return true;
+  const slot index = table_.find(target);
+  return index != none && majority_lease_->trusts_refusal(index);
+}
+
+bool participant::protocol::is_refusal_confirmed(const probe& pending) const {
+  const auto has_reply = [&](relay::answer reply) {
+    return std::ranges::find(pending.relays, reply, &relay::reply) != pending.relays.end();
+  };
+  if (has_reply(relay::answer::waiting)) return false;
+  // With keep_majority, a relay that has never reached the target sends a plain `nack` even if it is refused. That must
+  // not outweigh a relay that has reached the target.
+  if (has_reply(relay::answer::refused)) return majority_lease_ || !has_reply(relay::answer::nacked);
+  return pending.trusts_refusal && !has_reply(relay::answer::nacked);
+}
+
 void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
   const auto found = probes_.find(sequence);
   if (found == probes_.end() || !found->second.refused || !found->second.asked_relays) return;
@@ -182,17 +199,13 @@ void participant::protocol::conclude_if_refused(std::uint64_t sequence) {
     if (pending.relays.size() > before) return;
   }
   const probe& pending = found->second;
-  const bool all_refused = std::ranges::all_of(pending.relays, [](const relay& relay) {
-    return relay.reply == relay::answer::refused || relay.reply == relay::answer::relay_down;
-  });
-  if (!all_refused) return;
+  if (!is_refusal_confirmed(pending)) return;
   const slot index = table_.find(*pending.target);
   end_probe(sequence);
   // `majority_lease_` uses the real time. `now_` leaves out the periods in which this process was paused.
   if (index != none && majority_lease_) majority_lease_->set_stopped(index, now_with_pauses_);
   if (index != none && table_.at(index).state != claim_state::unreachable) {
-    // The target's host has refused us and every relay that answered, so no process listens at the target's address.
-    // The target becomes unreachable at once, without being a suspect first.
+    // No process listens at the target's address, so the target becomes unreachable without being a suspect first.
     table_.set_knows_us(index, false);
     set_unreachable(index, table_.at(index).counter);
   }
@@ -203,7 +216,9 @@ void participant::protocol::end_relayed_probe(std::uint64_t sequence, bool is_re
   if (found == relayed_probes_.end()) return;
   const relayed_probe relayed = found->second;
   relayed_probes_.erase(found);
-  send(relayed.asker, nack{.sequence = relayed.asker_sequence, .refused = is_refused}, traffic::probe);
+  send(relayed.asker,
+       nack{.sequence = relayed.asker_sequence, .refused = is_refused && trusts_refusal(*relayed.target)},
+       traffic::probe);
 }
 
 void participant::protocol::probe_challenged_members() {
@@ -252,6 +267,7 @@ void participant::protocol::handle_connection_refused(std::string_view address, 
     if (const auto found = probe_by_target_.find(table_.at(index).member.get()); found != probe_by_target_.end()) {
       const std::uint64_t sequence = found->second;
       probes_.at(sequence).refused = true;
+      probes_.at(sequence).trusts_refusal = trusts_refusal(*table_.at(index).member);
       probe_indirectly(sequence);
       conclude_if_refused(sequence);
     }

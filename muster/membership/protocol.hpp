@@ -91,7 +91,7 @@ class participant::protocol {
   };
 
   /// A member that was asked to probe a target for us. `reply` is `refused` if the target's host refused the relay's
-  /// connection, and `relay_down` if the relay's host refused our connection.
+  /// connection and the relay trusts that, and `relay_down` if the relay's host refused our connection.
   struct relay {
     enum class answer : std::uint8_t { waiting, nacked, refused, relay_down };
 
@@ -106,6 +106,7 @@ class participant::protocol {
     bool is_challenge{false};      ///< the probe carries a suspicion for the target to refute
     bool asked_relays{false};      ///< indirect probes were requested
     bool refused{false};           ///< our own connection to the target was refused
+    bool trusts_refusal{false};    ///< `trusts_refusal` was true at that time
     std::uint8_t resend_count{0};  ///< resends after a broken connection
     std::vector<relay> relays;
   };
@@ -214,7 +215,12 @@ class participant::protocol {
   void probe_indirectly(std::uint64_t sequence);
   void end_probe(std::uint64_t sequence);
   void probe_failed(std::uint64_t sequence);
-  /// Makes the probe's target unreachable if its host has refused connections from us and from all running relays.
+  /// See `majority_lease::trusts_refusal`. Without keep_majority every refusal counts, because it only makes the member
+  /// unreachable, which the member can refute.
+  [[nodiscard]] bool trusts_refusal(const member& target) const;
+  /// Whether the answers to a probe that was refused show that no process listens at the target's address.
+  [[nodiscard]] bool is_refusal_confirmed(const probe& pending) const;
+  /// Makes the probe's target unreachable if its host has refused our connection, and the relays confirm that.
   void conclude_if_refused(std::uint64_t sequence);
   void end_relayed_probe(std::uint64_t sequence, bool is_refused);
   void probe_challenged_members();

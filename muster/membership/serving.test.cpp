@@ -74,6 +74,60 @@ TEST(serving, a_member_that_is_killed_just_after_it_joined_is_not_probed_in_a_ti
   EXPECT_LT(sent_count, 600U);
 }
 
+/// Starts a settled cluster, and then the member "late". For the members in `misled`, the address of "late" leads to
+/// another machine, which refuses connections.
+void start_with_misleading_address(network& net, std::size_t count, const std::vector<std::string>& misled) {
+  const auto all_names = names(count);
+  for (const auto& name : all_names) net.start(majority_options(name));
+  net.run(seconds{90});
+  for (const auto& name : misled) net.reroute(name, "late");
+  net.start(majority_options("late", {all_names.back()}));
+  net.run(seconds{20});
+}
+
+TEST(serving, is_not_taken_over_because_of_a_refusal_at_an_address_where_the_member_never_answered) {
+  network net;
+  start_with_misleading_address(net, /*count=*/2, {"n00"});
+  net.isolate("n00");
+  net.run(seconds{6});
+  EXPECT_FALSE(net.run_until([&] { return net.at("n00").serves; }, seconds{40}));
+}
+
+TEST(serving, is_not_taken_over_because_of_a_refusal_to_a_relay_that_never_reached_the_member) {
+  network net;
+  start_with_misleading_address(net, /*count=*/4, {"n00", "n01"});
+  net.split({"n00", "n01"});
+  net.run(seconds{6});
+  EXPECT_FALSE(net.run_until([&] { return net.at("n00").serves || net.at("n01").serves; }, seconds{40}));
+}
+
+TEST(serving, is_not_taken_over_because_a_newcomer_has_an_address_where_the_member_never_answered) {
+  network net;
+  start_with_misleading_address(net, /*count=*/2, {"n00"});
+  net.isolate("n00");
+  net.run(seconds{6});
+  options twin = majority_options("twin", {"n00"});
+  twin.address = network::address_of("late");
+  net.reroute("n00", "late", /*instead=*/"twin");
+  net.reroute("n01", "late", /*instead=*/"late");
+  net.cut("twin", "n01");
+  net.start(twin);
+  EXPECT_FALSE(net.run_until([&] { return net.at("n00").serves; }, seconds{40}));
+  EXPECT_TRUE(net.at("late").serves);
+}
+
+TEST(serving, of_a_killed_process_may_be_taken_over_by_members_that_joined_after_its_end) {
+  majority_cluster net{5};
+  for (const auto* name : {"n02", "n03", "n04"}) net.crash(name);
+  net.run(seconds{1});
+  for (const auto* name : {"n05", "n06"}) net.start(majority_options(name));
+  net.run(seconds{6});
+  for (const auto* name : {"n05", "n06"}) {
+    EXPECT_TRUE(net.at(name).serves) << name;
+    EXPECT_EQ(net.at(name).silenced.size(), 3U) << name;
+  }
+}
+
 TEST(serving, ends_as_soon_as_a_process_resumes_from_a_pause_longer_than_the_lease) {
   majority_cluster net{5};
   net.pause("n01");

@@ -200,6 +200,11 @@ class network {
   /// From now on, a message to this address returns to its sender. That happens with 172.17.0.1, which every host with
   /// containers has as its own address.
   void loop_back(const std::string& address) { looped_back_.insert(address); }
+  /// Several machines have the address of `to`. From now on, it leads the process `from` to the process `instead`. If
+  /// that is empty, it leads to a machine that refuses connections.
+  void reroute(const std::string& from, const std::string& to, const std::string& instead = {}) {
+    routes_[{from, address_of(to)}] = instead;
+  }
   [[nodiscard]] bool is_cut(const std::string& from, const std::string& to) const { return cuts_.contains({from, to}); }
 
   void leave(const std::string& name) {
@@ -447,6 +452,12 @@ class network {
 
   void transmit(process& from, const outgoing& message) {
     const std::string to_address = message.destination();
+    const auto route = routes_.find({from.name, to_address});
+    if (route != routes_.end() && route->second.empty()) {
+      return schedule_for(random_delay(), from, [this, to_address](process& to) {
+        to.participant->handle_connection_refused(to_address, now_);
+      });
+    }
     const auto found = by_address_.find(looped_back_.contains(to_address) ? from.settings.address : to_address);
     if (found == by_address_.end()) {
       // No process listens at the address. If a process has died there, its host refuses the connection. Otherwise the
@@ -467,7 +478,7 @@ class network {
       }
       return;
     }
-    process& to = processes_.at(found->second);
+    process& to = processes_.at(route != routes_.end() ? route->second : found->second);
     const int copies = random_.below(100) < link_faults.duplicated_percent ? 2 : 1;
     for (int i = 0; i < copies; ++i) {
       if (is_cut(from.name, to.name) || random_.below(100) < link_faults.lost_percent) continue;
@@ -529,6 +540,7 @@ class network {
   std::map<std::string, std::string> by_address_;
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::string> looped_back_;
+  std::map<std::pair<std::string, std::string>, std::string> routes_;  ///< by sender and address; see `reroute`
   /// After `crash_slowly`: the pairs (peer's name, address of the dead process) for which one more connect succeeds.
   std::set<std::pair<std::string, std::string>> last_connections_;
   std::priority_queue<scheduled_action, std::vector<scheduled_action>, std::greater<>> queue_;

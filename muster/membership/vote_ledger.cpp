@@ -15,8 +15,10 @@ vote_ledger::voter_view vote_ledger::entry::view_of(const entry& other) const {
 void vote_ledger::add(const member_ptr& member, instant now) {
   forget(member->key);
   for (auto& [key, other] : members_) {
-    const bool shares_name_or_address = other.member->name == member->name || other.member->address == member->address;
-    if (shares_name_or_address && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);
+    // Two machines may have the same address. So an address counts only if the earlier member has answered there.
+    const bool is_replaced =
+        other.member->name == member->name || (other.met_at && other.member->address == member->address);
+    if (is_replaced && other.member->incarnation < member->incarnation) set_stopped(*other.member, now);
   }
   entry& added = members_[member->key];
   added.member = member;
