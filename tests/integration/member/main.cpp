@@ -48,6 +48,7 @@ void serve(const std::vector<std::string>& arguments) {
     }
     return to_json(names);
   };
+  self.commands["serves"] = [node](const std::string&) { return fmt::to_string(node->members()->serves); };
   self.commands["dead-letters"] = [&](const std::string&) { return fmt::to_string(system.dead_letters().count()); };
   add_load_commands(self);
   add_routing_commands(self);

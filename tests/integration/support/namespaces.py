@@ -58,6 +58,13 @@ class Namespaces:
         _ip("-n", namespace, "link", "set", "lo", "up")
         return node.endpoint
 
+    def add_docker_bridge(self, node):
+        """Gives the node's machine the address 172.17.0.1, which every machine with Docker has."""
+        namespace = self._nodes[node.name][0]
+        _ip("-n", namespace, "link", "add", "docker0", "type", "bridge")
+        _ip("-n", namespace, "address", "add", "172.17.0.1/16", "dev", "docker0")
+        _ip("-n", namespace, "link", "set", "docker0", "up")
+
     def _set_state(self, names, state):
         for name in names:
             subprocess.run(["bridge", "link", "set", "dev", self._nodes[name][1], "state", state], timeout=60,
