@@ -7,6 +7,7 @@ namespace muster::sim::peers {
 void network::process_started(node_index host) {
   hosts_[host].process_id = ++last_process_id_;
   hosts_[host].is_host_up = true;
+  addresses_.forget(host);
 }
 
 void network::process_ended(node_index host, bool host_answers) {
@@ -20,6 +21,11 @@ void network::process_ended(node_index host, bool host_answers) {
 }
 
 void network::send(node_index from, node_index to, cluster::channel channel, cluster::shared_frame frame) {
+  using failure = shared_addresses::failure;
+  if (addresses_.is_misrouted(from, to)) return try_shared_endpoint(from, to, failure::refused, frame);
+  if (addresses_.is_enabled() && links_.is_cut(from, to)) {
+    return try_shared_endpoint(from, to, failure::no_answer, frame);
+  }
   if (links_.is_cut(from, to) || links_.should_drop()) return;
   const std::uint64_t process_id = options_.keeps_order ? hosts_[to].process_id : 0;
   if (options_.keeps_order) {
@@ -40,14 +46,38 @@ void network::send(node_index from, node_index to, cluster::channel channel, clu
 void network::arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame) {
   host_state& target = hosts_[to];
   if (target.process_id == 0) {
-    if (target.is_host_up) report_refused(from, to);
+    if (addresses_.is_enabled()) {
+      using failure = shared_addresses::failure;
+      const bool refuses = target.is_host_up && !links_.is_cut(to, from);
+      try_shared_endpoint(from, to, refuses ? failure::refused : failure::no_answer, frame);
+    } else if (target.is_host_up) {
+      report_refused(from, to);
+    }
     return;
   }
   if (process_id != 0 && process_id != target.process_id) {
     return;  // The receiver has restarted since the frame was sent.
   }
   if (options_.disconnects_reported_percent > 0 && hosts_[from].process_id != 0) target.connected.insert(from);
+  if (addresses_.is_enabled()) addresses_.record_reached(from, to);
   receiver_.deliver(to, frame);
+}
+
+void network::try_shared_endpoint(node_index from, node_index to, shared_addresses::failure at_own_endpoint,
+                                  const cluster::shared_frame& frame) {
+  clock_.after(links_.delay(), [this, from, to, at_own_endpoint, frame, process_id = hosts_[from].process_id] {
+    if (process_id == 0 || process_id != hosts_[from].process_id) return;
+    const node_index neighbour = (from + 1) % hosts_.size();
+    const bool neighbour_answers =
+        neighbour != to && hosts_[neighbour].process_id != 0 && !links_.is_cut(from, neighbour);
+    const auto outcome = addresses_.dial(from, to, at_own_endpoint, neighbour_answers);
+    if (outcome == shared_addresses::outcome::reaches_neighbour) {
+      receiver_.deliver(neighbour, frame);
+    } else if (outcome == shared_addresses::outcome::refused &&
+               random_.chance(options_.disconnects_reported_percent, 100)) {
+      receiver_.connection_refused(from, to);
+    }
+  });
 }
 
 void network::break_connection(node_index from, node_index to) {

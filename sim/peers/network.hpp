@@ -10,6 +10,7 @@
 #include "muster/cluster/transport.hpp"
 #include "muster/testing/scheduler.hpp"
 #include "sim/links.hpp"
+#include "sim/peers/shared_addresses.hpp"
 
 namespace muster::sim::peers {
 
@@ -32,6 +33,7 @@ class network {
     /// are independent, and a frame sent before its receiver restarted may reach the new process.
     bool keeps_order{false};
     std::uint32_t disconnects_reported_percent{100};  ///< how often a broken or refused connection is reported
+    shared_addresses::options sharing{};
   };
 
   network(const options& settings, scheduler& clock, prng& random, receiver& destination)
@@ -40,9 +42,11 @@ class network {
         random_{random},
         receiver_{destination},
         links_{settings.hosts, random},
+        addresses_{settings.sharing},
         hosts_(settings.hosts) {}
 
   [[nodiscard]] links& all_links() noexcept { return links_; }
+  [[nodiscard]] shared_addresses& addresses() noexcept { return addresses_; }
 
   void process_started(node_index host);
   /// If `host_answers` is false, the host is down too: peers see silence instead of broken and refused connections.
@@ -62,6 +66,9 @@ class network {
 
   /// Only the process `process_id` may receive the frame. If that id is 0, any process on host `to` may.
   void arrive(node_index from, node_index to, std::uint64_t process_id, const cluster::shared_frame& frame);
+  /// With shared addresses: the frame cannot reach `to` at that host's own endpoint.
+  void try_shared_endpoint(node_index from, node_index to, shared_addresses::failure at_own_endpoint,
+                           const cluster::shared_frame& frame);
   void report_lost(node_index observer, node_index peer);
   void report_refused(node_index observer, node_index peer);
 
@@ -70,6 +77,7 @@ class network {
   prng& random_;
   receiver& receiver_;
   links links_;
+  shared_addresses addresses_;
   std::vector<host_state> hosts_;
   std::uint64_t last_process_id_{0};
   std::map<std::tuple<node_index, node_index, cluster::channel>, instant> last_arrivals_;

@@ -76,6 +76,9 @@ const cluster::node_core* node::core() const noexcept { return process_ ? proces
 const receptionist_driver* node::driver() const noexcept { return process_ ? process_->driver.get() : nullptr; }
 bool node::is_leaving() const { return process_ && process_->core->phase() == phase::leaving; }
 bool node::has_ended() const { return process_ && process_->core->phase() == phase::ended; }
+bool node::serves() const {
+  return process_ && !has_ended() && process_->core->serves_until(local_now()) > local_now();
+}
 
 duration node::random_delay(duration limit) {
   return duration{static_cast<duration::rep>(env_.random.below(static_cast<std::uint64_t>(limit.count()) + 1))};

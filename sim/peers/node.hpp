@@ -51,6 +51,8 @@ class node {
   [[nodiscard]] bool is_leaving() const;
   /// Whether the node has ended its membership while its process still runs.
   [[nodiscard]] bool has_ended() const;
+  /// Whether the node may do work at this moment that only one side of a partition may do.
+  [[nodiscard]] bool serves() const;
   /// Null while no process runs.
   [[nodiscard]] const cluster::node_core* core() const noexcept;
   [[nodiscard]] const receptionist_driver* driver() const noexcept;

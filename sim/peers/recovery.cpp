@@ -44,6 +44,7 @@ bool recovery::wait_until(Condition condition, duration timeout) {
 void recovery::end_faults() {
   run_.net().all_links().set_quality({});
   run_.net().all_links().heal_all();
+  run_.net().addresses().repair_routes();
   if (run_.defect() == sabotage::stays_cut) {
     // Cut all links of one node, because two nodes with a cut between them could still ping each other through a third.
     const node_index isolated_host = run_.at(0).host();

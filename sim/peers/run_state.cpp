@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
+#include "sim/peers/side_checker.hpp"
 
 namespace muster::sim::peers {
 
@@ -17,7 +18,10 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
       log_{log},
       net_{{.hosts = settings.nodes + settings.spare_addresses,
             .keeps_order = settings.keeps_order,
-            .disconnects_reported_percent = settings.disconnects_reported_percent},
+            .disconnects_reported_percent = settings.disconnects_reported_percent,
+            .sharing = {.leads_to = settings.sharing.leads_to,
+                        .is_recognized = settings.sharing.is_recognized,
+                        .is_trusted = defect == sabotage::trusts_shared_address}},
            clock_,
            random,
            *this},
@@ -41,6 +45,12 @@ run_state::run_state(const scenario& settings, sabotage defect, prng& random, tr
   for (node_index index = 0; index < settings.nodes; ++index) {
     nodes_.push_back(std::make_unique<node>(index, env_));
     machines_by_host_[index] = index;
+  }
+  if (settings.misrouted_percent == 0) return;
+  for (node_index from = 0; from < hosts(); ++from) {
+    for (node_index to = 0; to < hosts(); ++to) {
+      if (from != to && random.chance(settings.misrouted_percent, 100)) net_.addresses().misroute(from, to);
+    }
   }
 }
 
@@ -72,6 +82,7 @@ bool run_state::step() {
     checker_.on_violation(
         0, fmt::format("the run has not ended after {} events, so the cluster is in a livelock", events_max));
   }
+  if (settings_.checks_sides) check_sides(*this);
   return checker_.violation().empty() && clock_.run_one();
 }
 

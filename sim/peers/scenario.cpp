@@ -84,6 +84,33 @@ void draw_node_options(prng& random, std::size_t nodes, cluster::options& out) {
   if (random.chance(1, 10)) out.watches_per_node_max = 1 + random.below(3);
 }
 
+/// Turns `out` into a run with long partitions and `keep_majority`, in which the machines may share an address.
+void draw_sides(prng& random, scenario& out) {
+  out.checks_sides = true;
+  out.sharing.leads_to = one_of(random, std::array{shared_endpoint::none, shared_endpoint::own_process,
+                                                   shared_endpoint::closed_port, shared_endpoint::neighbour});
+  out.sharing.is_recognized = random.chance(2, 3);
+  if (out.sharing.leads_to != shared_endpoint::none && random.chance(1, 2)) {
+    out.misrouted_percent = 20;
+    // The message checker does not know which links are misrouted.
+    out.calls.tell = 0;
+    out.greets_newcomers = false;
+  }
+  auto& membership = out.node_options.membership;
+  membership.keep_majority = true;
+  membership.removal_timeout = one_of(random, std::array<duration, 2>{seconds{15}, seconds{60}});
+  membership.majority_delay = seconds{6};
+  out.faults.partition += 4;
+  out.fault_interval = std::max<duration>(out.fault_interval, seconds{4});
+  out.fault_length_max = seconds{25};
+  out.safety_duration *= 2;
+  // The guarantee assumes that clocks keep running at nearly the same speed, and that a machine refuses connections
+  // only while no process listens.
+  out.faults.suspend = 0;
+  out.faults.reset = 0;
+  out.clock_drift_ppm_max = std::min(out.clock_drift_ppm_max, 20'000);
+}
+
 }  // namespace
 
 std::string_view to_string(sabotage defect) noexcept {
@@ -109,6 +136,7 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::confuses_addresses: return "confuses_addresses";
     case sabotage::ignores_newcomers: return "ignores_newcomers";
     case sabotage::leaves_at_once: return "leaves_at_once";
+    case sabotage::trusts_shared_address: return "trusts_shared_address";
   }
   return "?";
 }
@@ -162,6 +190,7 @@ scenario scenario::from_seed(prng& random, bool is_long) {
   // A greeting tells the receiver that the sender exists, which could hide a defect of the membership protocol. So some
   // runs send no greetings.
   out.greets_newcomers = random.chance(2, 3);
+  if (!is_big && random.chance(1, 5)) draw_sides(random, out);
   return out;
 }
 
@@ -181,7 +210,7 @@ std::string scenario::describe() const {
       "{} B, "
       "chunks {} B; gossip: messages {} B, replies {} B, log {} / {} B, relay above {} peers, push fan-out {}, relay "
       "fan-out {}, window {}, transfers {}, "
-      "registrations {} per origin, {} in all, keys {}{}; subscribers {} per key, {} in all; faults for {} ms",
+      "registrations {} per origin, {} in all, keys {}{}; subscribers {} per key, {} in all; faults for {} ms{}",
       nodes, seeds, keeps_order ? "in order" : "out of order", us(quality.delay_max), quality.lost_per_thousand,
       quality.duplicated_per_thousand, disconnects_reported_percent, ms(fault_interval), ms(fault_length_max),
       weights.kill, weights.lose_host, weights.kill_many, weights.leave, weights.pause, weights.suspend,
@@ -195,7 +224,11 @@ std::string scenario::describe() const {
       gossip_options.relay_fan_out, gossip_options.transfer_window_chunks, gossip_options.transfers_max,
       gossip_options.registrations_per_origin_max, gossip_options.registrations_max, gossip_options.keys_max,
       gossip_options.taken_from == gossip::news_source::origin_only ? ", origin_only" : "",
-      subscriber_bounds.subscribers_per_key_max, subscriber_bounds.subscribers_total_max, ms(safety_duration));
+      subscriber_bounds.subscribers_per_key_max, subscriber_bounds.subscribers_total_max, ms(safety_duration),
+      checks_sides
+          ? fmt::format("; sides are checked, shared endpoint {}{}, misrouted {}%", to_string(sharing.leads_to),
+                        sharing.is_recognized ? "" : " (not recognized)", misrouted_percent)
+          : "");
 }
 
 std::string key_of(std::size_t number) { return fmt::format("key-{}", number); }

@@ -10,6 +10,7 @@
 #include "muster/cluster/options.hpp"
 #include "muster/receptionist/listing_table.hpp"
 #include "sim/links.hpp"
+#include "sim/peers/shared_addresses.hpp"
 
 namespace muster::sim::peers {
 
@@ -37,9 +38,10 @@ enum class sabotage : std::uint8_t {
   confuses_addresses,      ///< a member is reported with another member's address
   ignores_newcomers,       ///< a node drops actor messages from nodes that are unknown or have just joined
   leaves_at_once,          ///< a leaving node does not wait for messages in flight
+  trusts_shared_address,   ///< the caller itself or a closed port at the shared endpoint counts as a refusal
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
-inline constexpr std::size_t sabotage_count = 21;
+inline constexpr std::size_t sabotage_count = 22;
 
 /// The relative frequency of each kind of fault; 0 disables it.
 struct fault_weights {
@@ -95,6 +97,11 @@ struct scenario {
   link_quality quality;
   bool keeps_order{false};  ///< the network never reorders frames on a channel
   std::uint32_t disconnects_reported_percent{100};
+  shared_addresses::options sharing;
+  /// Between this share of the pairs of hosts, one host's address leads to a wrong machine until the faults end.
+  std::uint32_t misrouted_percent{0};
+  /// The run keeps to the assumptions of `keep_majority`, so its guarantee is checked (side_checker.hpp).
+  bool checks_sides{false};
 
   duration turn_time_max{};  ///< the longest time that a cluster node takes to act on an input
   duration hop_time_max{};   ///< the longest delay of a message between a cluster node and its own receptionist
