@@ -56,7 +56,24 @@ bool majority_lease::is_majority(voter_set electorate, const Agrees& agrees, tie
 }
 
 template <typename Agrees>
+bool majority_lease::is_backed_by_established(const Agrees& agrees) const {
+  if (is_self_established_) return false;
+  std::size_t votes_for = 0;  // without this participant's own vote, which would break a tie on either side
+  std::size_t votes_against = absent_voters_.size();
+  for (const auto& [index, entry] : voters_) {
+    if (entry.is_stopped) continue;
+    if (!agrees(entry)) {
+      ++votes_against;
+    } else if (entry.says_established) {
+      ++votes_for;
+    }
+  }
+  return votes_for > votes_against;
+}
+
+template <typename Agrees>
 bool majority_lease::is_majority(const Agrees& agrees) const {
+  if (is_backed_by_established(agrees)) return true;
   // Members that join during a split must not turn the smaller side into a majority. So for a while after members have
   // joined, two majorities are required: one among the established members, which were there before, and one among all
   // members (like Raft's joint consensus: Ongaro, Ousterhout, USENIX ATC 2014, section 6). If no member is known to be

@@ -59,6 +59,11 @@ class majority_lease {
   /// Whether `update` has reported this member as silenced, and that still holds.
   [[nodiscard]] bool is_silenced(slot index) const { return voters_.at(index).is_silenced; }
 
+  /// Whether this participant is no newcomer any more; see `voter::is_established`.
+  [[nodiscard]] bool is_self_established() const noexcept { return is_self_established_; }
+  /// The member has said that `is_self_established` is true there.
+  void set_says_established(slot index) { voters_.at(index).says_established = true; }
+
   [[nodiscard]] vote_ledger& votes() noexcept { return votes_; }
   /// Whether this participant, when it answers `asker`, may support it: vote that `asker` may serve.
   [[nodiscard]] bool may_support(const member& asker, instant now) const;
@@ -102,6 +107,7 @@ class majority_lease {
     /// `majority_delay_` (see `stable_since_`). While this participant is a newcomer itself, it also regards members
     /// that started at least `head_start_min_` before it as established.
     bool is_established{false};
+    bool says_established{false};
     bool has_answered{false};
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
@@ -128,8 +134,13 @@ class majority_lease {
   template <typename Agrees>
   [[nodiscard]] bool is_majority(voter_set electorate, const Agrees& agrees, tie_break tie_rule) const;
   /// Requires a majority in both `voter_set`s, with `own_tie_break`. Unless `knows_established`, all must agree.
+  /// `is_backed_by_established` is enough in either case.
   template <typename Agrees>
   [[nodiscard]] bool is_majority(const Agrees& agrees) const;
+  /// Whether this participant is a newcomer, and the members that agree and say that they are established outnumber all
+  /// members that disagree.
+  template <typename Agrees>
+  [[nodiscard]] bool is_backed_by_established(const Agrees& agrees) const;
   /// Whether this participant is established itself, or knows an established member.
   [[nodiscard]] bool knows_established() const;
   /// Whether a majority has answered, with support, pings that were sent at or after `since`.

@@ -224,6 +224,7 @@ void participant::protocol::send(const member_ptr& to, body payload, traffic kin
   // With keep_majority, an `ack` confirms every claim in the ping that it does not correct. If a correction did not
   // fit, the `ack` would confirm a wrong claim. So send the message as `gossip`, which confirms nothing.
   if (is_vote && !all_fit) out.body = gossip{};
+  if (is_vote && majority_lease_->is_self_established()) append(established_mark);
   news_.take(out.news, bytes_left);
   bytes content = encode(out);
   // The argument says how many times a claim is sent before it leaves the queue.

@@ -264,6 +264,10 @@ class participant::protocol {
   void end();
 
   // --- serving.cpp ---
+  /// An `ack` carries this claim to say that its sender is established (`majority_lease::is_self_established`). No
+  /// member has this incarnation, and a claim about an unknown member without an address changes no table.
+  static constexpr claim established_mark{
+      .state = claim_state::alive, .name = "established", .incarnation = incarnation{1}};
   [[nodiscard]] claim claim_of(const vote_ledger::statement& statement) const;
   [[nodiscard]] claim final_claim(const member& member, claim_state state) const;
   void ask_for_vote(slot index);

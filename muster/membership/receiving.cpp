@@ -1,3 +1,4 @@
+#include <algorithm>
 #include <utility>
 
 #include "muster/membership/protocol.hpp"
@@ -89,6 +90,9 @@ void participant::protocol::receive_from_member(slot from, const message& messag
   if (message.from.to.value() != 0) {  // addressed to our incarnation
     table_.set_knows_us(from, true);
     was_treated_as_member_ = was_treated_as_member_ || !is_allowed_from_non_member(message.body);
+  }
+  if (majority_lease_ && std::ranges::find(message.news, established_mark) != message.news.end()) {
+    majority_lease_->set_says_established(from);
   }
   table_.prefetch(message.news);
   for (const claim& claim : message.news) {

@@ -165,6 +165,40 @@ TEST(serving, begins_for_the_replacement_of_the_last_old_member_although_it_neve
   EXPECT_TRUE(net.at("n01").serves && net.at("n02").serves && net.at("n03").serves);
 }
 
+TEST(serving, begins_for_the_replacement_of_a_silent_member_before_that_is_removed) {
+  majority_cluster net{3};
+  net.pause("n00");
+  net.run(seconds{18});
+  net.start(majority_options("n03"));
+  net.run(seconds{1});
+  EXPECT_FALSE(net.run_until([&] { return !net.at("n03").serves; }, seconds{25}));
+  EXPECT_EQ(net.state("n03", "n00"), member_state::unreachable);
+  EXPECT_FALSE(net.run_until([&] { return !net.at("n03").serves; }, seconds{60}));
+}
+
+TEST(serving, does_not_begin_for_newcomers_that_make_the_losing_side_the_larger_one) {
+  for (std::size_t count = 3; count <= 6; ++count) {
+    // The losing side has the highest addresses, so it also loses a tie.
+    majority_cluster net{count, /*seed=*/count};
+    net.auto_rejoin = false;
+    const auto winners_end = net.all_names.end() - static_cast<std::ptrdiff_t>(count / 2);
+    std::vector<std::string> losers{winners_end, net.all_names.end()};
+    losers.insert(losers.end(), {"x0", "x1", "x2"});
+    for (auto winner = net.all_names.begin(); winner != winners_end; ++winner) {
+      for (const auto& loser : losers) net.cut(*winner, loser);
+    }
+    net.run(seconds{7});
+    for (const auto* name : {"x0", "x1", "x2"}) net.start(majority_options(name, {losers.front()}));
+    net.run(seconds{2});
+    const auto a_loser_serves = [&] {
+      return std::ranges::any_of(losers,
+                                 [&](const auto& name) { return net.at(name).participant && net.at(name).serves; });
+    };
+    EXPECT_FALSE(net.run_until(a_loser_serves, seconds{45})) << count;
+    EXPECT_TRUE(net.at("n00").serves) << count;
+  }
+}
+
 TEST(serving, is_not_resumed_by_a_minority_whose_members_come_back_and_meet_each_other) {
   for (std::uint64_t seed = 1; seed <= 5; ++seed) {
     majority_cluster net{5, seed};
