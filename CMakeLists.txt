@@ -62,7 +62,7 @@ endif()
 # The folders are in dependency order: each comes after all folders that it may include.
 set(folders
     muster/base muster/config
-    muster/actor muster/membership muster/gossip muster/cluster muster/message muster/receptionist
+    muster/actor muster/membership muster/gossip muster/links muster/cluster muster/message muster/receptionist
     muster/placement muster/routing muster/discovery muster/testing muster/os muster/net muster/runtime muster/arbiter)
 if(TARGET muster_zeroc_ice)
   list(APPEND folders slice)

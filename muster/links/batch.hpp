@@ -1,0 +1,96 @@
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/codec.hpp"
+
+/// A *link* carries messages between two nodes, once and in order, over a transport that may lose, repeat and reorder
+/// frames. See docs/internals/protocols/links.md.
+namespace muster::links {
+
+inline constexpr std::size_t path_bytes_max = 4096;
+inline constexpr std::size_t name_bytes_max = 1024;
+/// How many different headings a batch remembers at a time.
+inline constexpr std::size_t slot_count = 32;
+inline constexpr std::size_t batch_messages_max = 1024;
+/// A batch of this size takes no further message. A message with more content travels in pieces.
+inline constexpr std::size_t full_batch_bytes = std::size_t{16} * 1024;
+
+/// The receiver of a message, and the name of the message's type.
+struct heading {
+  std::string_view path;
+  std::uint64_t incarnation{0};
+  std::string_view name;
+
+  friend bool operator==(const heading&, const heading&) = default;
+};
+
+struct message {
+  heading to;
+  byte_view content;
+  bool has_credit{false};  ///< its sender keeps the receiver's pace, so a full mailbox takes it; see `pace`
+};
+
+/// Encodes messages as a *batch*. A batch spells out each heading once, and can be read without any other batch.
+class batch_writer {
+ public:
+  /// The heading must be within the limits above.
+  void add(const message& item);
+  /// Returns the batch, and begins the next.
+  [[nodiscard]] bytes take();
+
+  [[nodiscard]] std::size_t size_bytes() const noexcept { return out_.size(); }
+  [[nodiscard]] std::size_t count() const noexcept { return count_; }
+  [[nodiscard]] bool is_full() const noexcept {
+    return count_ >= batch_messages_max || out_.size() >= full_batch_bytes;
+  }
+
+ private:
+  /// Where `out_` has a heading. Its name follows its path.
+  struct slot {
+    std::uint64_t incarnation{0};
+    std::uint32_t path_offset{0};
+    std::uint32_t name_offset{0};
+    std::uint16_t path_bytes{0};
+    std::uint16_t name_bytes{0};
+  };
+
+  [[nodiscard]] bool holds(std::size_t index, const heading& to) const noexcept;
+  void put_number(std::uint64_t value);
+  /// Returns the offset of the text.
+  std::uint32_t put_text(std::string_view text);
+
+  bytes out_;
+  std::size_t count_{0};
+  std::uint32_t used_slots_{0};  // one bit for each
+  std::array<slot, slot_count> slots_{};
+};
+
+/// Reads a batch. The results are views into it.
+class batch_reader {
+ public:
+  struct entry {
+    message item;
+    std::size_t slot{0};
+    bool is_new_heading{false};  ///< false: the heading is that of the last entry with this slot
+  };
+
+  explicit batch_reader(byte_view batch) noexcept : in_{batch} {}
+
+  /// Returns nothing at the end, and from the first malformed message on.
+  [[nodiscard]] std::optional<entry> next() noexcept;
+  [[nodiscard]] bool failed() const noexcept { return in_.failed(); }
+
+ private:
+  byte_reader in_;
+  std::size_t count_{0};
+  std::uint32_t used_slots_{0};
+  std::array<heading, slot_count> slots_{};
+};
+
+}  // namespace muster::links

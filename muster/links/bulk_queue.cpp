@@ -1,0 +1,76 @@
+#include "muster/links/bulk_queue.hpp"
+
+#include <algorithm>
+
+namespace muster::links {
+namespace {
+
+template <typename Counts>
+void count_once(typename Counts::iterator entry, std::vector<typename Counts::iterator>& counted) {
+  if (!counted.empty() && counted.back() == entry) return;
+  ++entry->second;
+  counted.push_back(entry);
+}
+
+template <typename Counts>
+void uncount(Counts& counts, const std::vector<typename Counts::iterator>& counted) {
+  for (const auto entry : counted) {
+    if (--entry->second == 0) counts.erase(entry);
+  }
+}
+
+}  // namespace
+
+bool bulk_queue::holds_back(const message& item, const ordering& order) const {
+  if (item.content.size() > full_batch_bytes) return true;
+  if (empty()) return false;
+  using enum ordering::role;
+  return order.kind == barrier || paths_.contains(item.to.path) ||
+         senders_.contains({order.kind == plain ? answer : plain, order.sender});
+}
+
+std::size_t bulk_queue::add(const message& item, const ordering& order) {
+  // A large message gets a batch of its own, because a receiver refuses a batch that is too large as a whole.
+  if (item.content.size() > full_batch_bytes) seal();
+  if (open_.count() == 0) batches_.emplace_back();
+  auto path = paths_.find(item.to.path);
+  if (path == paths_.end()) path = paths_.emplace(item.to.path, 0).first;
+  count_once<path_counts>(path, batches_.back().paths);
+  count_once<sender_counts>(senders_.try_emplace(order).first, batches_.back().senders);
+  const std::size_t bytes_before = open_.size_bytes();
+  open_.add(item);
+  const std::size_t added_bytes = open_.size_bytes() - bytes_before;
+  if (open_.is_full()) seal();
+  return added_bytes;
+}
+
+void bulk_queue::seal() {
+  if (const std::size_t count = open_.count(); count != 0) batches_.back().sealed = {open_.take(), count};
+}
+
+bulk_queue::piece bulk_queue::take_piece(std::size_t bytes_max) {
+  if (batches_.size() == 1) seal();
+  queued_batch& first = batches_.front();
+  const byte_view rest = byte_view{first.sealed.content}.subspan(taken_bytes_);
+  const byte_view taken = rest.first(std::min(rest.size(), bytes_max));
+  piece out{{taken.begin(), taken.end()}};
+  taken_bytes_ += taken.size();
+  if (taken.size() < rest.size()) return out;
+  out.whole = std::move(first.sealed);
+  uncount(paths_, first.paths);
+  uncount(senders_, first.senders);
+  batches_.pop_front();
+  taken_bytes_ = 0;
+  return out;
+}
+
+std::vector<bulk_queue::batch> bulk_queue::take_all() {
+  seal();
+  std::vector<batch> out;
+  out.reserve(batches_.size());
+  for (queued_batch& queued : batches_) out.push_back(std::move(queued.sealed));
+  *this = {};
+  return out;
+}
+
+}  // namespace muster::links

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <algorithm>
+#include <chrono>
+#include <cstddef>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::links {
+
+/// Decides how many bytes of large messages may be on their way. A small message waits behind those, so the window
+/// grows only while they cause little delay, as in LEDBAT (RFC 6817).
+class bulk_window {
+ public:
+  static constexpr std::size_t piece_bytes = std::size_t{8} * 1024;
+
+  [[nodiscard]] bool is_open() const noexcept { return used_bytes_ < size_bytes_; }
+
+  void handle_queued(std::size_t byte_count, instant now) noexcept {
+    // What the line could take a while ago says little.
+    if (used_bytes_ == 0 && now > last_ack_ + memory) *this = {};
+    used_bytes_ += byte_count;
+  }
+  void handle_acknowledged(std::size_t byte_count, duration round_trip, instant now) noexcept {
+    used_bytes_ -= byte_count;
+    last_ack_ = now;
+    round_trip_min_ = std::min(round_trip_min_, round_trip);
+    const bool is_queueing = round_trip - round_trip_min_ > delay_max;
+    size_bytes_ =
+        std::clamp(is_queueing ? size_bytes_ - byte_count / 2 : size_bytes_ + byte_count, bytes_min, bytes_max);
+  }
+
+ private:
+  static constexpr std::size_t bytes_min = 2 * piece_bytes;
+  static constexpr std::size_t bytes_max = 512 * piece_bytes;
+  static constexpr duration delay_max = std::chrono::milliseconds{25};
+  static constexpr duration memory = std::chrono::seconds{1};
+
+  std::size_t size_bytes_{bytes_min};
+  std::size_t used_bytes_{0};
+  duration round_trip_min_{duration::max()};
+  instant last_ack_{};
+};
+
+}  // namespace muster::links

@@ -1,0 +1,57 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/codec.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::links {
+
+/// The most packets that a sender has sent and that are not acknowledged.
+inline constexpr std::size_t packets_in_flight_max = 1024;
+/// The `refusal::reason` for a batch that is malformed or too large. The link's owner defines the other reasons.
+inline constexpr std::uint8_t unreadable = 3;
+
+/// Consecutive messages of one batch that the receiving node could not put into their mailboxes.
+struct refusal {
+  std::uint64_t packet{0};  ///< the packet with the batch, or with its last piece
+  std::uint64_t first{0};   ///< the position in the batch, from 0
+  std::uint64_t count{0};   ///< may reach beyond the batch's end
+  std::uint8_t reason{0};
+
+  friend bool operator==(const refusal&, const refusal&) = default;
+};
+
+/// What has become of the packets in the other direction. It carries the refusals itself, so that a sender never learns
+/// that a packet has arrived without learning what was refused.
+struct acknowledgement {
+  std::uint64_t epoch{0};         ///< 0 if no packet has arrived
+  std::uint64_t next{0};          ///< all packets before this one are done
+  std::uint64_t gap_in_round{0};  ///< if not 0, a packet of this round has shown that earlier ones are missing
+  bool is_forgotten{false};       ///< the receiver has no record of packets that it has acknowledged
+  std::vector<refusal> refusals{};
+
+  friend bool operator==(const acknowledgement&, const acknowledgement&) = default;
+};
+
+enum class body_kind : std::uint8_t { none, batch, piece, last_piece };
+
+struct packet {
+  std::uint64_t epoch{0};   ///< rises when the sender gives up; the numbers then begin at 0 again
+  std::uint64_t round{0};   ///< rises when the sender goes back to its oldest packet; never 0
+  std::uint64_t oldest{0};  ///< the first packet for which the sender lacks an acknowledgement
+  std::uint64_t number{0};  ///< without a body: the number of the next packet that has one
+  bool wants_ack{false};
+  body_kind kind{body_kind::none};
+  byte_view body{};
+  acknowledgement ack{};
+};
+
+void encode(const packet& content, byte_writer& out);
+/// The body is a view into `input`. Fails with `corrupt`.
+[[nodiscard]] result<packet> decode_packet(byte_view input);
+
+}  // namespace muster::links
