@@ -39,7 +39,8 @@ class any_ref {
   /// True for a stopped local actor and for a null ref. Always false for a remote actor: watch it to find out when it
   /// stops.
   [[nodiscard]] bool is_stopped() const noexcept { return !target_ || target_->is_stopped(); }
-  /// False while the actor's mailbox, or the send queue to its node, may refuse a message. See room.hpp.
+  /// False while the actor's mailbox, or the send queue to its node, may refuse a message. For an actor of another
+  /// node, also false while it is behind with this node's messages. See room.hpp.
   [[nodiscard]] bool has_room() const { return !target_ || target_->has_room(); }
 
   friend bool operator==(const any_ref& a, const any_ref& b) {

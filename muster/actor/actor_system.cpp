@@ -1,6 +1,7 @@
 #include "muster/actor/actor_system.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/undecoded_message.hpp"
 
 #include <utility>
 #include <variant>
@@ -70,6 +71,7 @@ bool actor_system::has_stopped() const noexcept { return kernel_->has_stopped();
 result<void> actor_system::shutdown(duration timeout) { return kernel_->shutdown(timeout); }
 
 result<actor_kernel::endpoint_ptr> actor_system::find_on_this_node(const actor_address& address) const {
+  if (auto* const receiver = actor_kernel::decoding_scope::receiver_at(address)) return receiver;
   if (address.node != kernel_->node()) {
     return fail(errc::invalid_argument, "{} is not an address on this node, '{}'", address, kernel_->node().name);
   }

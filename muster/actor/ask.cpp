@@ -23,14 +23,13 @@ void pending_ask::begin(cell* asker) {
   target_stopped_ = target_ && target_->stands_for_key();
   if (!kernel_->add_ask(this)) return handle_system_stopped();
   kernel_->timers().add(timer_, this);
-  if (target_) target_->add_watcher(this);
-  // Another thread may have ended the ask before we added the timer and the watch. Then we must remove them.
+  // Another thread may have ended the ask before we added the timer. Then we must remove it.
   if (is_stopped()) unregister();
 }
 
 void pending_ask::unregister() {
   kernel_->timers().cancel(timer_);
-  if (target_) target_->remove_watcher(this);
+  if (is_watching_) target_->remove_watcher(this);
   kernel_->remove_ask(*this);
 }
 
@@ -48,7 +47,7 @@ class pending_ask::answer_signal final : public envelope {
   ~answer_signal() override {
     ask_->is_answer_queued_ = false;
     if (ask_->is_stopped()) return;
-    ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' could not be read", message_->type().log_name)});
+    ask_->fail_with({errc::incompatible, fmt::format("the answer '{}' could not be read", message_->type()->log_name)});
   }
   void deliver(cell& to) override { to.decode_in_turn(*message_, *ask_); }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
@@ -75,7 +74,7 @@ void pending_ask::handle_system_stopped() {
 }
 
 bool pending_ask::end() {
-  if (has_ended_.exchange(true, std::memory_order_acq_rel)) return false;
+  if (has_ended_.exchange(true)) return false;
   const endpoint_ptr keep_alive{this};
   unregister();
   watchers_.notify_ended(keep_alive);
@@ -96,7 +95,19 @@ void pending_ask::handle_terminated(const endpoint_ptr&) {
 }
 
 void pending_ask::release_holder() {
-  if (holders_.fetch_sub(1) <= 1 && target_stopped_.load()) end_without_answer();
+  if (holders_.fetch_sub(1) > 1 || is_stopped()) return;
+  if (target_stopped_.load()) return end_without_answer();
+  // Until now the target's end could not have failed the ask. So an ask that is answered needs no watch.
+  if (!target_ || is_answer_queued_ || is_watching_.exchange(true)) return;
+  target_->add_watcher(this);
+  if (has_ended_.load()) target_->remove_watcher(this);
+}
+
+void pending_ask::handle_undelivered(const actor_address& to, const error& cause) {
+  // The `reply_to` may also have been passed on to others, whose failure does not end the ask.
+  if (target_ && target_->path() == to.path && (target_->stands_for_key() || target_->node() == to.node)) {
+    fail_with(cause);
+  }
 }
 
 void pending_ask::end_without_answer() {

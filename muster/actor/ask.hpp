@@ -18,7 +18,7 @@ namespace muster::actor_kernel {
 /// An *ask* is a request that waits for one answer. The request carries `reply_to`, a ref to which the answer is sent.
 /// Any thread may use this object. The ask ends once, at the first of these events:
 /// - An answer arrives, the timeout expires, or the actor system stops.
-/// - The request cannot be sent (a full mailbox, for example), or the target's node is unreachable.
+/// - The request is not delivered (a full mailbox, for example), or the target's node is unreachable.
 /// - The target has stopped, or is a singleton or an entity, and no copy of `reply_to` is left.
 ///
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
@@ -34,7 +34,7 @@ class pending_ask : public endpoint {
   /// The answer has arrived, so the ask no longer fails, however long the asker takes to decode it.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
-  /// Starts the timer and watches the target. The ask may already have ended when this returns. `asker` is the actor
+  /// Starts the timer. The ask may already have ended when this returns. `asker` is the actor
   /// that asks, or null. It must live as long as this object.
   void begin(cell* asker);
   void set_request_type(const message_type& type) noexcept { request_type_ = &type; }
@@ -54,6 +54,11 @@ class pending_ask : public endpoint {
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered(std::string_view asked_path) final;
+  void handle_undelivered(const actor_address& to, const error& cause) final;
+  bool try_fail_ask(const error& cause) final {
+    fail_with(cause);
+    return true;
+  }
 
  protected:
   pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
@@ -80,6 +85,7 @@ class pending_ask : public endpoint {
   std::atomic<bool> is_answer_queued_{false};
   std::atomic<std::int64_t> holders_{0};
   std::atomic<bool> target_stopped_{false};
+  std::atomic<bool> is_watching_{false};
   watcher_set watchers_;
 };
 

@@ -55,11 +55,18 @@ class timer_signal final : public envelope {
   const std::uint64_t number_;
 };
 
-struct undecoded_envelope final : envelope {
-  void deliver(cell& to) override { to.decode_in_turn(*message, to); }
-  [[nodiscard]] const message_type* type() const noexcept override { return &message->type(); }
+thread_local actor_incarnation running_actor{0};
 
-  std::unique_ptr<undecoded_message> message;
+/// A turn may run inside another actor's `tell`.
+class running_scope {
+ public:
+  explicit running_scope(actor_incarnation actor) noexcept : outer_{std::exchange(running_actor, actor)} {}
+  running_scope(const running_scope&) = delete;
+  running_scope& operator=(const running_scope&) = delete;
+  ~running_scope() { running_actor = outer_; }
+
+ private:
+  const actor_incarnation outer_;
 };
 
 turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noexcept {
@@ -106,6 +113,8 @@ const void* cell::this_thread() noexcept {
   return &marker;
 }
 
+actor_incarnation cell::running_here() noexcept { return running_actor; }
+
 void cell::signal(std::unique_ptr<envelope> item) {
   if (is_decoding_here()) return put_next(std::move(item));
   switch (mailbox_.push(*item)) {
@@ -119,7 +128,7 @@ void cell::signal(std::unique_ptr<envelope> item) {
 }
 
 tell_outcome cell::offer(envelope& item) {
-  if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_) {
+  if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_ && !item.has_credit()) {
     return refuse_full(*item.type(), on_refusal::report);
   }
   const mailbox::push_result outcome = mailbox_.push(item);
@@ -128,14 +137,8 @@ tell_outcome cell::offer(envelope& item) {
 }
 
 tell_outcome cell::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& /*spare*/) {
-  auto item = std::make_unique<undecoded_envelope>();
-  item->message = std::move(message);
-  const tell_outcome outcome = offer(*item);
-  if (outcome == tell_outcome::accepted) {
-    (void)item.release();
-  } else {
-    message = std::move(item->message);
-  }
+  const tell_outcome outcome = offer(*message);
+  if (outcome == tell_outcome::accepted) (void)message.release();
   return outcome;
 }
 
@@ -200,6 +203,7 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
 
 // `return executor_.execute(*this)` yields: it ends this turn and schedules the next.
 void cell::run() noexcept {
+  const running_scope scope{incarnation()};
   const bool runs_inline = is_at_teller();
   std::size_t budget = runs_inline ? std::min(batch_max_, inline_batch_max) : batch_max_;
   while (true) {
@@ -270,11 +274,15 @@ void cell::handle(std::unique_ptr<envelope> item) noexcept {
     if (phase_ != phase::running) return stash_.push_back(std::move(item));
     has_handled_message_ = true;
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  } else if (phase_ == phase::starting && item->waits_with_messages()) {
+    return stash_.push_back(std::move(item));
   }
   run_supervised(is_message ? item->type()->log_name : "a signal", [&] { item->deliver(*this); });
 }
 
-void cell::decode_in_turn(undecoded_message& message, const endpoint& receiver) noexcept {
+void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
+
+void cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
   decoding_thread_.store(this_thread(), std::memory_order_relaxed);
   message.decode_for(receiver);
   decoding_thread_.store(nullptr, std::memory_order_relaxed);

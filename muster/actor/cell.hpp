@@ -74,6 +74,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return mailbox_.closed(); }
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
+  [[nodiscard]] endpoint_ptr mailbox_owner() final { return this; }
   [[nodiscard]] bool has_room() const final {
     return capacity_ == 0 || queued_count_.load(std::memory_order_relaxed) < capacity_ || is_stopped();
   }
@@ -101,6 +102,10 @@ class cell : public endpoint, public runnable {
   /// whether this actor may run there at all.
   [[nodiscard]] bool is_at_teller() const noexcept { return suits_tellers() && executor_.is_at_teller(); }
 
+  /// The actor whose turn runs on this thread, or 0.
+  [[nodiscard]] static actor_incarnation running_here() noexcept;
+  /// The mailbox's capacity, or 0 if it has none.
+  [[nodiscard]] std::size_t capacity() const noexcept { return capacity_; }
   [[nodiscard]] level tree_level() const noexcept { return tree_level_; }
   [[nodiscard]] const std::shared_ptr<kernel_state>& shared_kernel() const noexcept { return kernel_; }
   [[nodiscard]] instant now() const { return executor_.now(); }
@@ -135,7 +140,7 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] bool timer_overtakes(std::uint64_t number) const noexcept;
   /// Decodes the message for `receiver`. What that sends to this actor comes next, in the place of the current
   /// envelope.
-  void decode_in_turn(undecoded_message& message, const endpoint& receiver) noexcept;
+  void decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept;
   [[nodiscard]] bool is_running() const noexcept { return phase_ == phase::running; }
   /// Whether the last instance's constructor or `on_start` has thrown. Call it in a turn, or after the actor's end.
   [[nodiscard]] bool has_failed_to_start() const noexcept { return has_failed_to_start_; }

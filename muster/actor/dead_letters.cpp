@@ -14,6 +14,7 @@ std::string_view to_string(dead_letter_reason reason) noexcept {
     case dead_letter_reason::unreachable: return "unreachable";
     case dead_letter_reason::unhandled: return "unhandled";
     case dead_letter_reason::unsendable: return "unsendable";
+    case dead_letter_reason::may_have_arrived: return "may_have_arrived";
   }
   return "unknown";
 }
@@ -21,6 +22,7 @@ std::string_view to_string(dead_letter_reason reason) noexcept {
 dead_letter_reason actor_kernel::reason_of(tell_outcome outcome) noexcept {
   switch (outcome) {
     case tell_outcome::full: return dead_letter_reason::mailbox_full;
+    case tell_outcome::unsendable:
     case tell_outcome::too_large: return dead_letter_reason::unsendable;
     case tell_outcome::stopped: return dead_letter_reason::stopped;
     default: return dead_letter_reason::unreachable;

@@ -23,8 +23,10 @@ enum class dead_letter_reason : std::uint8_t {
   unhandled,     ///< the actor does not accept this type of message
   /// The message cannot go to another node: its type has no name, it cannot be serialised, or it is too large.
   unsendable,
+  /// The link to the actor's node was given up before that node had acknowledged the message.
+  may_have_arrived,
 };
-inline constexpr std::size_t dead_letter_reasons = 5;
+inline constexpr std::size_t dead_letter_reasons = 6;
 
 [[nodiscard]] std::string_view to_string(dead_letter_reason reason) noexcept;
 

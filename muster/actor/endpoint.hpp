@@ -77,7 +77,9 @@ class endpoint {
   [[nodiscard]] virtual tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& /*message*/, cell& /*spare*/) {
     return tell_outcome::unsendable;
   }
-  /// False while a message may be refused because a queue is full.
+  /// The `cell` in whose mailbox this endpoint's messages wait now, or null.
+  [[nodiscard]] virtual endpoint_ptr mailbox_owner() { return nullptr; }
+  /// False while a message may be refused because a queue is full, or while an actor of another node is behind.
   [[nodiscard]] virtual bool has_room() const { return true; }
   /// True for a singleton or an entity: the endpoint stands for whichever actor runs for its key, and never stops.
   [[nodiscard]] virtual bool stands_for_key() const noexcept { return false; }
@@ -101,6 +103,8 @@ class endpoint {
   /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering. The
   /// argument is the path to which that ref had been sent, or empty.
   virtual void handle_unanswered(std::string_view) {}
+  /// Called on a `pending_ask` when a message to this address, which holds its `reply_to`, was not delivered.
+  virtual void handle_undelivered(const actor_address& /*to*/, const error& /*cause*/) {}
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }

@@ -168,11 +168,12 @@ std::size_t kernel_state::actor_count() const {
 
 kernel_state::shutdown_step kernel_state::advance_shutdown(directory& locked) {
   if (locked.current_phase == phase::stopping_user && locked.user_actors.empty()) {
-    locked.current_phase = phase::stopping_system;
+    locked.current_phase = phase::finishing_sends;
+    return {.targets = {}, .finishes_sends = true};
   }
   if (locked.current_phase != phase::stopping_system) return {};
   if (locked.system_actors.empty()) {
-    if (!locked.user_actors.empty()) return {};  // only possible after `skip_busy_user_actors`
+    if (!locked.user_actors.empty()) return {};  // only possible after a timeout
     locked.current_phase = phase::stopped;
     return {.targets = {}, .is_finished = true};
   }
@@ -188,6 +189,11 @@ void kernel_state::run_step(const shutdown_step& next) {
     target->handle_stop(next.stop_mode);
   }
   if (next.is_finished) finish();
+  if (!next.finishes_sends) return;
+  if (const auto cluster_route = route()) {
+    return cluster_route->finish_sending([self = shared_from_this()] { self->stop_system_actors(); });
+  }
+  stop_system_actors();
 }
 
 void kernel_state::begin_shutdown() {
@@ -222,14 +228,16 @@ result<void> kernel_state::shutdown(duration timeout) {
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 10 * 9))) return {};
   stop_draining();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};
-  skip_busy_user_actors();
+  stop_system_actors();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout))) return {};
   return give_up(timeout);
 }
 
-void kernel_state::skip_busy_user_actors() {
+void kernel_state::stop_system_actors() {
   run_step(directory_.with([](directory& locked) {
-    if (locked.current_phase == phase::stopping_user) locked.current_phase = phase::stopping_system;
+    if (locked.current_phase == phase::stopping_user || locked.current_phase == phase::finishing_sends) {
+      locked.current_phase = phase::stopping_system;
+    }
     return advance_shutdown(locked);
   }));
 }
@@ -238,6 +246,7 @@ void kernel_state::stop_draining() {
   run_step(directory_.with([](directory& locked) {
     locked.stop_mode = stop_when::now;
     if (locked.current_phase == phase::leaving) locked.current_phase = phase::stopping_user;
+    if (locked.current_phase == phase::finishing_sends) locked.current_phase = phase::stopping_system;
     const std::string_view path_prefix = locked.current_phase == phase::stopping_user ? "/user/" : "/";
     shutdown_step next{.targets = {}, .stop_mode = stop_when::now};
     for (const auto& [path, target] : locked.by_path) {

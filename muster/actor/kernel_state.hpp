@@ -104,6 +104,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     running,
     leaving,  ///< actors still run, until other nodes have stopped sending to this one
     stopping_user,
+    finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
     stopped,
   };
@@ -123,6 +124,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   struct shutdown_step {
     std::vector<endpoint_ptr> targets;
     stop_when stop_mode{stop_when::drained};
+    bool finishes_sends{false};
     bool is_finished{false};
   };
 
@@ -138,8 +140,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   void stop_user_actors();
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
   void stop_draining();
-  /// Begins to stop the system actors without waiting for busy user actors.
-  void skip_busy_user_actors();
+  /// Begins to stop the system actors, even if user actors are still busy or their messages are on their way.
+  void stop_system_actors();
   [[nodiscard]] result<void> give_up(duration timeout);
   void finish();
 

@@ -25,6 +25,10 @@ class envelope {
 
   /// True for a message that is meant for an entity's key, and not for one instance of it.
   [[nodiscard]] virtual bool outlives_instance() const noexcept { return false; }
+  /// True for a message whose sender has waited for room. A full mailbox takes it, because the sender cannot repeat it.
+  [[nodiscard]] virtual bool has_credit() const noexcept { return false; }
+  /// True for a signal that stays behind the messages before it while they wait for the actor's next instance.
+  [[nodiscard]] virtual bool waits_with_messages() const noexcept { return false; }
   /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 

@@ -1,5 +1,7 @@
 #include "muster/actor/remote.hpp"
 
+#include <charconv>
+
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
@@ -8,11 +10,16 @@ namespace muster::actor_kernel {
 remote_target::remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address)
     : endpoint{target_address.path, target_address.incarnation, std::hash<actor_address>{}(target_address)},
       kernel_{std::move(kernel)},
-      node_{target_address.node} {}
+      address_{target_address} {}
 
 namespace {
 
-thread_local std::string_view decoding_path;
+struct current_decoding {
+  std::string_view path;
+  const actor_address* address{nullptr};
+  endpoint* receiver{nullptr};
+};
+thread_local current_decoding decoding;
 
 bool is_path_of_key(std::string_view path) noexcept {
   return path.starts_with("/system/singleton/") || path.starts_with("/system/entities/");
@@ -28,9 +35,29 @@ tell_outcome outcome_of(errc code) noexcept {
 
 }  // namespace
 
-decoding_scope::decoding_scope(std::string_view path) noexcept { decoding_path = path; }
+decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver) noexcept {
+  decoding = {path, address, receiver};
+}
 
-decoding_scope::~decoding_scope() { decoding_path = {}; }
+decoding_scope::~decoding_scope() { decoding = {}; }
+
+endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
+  return &address == decoding.address ? decoding.receiver : nullptr;
+}
+
+std::vector<std::uint64_t> asks_named_in(byte_view content) {
+  const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
+  std::vector<std::uint64_t> numbers;
+  for (auto at = text.find(ask_path_prefix, 1); at != text.npos; at = text.find(ask_path_prefix, at + 1)) {
+    // Such a path is short, so one byte before it gives its size.
+    const std::string_view path = text.substr(at, content[at - 1]);
+    if (path.size() <= ask_path_prefix.size()) continue;
+    std::uint64_t number = 0;
+    const char* const end = path.data() + path.size();
+    if (std::from_chars(path.data() + ask_path_prefix.size(), end, number).ptr == end) numbers.push_back(number);
+  }
+  return numbers;
+}
 
 bool remote_target::stands_for_key() const noexcept {
   return incarnation() == any_incarnation && is_path_of_key(path());
@@ -38,52 +65,55 @@ bool remote_target::stands_for_key() const noexcept {
 
 bool remote_target::has_room() const {
   const auto route = kernel_->route();
-  return !route || route->has_room(node_);
+  return !route || route->has_room(address_);
 }
 
 void remote_target::handle_ref_received() {
   if (!path().starts_with(ask_path_prefix)) return;
   owes_answer_.store(true, std::memory_order_relaxed);
-  if (is_path_of_key(decoding_path)) asked_path_ = decoding_path;
+  if (is_path_of_key(decoding.path)) asked_path_ = decoding.path;
 }
 
 remote_target::~remote_target() {
-  if (!owes_answer_.load(std::memory_order_relaxed)) return;
+  if (owes_answer_.load(std::memory_order_relaxed)) report_unanswered(tell_outcome::accepted);
+}
+
+void remote_target::report_unanswered(tell_outcome refusal) const {
   class notice final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
    public:
-    explicit notice(std::string_view asked_path) noexcept : asked_path_{asked_path} {}
+    notice(std::string_view asked_path, tell_outcome outcome) noexcept : asked_path_{asked_path}, refusal_{outcome} {}
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer& out) const override {
-      if (!asked_path_.empty()) out.string(asked_path_);
+      if (!asked_path_.empty() || refusal_ != tell_outcome::accepted) out.string(asked_path_);
+      if (refusal_ != tell_outcome::accepted) out.u8(refusal_ == tell_outcome::unsendable ? 0 : 1);
     }
 
    private:
     const std::string_view asked_path_;
+    const tell_outcome refusal_;
   };
-  // A `reply_to` was dropped unanswered, so notify the asker. If the notice is lost, the ask fails at its timeout.
-  if (const auto route = kernel_->route()) (void)route->tell({node_, path(), incarnation()}, notice{asked_path_});
+  // If the notice is lost, the ask fails at its timeout.
+  if (const auto route = kernel_->route()) (void)route->tell(address_, notice{asked_path_, refusal});
 }
 
 tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal refusal_mode) {
-  owes_answer_.store(false, std::memory_order_relaxed);
-  const auto route = kernel_->route();
   tell_outcome outcome = tell_outcome::unreachable;
-  if (route) {
-    const auto sent = route->tell(address(), message);
-    if (sent) return tell_outcome::accepted;
-    outcome = outcome_of(sent.error().code);
+  if (const auto route = kernel_->route()) {
+    const auto sent = route->tell(address_, message);
+    outcome = sent ? tell_outcome::accepted : outcome_of(sent.error().code);
   }
-  if (refusal_mode == on_refusal::dead_letter) {
-    kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
-  }
+  if (outcome != tell_outcome::accepted) return refuse(type, refusal_mode, outcome);
+  owes_answer_.store(false, std::memory_order_relaxed);
   return outcome;
 }
 
-tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode) {
-  if (refusal_mode == on_refusal::dead_letter) {
-    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::unsendable);
+tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode, tell_outcome outcome) {
+  if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
+  kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
+  if (outcome != tell_outcome::unreachable && owes_answer_.exchange(false, std::memory_order_relaxed)) {
+    report_unanswered(outcome);
   }
-  return tell_outcome::unsendable;
+  return outcome;
 }
 
 void remote_target::add_watcher(const endpoint_ptr& watcher) {
@@ -101,7 +131,7 @@ void remote_target::remove_watcher(const endpoint_ptr& watcher) {
 }
 
 void remote_target::handle_stop(stop_when stop_mode) {
-  if (const auto route = kernel_->route()) route->stop(address(), stop_mode);
+  if (const auto route = kernel_->route()) route->stop(address_, stop_mode);
 }
 
 }  // namespace muster::actor_kernel

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/base/codec.hpp"
@@ -33,6 +34,8 @@ class death_watch {
       : target_{std::move(target)}, watcher_{std::move(watcher)} {}
 
   [[nodiscard]] actor_address target() const { return target_->address(); }
+  /// Tells the watchers of one actor system apart.
+  [[nodiscard]] actor_incarnation watcher_number() const noexcept { return watcher_->incarnation(); }
   /// Notifies the watcher that the actor or its node is gone. Any thread may call it, and repeated calls are harmless.
   void notify_terminated() const { watcher_->handle_terminated(target_); }
 
@@ -58,8 +61,8 @@ class remote_route {
   /// and fails with `limit_exceeded` if the send queue to the node is full, `invalid_argument` if the message is too
   /// large, or `unavailable` if the node cannot be reached.
   [[nodiscard]] virtual result<void> tell(const actor_address& to, const outbound_message& message) = 0;
-  /// False while `tell` to an actor on this node may fail with `limit_exceeded`.
-  [[nodiscard]] virtual bool has_room(const actor_node& /*node*/) const { return true; }
+  /// False while `tell` may fail with `limit_exceeded`, or while that actor is behind with this node's messages.
+  [[nodiscard]] virtual bool has_room(const actor_address& /*to*/) const { return true; }
 
   /// Calls `subscription.notify_terminated()` when the actor stops, or when its node crashes or is removed. If the
   /// actor is already known to be gone, that call happens immediately. `unwatch` cancels the subscription.
@@ -72,6 +75,8 @@ class remote_route {
   /// Tells other nodes to stop sending to this system, which is shutting down. Calls `on_done` once, on any thread,
   /// when those nodes no longer send or a timeout expires. `on_done` may run before this function returns.
   virtual void begin_leave(std::function<void()> on_done) { on_done(); }
+  /// The users' actors have stopped. Calls `on_done` like `begin_leave`, when their last messages have arrived.
+  virtual void finish_sending(std::function<void()> on_done) { on_done(); }
 };
 
 namespace actor_kernel {
@@ -79,13 +84,17 @@ namespace actor_kernel {
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
-/// the path of the singleton or entity that was asked, or empty.
+/// the path of the singleton or entity that was asked, or empty. A further byte says that the answer was unsendable
+/// (0), or has exceeded a limit (1).
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
+
+/// The numbers of the asks whose `reply_to` an encoded message may hold. It needs no codec, so it may find too many.
+[[nodiscard]] std::vector<std::uint64_t> asks_named_in(byte_view content);
 
 /// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
 class remote_target : public endpoint {
  public:
-  [[nodiscard]] actor_node node() const override { return node_; }
+  [[nodiscard]] actor_node node() const override { return address_.node; }
   [[nodiscard]] bool is_remote() const noexcept override { return true; }
   [[nodiscard]] const kernel_state& kernel() const noexcept override { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }
@@ -105,13 +114,17 @@ class remote_target : public endpoint {
 
  protected:
   remote_target(std::shared_ptr<kernel_state> kernel, const actor_address& target_address);
-  /// Refuses a message whose type is not `sendable`, and so cannot be encoded for another node.
-  [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal refusal_mode);
+  /// Refuses a message; by default because its type is not `sendable`, and so cannot be encoded for another node.
+  [[nodiscard]] tell_outcome refuse(const message_type& type, on_refusal refusal_mode,
+                                    tell_outcome outcome = tell_outcome::unsendable);
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
+  /// Tells the asker that this `reply_to` brings no answer. `refusal` is why an answer was not sent, or `accepted`.
+  void report_unanswered(tell_outcome refusal) const;
+
   const std::shared_ptr<kernel_state> kernel_;
-  const actor_node node_;
+  const actor_address address_;
   std::atomic<bool> owes_answer_{false};
   std::string asked_path_;
 };

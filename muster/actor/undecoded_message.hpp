@@ -3,24 +3,23 @@
 #include <string_view>
 
 #include "muster/actor/endpoint.hpp"
+#include "muster/actor/mailbox.hpp"
 #include "muster/base/bytes.hpp"
 
 namespace muster::actor_kernel {
 
 /// A message from another node, as bytes. A codec is users' code and may be slow, so it runs in the receiver's turn.
-class undecoded_message {
+///
+/// Its `type` has the message's name, and lives as long as the process. It is not the `type_of` any type. The
+/// destructor runs no codec. But if neither of the last two functions was called, a `reply_to` in the message is still
+/// released.
+class undecoded_message : public envelope {
  public:
-  undecoded_message() = default;
-  undecoded_message(const undecoded_message&) = delete;
-  undecoded_message& operator=(const undecoded_message&) = delete;
-  /// Runs no codec. But if neither of the last two functions was called, a `reply_to` in the message is still released.
-  virtual ~undecoded_message() = default;
+  void deliver(cell& to) final;
 
-  /// Has the message's name, and lives as long as the process. It is not the `type_of` any type.
-  [[nodiscard]] virtual const message_type& type() const noexcept = 0;
   [[nodiscard]] virtual byte_view content() const noexcept = 0;
   /// Decodes the message and sends it to `receiver`. A failure is reported to the node that has sent the message.
-  virtual void decode_for(const endpoint& receiver) noexcept = 0;
+  virtual void decode_for(endpoint& receiver) noexcept = 0;
   /// The bytes have gone on to another node.
   virtual void handle_passed_on() noexcept = 0;
 };
@@ -28,10 +27,16 @@ class undecoded_message {
 /// While it exists, this thread decodes a message that was sent to this path. A `reply_to` in it remembers the path.
 class decoding_scope {
  public:
-  explicit decoding_scope(std::string_view path) noexcept;
+  /// `receiver` may be null. Otherwise it is the endpoint at `*address`.
+  explicit decoding_scope(std::string_view path, const actor_address* address = nullptr,
+                          endpoint* receiver = nullptr) noexcept;
   decoding_scope(const decoding_scope&) = delete;
   decoding_scope& operator=(const decoding_scope&) = delete;
   ~decoding_scope();
+
+  /// The current scope's receiver if `address` is the very object that the scope was given, and otherwise null. It
+  /// saves a decoder the search for the actor.
+  [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
 };
 
 }  // namespace muster::actor_kernel

@@ -8,7 +8,7 @@
 
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel_state.hpp"
-#include "muster/actor/undecoded_message.hpp"
+#include "muster/cluster/peer_link.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -16,13 +16,11 @@ namespace {
 using actor_kernel::tell_outcome;
 
 constexpr std::string_view decoder_actor_name = "cluster/decoder";
-/// The codecs of the library's own messages are quick, and the node's actor runs them.
 constexpr std::string_view library_prefix = "muster.";
 constexpr std::size_t decodable_names_max = 65'536;
 
-bool may_hold_reply_to(byte_view content) {
-  const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
-  return text.find(actor_kernel::ask_path_prefix) != std::string_view::npos;
+byte_view as_bytes(std::string_view text) noexcept {
+  return {reinterpret_cast<const std::uint8_t*>(text.data()), text.size()};
 }
 
 template <typename Function>
@@ -49,48 +47,67 @@ const actor_kernel::message_type& type_named(std::string_view name, std::size_t 
   });
 }
 
+struct arrivals::destination {
+  std::shared_ptr<const arrivals> owner;
+  inbound_codecs::decoder decode;
+  const actor_kernel::message_type& type;
+  actor_address address;
+  std::shared_ptr<peer_link> link;
+  actor_node old_peer;
+};
+
 class arrivals::message final : public actor_kernel::undecoded_message {
  public:
-  message(std::shared_ptr<const arrivals> owner, inbound_codecs::decoder decode, delivery& incoming)
-      : owner_{std::move(owner)},
-        decode_{std::move(decode)},
-        type_{type_named(incoming.message.name, decodable_names_max)},
-        from_{incoming.from},
-        to_{incoming.message.to},
-        content_{std::move(incoming.message.content)} {}
+  message(std::shared_ptr<const destination> to, byte_view content, bool has_credit)
+      : to_{std::move(to)},
+        content_{reinterpret_cast<const char*>(content.data()), content.size()},
+        has_credit_{has_credit} {}
 
   ~message() override {
-    if (is_used_ || !may_hold_reply_to(content_)) return;
+    if (is_used_ || content_.find(actor_kernel::ask_path_prefix) == std::string::npos) return;
+    const arrivals& owner = *to_->owner;
     // Without room the ask fails at its timeout.
-    if (owner_->dead_bytes_->load(std::memory_order_relaxed) > owner_->state_->arrived_bytes_max) return;
-    counted_bytes counted{owner_->dead_bytes_, content_.size()};
-    auto release = [owner = owner_, decode = std::move(decode_), path = std::move(to_.path),
-                    content = std::move(content_), counted = std::move(counted)] {
-      const actor_kernel::decoding_scope scope{path};
-      const actor_address no_actor{owner->kernel_->node(), "/", any_incarnation};
-      (void)owner->run_codec([&] { return decode(owner->system_, no_actor, content); });
+    if (owner.dead_bytes_->load(std::memory_order_relaxed) > owner.state_->arrived_bytes_max) return;
+    counted_bytes counted{owner.dead_bytes_, content_.size()};
+    auto release = [to = to_, content = std::move(content_), counted = std::move(counted)] {
+      const actor_kernel::decoding_scope scope{to->address.path};
+      const actor_address no_actor{to->owner->kernel_->node(), "/", any_incarnation};
+      (void)to->owner->run_codec([&] { return to->decode(to->owner->system_, no_actor, as_bytes(content)); });
     };
-    owner_->decoder_cell().signal(std::make_unique<function_signal<decltype(release)>>(std::move(release)));
+    owner.decoder_cell().signal(std::make_unique<function_signal<decltype(release)>>(std::move(release)));
   }
 
-  [[nodiscard]] const actor_kernel::message_type& type() const noexcept override { return type_; }
-  [[nodiscard]] byte_view content() const noexcept override { return content_; }
+  [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return &to_->type; }
+  [[nodiscard]] bool has_credit() const noexcept override { return has_credit_; }
+  [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
   void handle_passed_on() noexcept override { is_used_ = true; }
 
-  void decode_for(const actor_kernel::endpoint& receiver) noexcept override {
-    const actor_kernel::decoding_scope scope{to_.path};
-    const auto failure = owner_->run_codec([&] { return decode_(owner_->system_, receiver.address(), content_); });
+  void decode_for(actor_kernel::endpoint& receiver) noexcept override {
+    // A message for a path or a key does not name the actor that has got it.
+    const auto failure = receiver.incarnation() == to_->address.incarnation ? decode(receiver, to_->address)
+                                                                            : decode(receiver, receiver.address());
     is_used_ = failure != delivery_failure::unhandled;  // that is found before the content is read
-    if (failure) (void)owner_->state_->tell(node_input::undelivered{from_, to_, std::string{type_.name}, *failure});
+    if (!failure) return;
+    const links::heading heading{to_->address.path, to_->address.incarnation.value(), to_->type.name};
+    if (to_->link) {
+      if (to_->link->report_late_failure(heading, content(), *failure)) return;
+      return to_->owner->kernel_->dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type,
+                                                             reason_of(*failure));
+    }
+    (void)to_->owner->state_->tell(node_input::undelivered{
+        to_->old_peer, {std::string{heading.path}, heading.incarnation}, std::string{heading.name}, *failure});
   }
 
  private:
-  const std::shared_ptr<const arrivals> owner_;
-  inbound_codecs::decoder decode_;
-  const actor_kernel::message_type& type_;
-  const actor_node from_;
-  actor_key to_;
-  bytes content_;
+  [[nodiscard]] std::optional<delivery_failure> decode(actor_kernel::endpoint& receiver,
+                                                       const actor_address& address) const noexcept {
+    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver};
+    return to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
+  }
+
+  const std::shared_ptr<const destination> to_;
+  std::string content_;  // a string, because a few bytes need no allocation in it
+  const bool has_credit_;
   bool is_used_{false};
 };
 
@@ -138,23 +155,53 @@ std::optional<delivery_failure> arrivals::run_codec(const Decode& decode) const 
   }
 }
 
-std::optional<delivery_failure> arrivals::deliver(const actor_node& self, delivery& incoming) const {
-  return run_codec([&]() -> std::optional<delivery_failure> {
-    const tell& told = incoming.message;
-    const actor_incarnation incarnation{told.to.incarnation};
-    auto decode = told.name.starts_with(library_prefix) ? inbound_codecs::decoder{} : codecs_->find(told.name);
-    if (!decode) return codecs_->deliver(system_, {self, told.to.path, incarnation}, told.name, told.content);
-
-    const auto receiver = kernel_->find(told.to.path, incarnation);
-    std::unique_ptr<actor_kernel::undecoded_message> item =
-        std::make_unique<message>(shared_from_this(), std::move(decode), incoming);
-    switch (receiver ? receiver->offer_undecoded(item, decoder_cell()) : tell_outcome::stopped) {
-      case tell_outcome::accepted: return std::nullopt;
-      case tell_outcome::full: return delivery_failure::full;
-      case tell_outcome::unsendable: return delivery_failure::unhandled;
-      default: return delivery_failure::stopped;
-    }
+std::shared_ptr<const arrivals::destination> arrivals::destination_of(actor_address to, std::string_view name,
+                                                                      std::shared_ptr<peer_link> link,
+                                                                      actor_node old_peer) const {
+  if (name.starts_with(library_prefix)) return nullptr;
+  inbound_codecs::decoder decode;
+  (void)run_codec([&]() -> std::optional<delivery_failure> {
+    decode = codecs_->find(name);
+    return std::nullopt;
   });
+  if (!decode) return nullptr;
+  return std::make_shared<const destination>(destination{shared_from_this(), std::move(decode),
+                                                         type_named(name, decodable_names_max), std::move(to),
+                                                         std::move(link), std::move(old_peer)});
+}
+
+std::unique_ptr<actor_kernel::undecoded_message> arrivals::make_message(std::shared_ptr<const destination> to,
+                                                                        byte_view content, bool has_credit) {
+  return std::make_unique<message>(std::move(to), content, has_credit);
+}
+
+std::optional<delivery_failure> arrivals::offer(actor_kernel::endpoint* receiver,
+                                                std::unique_ptr<actor_kernel::undecoded_message>& item) const {
+  switch (receiver != nullptr ? receiver->offer_undecoded(item, decoder_cell()) : tell_outcome::stopped) {
+    case tell_outcome::accepted: return std::nullopt;
+    case tell_outcome::full: return delivery_failure::full;
+    case tell_outcome::unsendable: return delivery_failure::unhandled;
+    default: return delivery_failure::stopped;
+  }
+}
+
+std::optional<delivery_failure> arrivals::decode_here(const actor_address& to, std::string_view name,
+                                                      byte_view content) const {
+  return run_codec([&] { return codecs_->deliver(system_, to, name, content); });
+}
+
+std::optional<delivery_failure> arrivals::deliver(const actor_node& self, const delivery& incoming) const {
+  const tell& told = incoming.message;
+  const actor_address address{self, told.to.path, actor_incarnation{told.to.incarnation}};
+  auto to = destination_of(address, told.name, /*link=*/nullptr, incoming.from);
+  if (to == nullptr) return decode_here(address, told.name, told.content);
+  auto item = make_message(std::move(to), told.content, /*has_credit=*/false);
+  return offer(kernel_->find(address.path, address.incarnation).get(), item);
+}
+
+void arrivals::stop(const actor_address& target, stop_when when) const {
+  if (!target.path.starts_with("/user/")) return;  // another node must not stop system actors
+  if (const auto found = system_.resolve(target)) system_.stop(*found, when);
 }
 
 }  // namespace muster::cluster

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "muster/actor/actor_system.hpp"
+#include "muster/actor/undecoded_message.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/node_state.hpp"
 #include "muster/cluster/ready.hpp"
@@ -13,16 +14,37 @@ namespace muster::cluster {
 
 /// Hands the messages from other nodes to their receivers. Users' codecs may be slow, so a message enters the mailbox
 /// as bytes and is decoded in the receiver's turn. If there is no such turn, the actor /system/cluster/decoder stands
-/// in: for the answer to a thread's `ask`, and to release the `reply_to` in a dead letter. Internal to this folder.
+/// in: for the answer to a thread's `ask`, and to release the `reply_to` in a dead letter. Thread-safe. Internal to
+/// this folder.
 class arrivals final : public std::enable_shared_from_this<arrivals> {
  public:
   /// `codecs` may be null. Fails if the system is shutting down.
   [[nodiscard]] static result<std::shared_ptr<arrivals>> make(actor_system& system, std::shared_ptr<node_state> state,
                                                               std::shared_ptr<const inbound_codecs> codecs);
 
-  /// Returns a failure that is known at once. A later one reaches the node's actor as `node_input::undelivered`. Leaves
-  /// `incoming` as it is, but for its content.
-  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, delivery& incoming) const;
+  /// What the messages of one type from one node to one actor share.
+  struct destination;
+
+  /// Returns null for a message that is not decoded in its receiver's turn: use `decode_here`. `link` carries the
+  /// report of a failure in that turn. Without one, the node's actor gets `node_input::undelivered` for `old_peer`.
+  [[nodiscard]] std::shared_ptr<const destination> destination_of(actor_address to, std::string_view name,
+                                                                  std::shared_ptr<peer_link> link,
+                                                                  actor_node old_peer = {}) const;
+  [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
+      std::shared_ptr<const destination> to, byte_view content, bool has_credit);
+  /// Takes `item`, unless it fails. `receiver` may be null.
+  [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
+                                                      std::unique_ptr<actor_kernel::undecoded_message>& item) const;
+  /// For the library's own messages, whose codecs are quick, and for those without a codec.
+  [[nodiscard]] std::optional<delivery_failure> decode_here(const actor_address& to, std::string_view name,
+                                                            byte_view content) const;
+  /// All of the above, for a message that has come without a link.
+  [[nodiscard]] std::optional<delivery_failure> deliver(const actor_node& self, const delivery& incoming) const;
+  /// Another node asks to stop this actor.
+  void stop(const actor_address& target, stop_when when) const;
+
+  [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept { return *kernel_; }
+  [[nodiscard]] const node_state& state() const noexcept { return *state_; }
 
  private:
   class message;
@@ -34,7 +56,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   template <typename Decode>
   std::optional<delivery_failure> run_codec(const Decode& decode) const noexcept;
 
-  const actor_system& system_;
+  actor_system& system_;
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   const std::shared_ptr<node_state> state_;
   const std::shared_ptr<const inbound_codecs> codecs_;

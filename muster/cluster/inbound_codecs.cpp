@@ -15,7 +15,17 @@ std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& syst
   if (name == actor_kernel::unanswered_name) {  // a local actor has called `ask`, and the other node will not answer
     byte_reader reader{content};
     const std::string asked_path{content.empty() ? "" : reader.string()};
-    if (const auto asker = system.kernel()->find(to.path, to.incarnation)) asker->handle_unanswered(asked_path);
+    const auto asker = system.kernel()->find(to.path, to.incarnation);
+    if (asker && reader.at_end()) {
+      asker->handle_unanswered(asked_path);
+    } else if (asker) {
+      asker->try_fail_ask(
+          reader.u8() == 1
+              ? error{errc::limit_exceeded,
+                      "the answer is larger than cluster.frame-bytes-max, or the send queue of its node is full"}
+              : error{errc::unsupported,
+                      "the answer cannot be sent: its type needs a message_name and serialisable members"});
+    }
     return std::nullopt;
   }
   if (name == path_answer::message_name) {

@@ -41,8 +41,8 @@ class inbound_codecs {
     decoders_.insert_or_assign(std::string{name}, std::move(handler));
   }
 
-  /// Sets a fallback for names that were not added. The callback runs in the cluster node's actor, and returns an empty
-  /// function for an unknown name.
+  /// Sets a fallback for names that were not added. Several threads may call it at once, and it must not block. It
+  /// returns an empty function for an unknown name.
   void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
   /// Returns an empty function for an unknown name.

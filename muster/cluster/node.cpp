@@ -170,13 +170,13 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   auto incoming = arrivals::make(system, state, dependencies.codecs);
   if (!incoming) return fail(std::move(incoming).error());
   state->kernel = system.kernel();
-  state->transport = dependencies.over;
+  state->shared_transport = state->transport = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
   state->waiting_bytes_max = options.waiting_bytes_max;
   state->arrived_bytes_max = options.arrived_bytes_max;
   state->gossip_interval_max = std::max(gossip::options{}.gossip_interval, options.membership.removed_horizon / 12);
   state->urgent_frame_bytes_max = options.membership.message_bytes_max + frame_overhead_bytes_max;
-  auto address = dependencies.over->start(std::make_shared<frame_receiver>(state));
+  auto address = dependencies.over->start(std::make_shared<frame_receiver>(state, *incoming));
   if (!address) return fail(std::move(address).error());
   state->address = *std::move(address);
 

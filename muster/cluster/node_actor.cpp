@@ -11,6 +11,8 @@
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/identity.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/lost_messages.hpp"
 #include "muster/cluster/path_messages.hpp"
 
 namespace muster::cluster {
@@ -20,17 +22,6 @@ namespace {
 constexpr std::size_t unpolled_bytes_max = std::size_t{64} * 1024;
 constexpr std::size_t bytes_per_change = 64;    // what a change of a local registration counts as
 constexpr std::size_t bytes_per_message = 512;  // what the effects of a message take besides its content
-constexpr std::size_t lost_names_max = 1024;
-
-/// Represents a remote actor in a dead letter. It accepts no messages.
-class dead_letter_target final : public actor_kernel::remote_target {
- public:
-  dead_letter_target(std::shared_ptr<actor_kernel::kernel_state> kernel, const actor_address& address)
-      : remote_target{std::move(kernel), address} {}
-  [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
-    return nullptr;
-  }
-};
 
 }  // namespace
 
@@ -50,6 +41,7 @@ node_actor::node_actor(std::reference_wrapper<actor_system> system, std::shared_
              [shared_state = state_](const std::string& path) {
                (void)shared_state->tell(node_input::recheck_path{path});
              }},
+      links_{system_, *state_, *core_, [this](const lost_message& message) { report_lost(message); }},
       inherited_{std::move(parts.listeners)} {}
 
 template <typename Function>
@@ -71,7 +63,10 @@ bool node_actor::call_user_code(context& self, std::string_view activity, Functi
   }
 }
 
-void node_actor::on_start(context& self) { poll_core(self); }
+void node_actor::on_start(context& self) {
+  links_.start(self.self());
+  poll_core(self);
+}
 
 void node_actor::handle(context& self, node_input::adopt_listeners&) {
   poll_core(self);
@@ -88,12 +83,17 @@ void node_actor::receive(context& self, node_message message) {
   std::visit([&](auto& item) { handle(self, item); }, message);
   if (unpolled_bytes_ >= unpolled_bytes_max) poll_core(self);
   // Have `on_drained` poll the core. A `wake_up` does not need that, because `handle_urgent` has polled if necessary.
-  if (!std::holds_alternative<node_input::wake_up>(message)) self.call_when_drained();
+  // Most `flush_link` messages do not touch the core.
+  if (!std::holds_alternative<node_input::wake_up>(message) &&
+      !std::holds_alternative<node_input::flush_link>(message)) {
+    self.call_when_drained();
+  }
 }
 
 void node_actor::on_stop(context& self) {
   tenant_group_.end();
   finish_drain(self);
+  links_.tick();
   if (state_->is_shutting_down) {
     // Announce the leave once, without waiting. Peers that miss it find out through failure detection.
     core_->handle_leave(self.now());
@@ -103,7 +103,7 @@ void node_actor::on_stop(context& self) {
   }
   apply_effects(self, core_->poll_ready(self.now()));
   state_->actor.with([](auto& ref) { ref = {}; });
-  state_->routes.with([](auto& routes) { routes.clear(); });
+  links_.end();
   std::ranges::move(new_observers_, std::back_inserter(observers_));
   // Keep all listeners for the next join, including those in `inherited_` that this node has not adopted yet.
   std::ranges::move(observers_, std::back_inserter(inherited_.observers));
@@ -121,7 +121,7 @@ void node_actor::handle_urgent(context& self) {
   for (const node_input::urgent& input : state_->take_urgent()) {
     std::visit([&](const auto& item) { handle(self, item); }, input);
   }
-  if (is_due) core_->handle_tick(self.now());
+  if (is_due) handle_timer(self);
   poll_core(self);
   tenant_group_.renew_lease();
 }
@@ -131,6 +131,7 @@ void node_actor::handle(context& self, const node_input::membership_received& in
 }
 
 void node_actor::handle(context& self, const node_input::connection_failed& input) {
+  links_.handle_connection_lost(input.address);
   if (input.was_refused) {
     core_->handle_connection_refused(input.address, self.now());
   } else {
@@ -154,6 +155,34 @@ void node_actor::handle(context& self, node_input::gossip_received& input) {
 
 void node_actor::handle(context&, node_input::frame_lost& input) {
   core_->handle_frame_lost(input.address, *input.frame);
+}
+
+void node_actor::handle(context& self, const node_input::flush_link& input) {
+  if (links_.flush(input.link)) self.call_when_drained();
+}
+
+void node_actor::handle(context&, const node_input::link_losses& input) { links_.report_losses(*input.link); }
+
+void node_actor::handle(context& self, node_input::link_message& input) {
+  unpolled_bytes_ += input.message.content.size() + bytes_per_message;
+  links_.report_losses(*input.link);
+  const delivery arrived{input.link->settings().peer, std::move(input.message)};
+  const auto& [to, name, content] = arrived.message;
+  if (name == link_notice::control) return core_->handle_link_control(arrived.from, content, self.now());
+  if (name == link_notice::undelivered) {
+    if (auto failure = link_notice::decode_late_failure(content)) {
+      report_lost({{arrived.from, to.path, actor_incarnation{to.incarnation}},
+                   reason_of(failure->reason),
+                   std::move(failure->name),
+                   std::move(failure->asks)});
+    }
+  } else if (const auto failure = deliver(arrived)) {
+    input.link->report_late_failure({to.path, to.incarnation, name}, content, *failure);
+  }
+}
+
+void node_actor::handle(context&, node_input::finish_sending& input) {
+  links_.finish_sending(std::move(input.on_done));
 }
 
 void node_actor::handle(context&, node_input::remote_tell& input) {
@@ -210,6 +239,7 @@ void node_actor::handle(context&, node_input::change_registrations& input) {
 }
 
 void node_actor::handle(context& self, node_input::inspect& input) {
+  links_.tick();  // so that the counters are current
   poll_core(self);
   (void)call_user_code(self, "an inspecting function", [&] { input.callback(*core_); });
 }
@@ -254,6 +284,7 @@ void node_actor::handle(context& self, node_input::drain& input) {
 
 void node_actor::handle(context& self, const node_input::handed_over&) {
   tenant_group_.end();
+  links_.tick();  // the core must know of the latest messages
   core_->handle_drain(self.now());
   paths_.handle_leaving();
   if (!is_withdrawing_) withdraw_own();
@@ -277,6 +308,11 @@ void node_actor::handle(context& self, node_input::core_ended&) {
 
 void node_actor::handle(context& self, node_input::tick&) {
   timer_deadline_ = instant_never;
+  handle_timer(self);
+}
+
+void node_actor::handle_timer(context& self) {
+  if (links_.next_deadline() <= self.now()) links_.tick();
   core_->handle_tick(self.now());
 }
 
@@ -311,10 +347,10 @@ void node_actor::poll_arbitration(context& self) {
 void node_actor::apply_effects(context& self, ready effects) {
   if (effects.new_identity) system_.set_node(*effects.new_identity);
   if (effects.members_changed) {
-    // Update the routes before any actor learns of a new member or gets its messages, so that the actor can reply
+    // Update the links before any actor learns of a new member or gets its messages, so that the actor can reply
     // immediately.
     members_ = core_->members();
-    update_routes(*members_);
+    links_.handle_members(*members_);
   }
   tenant_group_.handle_effects(effects);
   for (const member_event& event : effects.events) {
@@ -332,19 +368,15 @@ void node_actor::apply_effects(context& self, ready effects) {
     state_->transport->disconnect(link.address);
   }
   send(effects.frames);
-  for (delivery& delivery : effects.deliveries) {
-    deliver(delivery);
+  links_.handle_effects(effects);
+  for (const delivery& delivery : effects.deliveries) {
+    if (const auto failure = deliver(delivery)) core_->handle_undelivered(delivery, *failure);
   }
   for (const local_watch& request : effects.watches) {
     set_watched(self, request);
   }
   for (const local_stop& request : effects.stops) {
-    // A remote node must not stop system actors.
-    if (!request.target.path.starts_with("/user/")) continue;
-    if (const auto target =
-            system_.resolve({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}})) {
-      system_.stop(*target, request.when);
-    }
+    arrivals_->stop({core_->self(), request.target.path, actor_incarnation{request.target.incarnation}}, request.when);
   }
   for (const death_watch& watcher : effects.terminated) {
     watcher.notify_terminated();
@@ -376,21 +408,22 @@ void node_actor::send(const std::vector<outgoing>& frames) {
   }
 }
 
-void node_actor::deliver(delivery& delivery) {
+std::optional<delivery_failure> node_actor::deliver(const delivery& delivery) {
   if (delivery.message.name == path_question::message_name) return answer_path_question(delivery);
-  if (const auto failure = arrivals_->deliver(core_->self(), delivery)) core_->handle_undelivered(delivery, *failure);
+  return arrivals_->deliver(core_->self(), delivery);
 }
 
-void node_actor::answer_path_question(const delivery& question) {
+std::optional<delivery_failure> node_actor::answer_path_question(const delivery& question) {
   byte_reader reader{question.message.content};
   const actor_address asker = read_address(reader);
   if (reader.failed() || asker.node != question.from || asker.path.size() > path_bytes_max) {
-    return core_->handle_undelivered(question, delivery_failure::undecodable);
+    return delivery_failure::undecodable;
   }
   const std::string& path = question.message.to.path;
   byte_writer writer;
   path_codec<path_answer>::write({{core_->self(), path, paths_.answer(path)}}, writer);
-  core_->handle_tell(asker, path_answer::message_name, std::move(writer).take());
+  links_.tell(asker, path_answer::message_name, std::move(writer).take());
+  return std::nullopt;
 }
 
 void node_actor::set_watched(context& self, const local_watch& request) {
@@ -420,7 +453,7 @@ void node_actor::publish(context& self, ready& effects) {
     }
   }
   for (const member_event& event : effects.events) {
-    // Fail the pending asks to this member. `update_routes` has already marked it as unreachable or removed it, so an
+    // Fail the pending asks to this member. `links_` has already marked it as unreachable or removed it, so an
     // actor that asks again gets an error at once.
     if (event.kind != member_event_kind::up && event.kind != member_event_kind::reachable) {
       system_.kernel()->handle_unreachable(event.node);
@@ -475,36 +508,8 @@ void node_actor::add_observer(context& self, const std::shared_ptr<registration_
   (void)call_user_code(self, "telling an observer", [&] { observer->handle_news(snapshot); });
 }
 
-void node_actor::update_routes(const member_snapshot& snapshot) {
-  state_->routes.with([&](auto& routes) {
-    std::unordered_map<std::string, node_state::peer_route> new_routes;
-    new_routes.reserve(snapshot.members.size());
-    for (const member& member : snapshot.members) {
-      if (member.node == snapshot.self) continue;
-      const auto found = routes.find(member.node.name);
-      const bool is_same_incarnation = found != routes.end() && found->second.incarnation == member.node.incarnation;
-      auto queue = is_same_incarnation ? found->second.queue
-                                       : std::make_shared<node_state::peer_queue>(member.address, state_->transport);
-      new_routes.emplace(member.node.name, node_state::peer_route{member.node.incarnation, std::move(queue),
-                                                                  member.is_reachable && !member.has_broken_link});
-    }
-    routes.swap(new_routes);
-  });
-}
-
 void node_actor::report_lost(const lost_message& message) const {
-  if (tenant_group_.handle_lost(message)) return;
-  // The internal message `unanswered_name` tells an asking actor that no answer will come. A node with an older version
-  // of Muster rejects that message. Do not report the rejection as a dead letter.
-  if (message.name == actor_kernel::unanswered_name) return;
-  // The sender repeats a `path_question` as long as it needs the answer, so do not report a lost question or answer.
-  if (message.name == path_question::message_name || message.name == path_answer::message_name) return;
-  const actor_kernel::endpoint_ptr to{new dead_letter_target{system_.kernel(), message.to}};
-  system_.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason);
-  // A host that cannot read a request cannot release its `reply_to` either.
-  if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {
-    system_.kernel()->handle_unreadable(message.to.path, message.name);
-  }
+  if (!tenant_group_.handle_lost(message)) cluster::report_lost(system_, message);
 }
 
 void node_actor::report_dropped_frames(context& self) {
@@ -517,7 +522,7 @@ void node_actor::report_dropped_frames(context& self) {
 }
 
 void node_actor::arm_timer(context& self) {
-  const instant deadline = std::min(core_->next_deadline(), tenant_group_.next_deadline());
+  const instant deadline = std::min({core_->next_deadline(), tenant_group_.next_deadline(), links_.next_deadline()});
   if (deadline == timer_deadline_) return;
   if (timer_deadline_ != instant_never) self.cancel(timer_);
   timer_deadline_ = deadline;

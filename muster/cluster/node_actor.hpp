@@ -13,6 +13,7 @@
 #include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/cluster/arrivals.hpp"
+#include "muster/cluster/link_keeper.hpp"
 #include "muster/cluster/local_paths.hpp"
 #include "muster/cluster/node_core.hpp"
 #include "muster/cluster/node_messages.hpp"
@@ -51,6 +52,10 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::gossip_received& input);
   void handle(context& self, node_input::frame_lost& input);
   void handle(context& self, node_input::wake_up& input);
+  void handle(context& self, const node_input::flush_link& input);
+  void handle(context& self, const node_input::link_losses& input);
+  void handle(context& self, node_input::link_message& input);
+  void handle(context& self, node_input::finish_sending& input);
   void handle(context& self, node_input::remote_tell& input);
   void handle(context& self, node_input::undelivered& input);
   void handle(context& self, node_input::remote_watch& input);
@@ -72,6 +77,7 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, node_input::adopt_listeners& input);
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
+  void handle_timer(context& self);
 
   /// Membership frames and timers bypass the mailbox, so a flood of messages does not delay the failure detector's
   /// pings and timeouts.
@@ -88,9 +94,9 @@ class node_actor final : public actor<node_message>, private registrations {
   void poll_arbitration(context& self);
   void apply_effects(context& self, ready effects);
   void send(const std::vector<outgoing>& frames);
-  void deliver(delivery& delivery);
+  [[nodiscard]] std::optional<delivery_failure> deliver(const delivery& delivery);
   /// Tells the sender of a `path_question` which actor lives at the local path that it asks about.
-  void answer_path_question(const delivery& question);
+  [[nodiscard]] std::optional<delivery_failure> answer_path_question(const delivery& question);
   void set_watched(context& self, const local_watch& request);
   /// Reports changes of members and registrations to `cluster::node` handles, observers and subscribers. Fails the
   /// pending `ask` calls to members that are unreachable or gone.
@@ -103,8 +109,6 @@ class node_actor final : public actor<node_message>, private registrations {
   /// this actor system had before it joined again.
   void add_observer(context& self, const std::shared_ptr<registration_observer>& observer, bool is_inherited);
   void subscribe(context& self, const actor_ref<member_news>& subscriber);
-  /// Updates `node_state::routes`, where threads that send to another member look up its address and reachability.
-  void update_routes(const member_snapshot& snapshot);
   void report_lost(const lost_message& message) const;
   /// Logs how many incoming frames were dropped since the last report. Does nothing if that report is recent.
   void report_dropped_frames(context& self);
@@ -134,6 +138,7 @@ class node_actor final : public actor<node_message>, private registrations {
   const std::shared_ptr<arbiter::port> arbiter_;  // may be null
   tenant_group tenant_group_;                     // the actors that run singletons and entities
   local_paths paths_;
+  link_keeper links_;
 
   std::vector<std::shared_ptr<registration_observer>> observers_;
   std::vector<std::shared_ptr<registration_observer>> new_observers_;  // `poll_core` moves them to `observers_`

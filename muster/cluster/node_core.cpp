@@ -272,6 +272,24 @@ void node_core::handle_refused(const actor_address& recipient) {
   out_.lost_messages.push_back({recipient, dead_letter_reason::mailbox_full});
 }
 
+// --- from the links ---
+
+void node_core::handle_link_control(const actor_node& peer, byte_view envelope, instant now) {
+  if (const auto handled = actors_.handle_link_control(peer, envelope, now); !handled) {
+    ++counters_.malformed;
+    log_offence("malformed_actor_message", peer.name, handled.error().message);
+  }
+}
+
+void node_core::handle_link_traffic(const link_traffic& traffic, instant now) {
+  actors_.count(traffic);
+  if (traffic.sent != 0 || traffic.is_sending) {
+    last_sent_ = now;
+    if (drain_) drain_->handle_sent(now);
+  }
+  if (traffic.received != 0 && drain_) drain_->handle_received(now);
+}
+
 // --- reads ---
 
 bool node_core::is_member(const actor_node& node) const { return peers_.find(node) != nullptr; }

@@ -112,6 +112,7 @@ class node_core {
 
   // --- from this node's actors ---
 
+  /// For a node without links.
   void handle_tell(const actor_address& to, std::string_view name, bytes content);
   void handle_watch(const death_watch& watcher, instant now);
   void handle_unwatch(const death_watch& watcher, instant now);
@@ -123,9 +124,20 @@ class node_core {
   /// The transport refused a frame from `ready::frames`, which carried a message for `recipient`.
   void handle_refused(const actor_address& recipient);
 
+  // --- from the links ---
+
+  /// Messages wait for this peer. The core finds out whether it has links, and says so in `ready::link_decisions`.
+  void handle_link_wanted(const actor_node& peer, instant now) { actors_.offer_link(peer, now); }
+  /// The peer's `link_control` has arrived.
+  void handle_link_control(const actor_node& peer, byte_view envelope, instant now);
+  void handle_link_traffic(const link_traffic& traffic, instant now);
+
   // --- reads ---
 
   [[nodiscard]] const actor_node& self() const noexcept { return self_; }
+  [[nodiscard]] const options& settings() const noexcept { return options_; }
+  /// The largest frame that this node accepts.
+  [[nodiscard]] std::size_t frame_bytes_max() const noexcept;
   [[nodiscard]] const std::string& address() const noexcept { return address_; }
   [[nodiscard]] cluster::phase phase() const noexcept { return phase_; }
   /// Includes unreachable members, but not this node.
@@ -210,7 +222,6 @@ class node_core {
   void close_registrations(std::string reason, bool is_failure);
   void set_phase(cluster::phase next);
   [[nodiscard]] std::uint64_t wall_clock_ms(instant now) const;
-  [[nodiscard]] std::size_t frame_bytes_max() const noexcept;
 
   options options_;
   std::string address_;

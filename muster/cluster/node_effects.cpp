@@ -172,6 +172,8 @@ void node_core::poll_actors(instant now) {
       send_to_member(*to, channel::actors, make_frame(channel::actors, payload.payload), std::move(payload.recipient));
     }
   }
+  std::ranges::move(effects.link_decisions, std::back_inserter(out_.link_decisions));
+  std::ranges::move(effects.link_controls, std::back_inserter(out_.link_controls));
   std::ranges::move(effects.deliveries, std::back_inserter(out_.deliveries));
   std::ranges::move(effects.watches, std::back_inserter(out_.watches));
   std::ranges::move(effects.stops, std::back_inserter(out_.stops));
@@ -229,6 +231,7 @@ void node_core::handle_member_up(const membership::member_ptr& member, instant n
   report_reachability(peer->node);
   gossip_->handle_member_up(peer->origin, now);
   actors_.handle_node_up(peer->node, now);
+  if (is_small_cluster()) actors_.offer_link(peer->node, now);  // so that the first message need not wait for that
   for (const early_frames::entry& entry : early_frames_.take(peer->node)) {
     const frame_view frame{.header = {.layer = entry.layer,
                                       .cluster = cluster_key_,
@@ -390,6 +393,7 @@ void node_core::rejoin(std::uint64_t refused_incarnation, std::vector<std::strin
   // The outgoing actor messages have sequence numbers of the old incarnation. Send them before `self_` changes, so that
   // their frames name the old incarnation too.
   poll_actors(now);
+  out_.link_controls.clear();  // the links end with the old incarnation
   self_.incarnation = node_incarnation{next.value()};
   out_.new_identity = self_;
   out_.news.new_identity = self_;

@@ -28,6 +28,7 @@
 namespace muster::cluster {
 
 class node_core;
+class peer_link;
 
 /// Adds a message's size to a counter while the message exists.
 class counted_bytes {
@@ -93,6 +94,29 @@ struct undelivered {
   std::string type_name;
   delivery_failure reason{};
 };
+/// The link has something to write.
+struct flush_link {
+  static constexpr bool skips_dead_letter = true;
+  static constexpr bool may_run_inline = true;
+  std::shared_ptr<peer_link> link;
+};
+struct link_losses {
+  static constexpr bool skips_dead_letter = true;
+  std::shared_ptr<peer_link> link;
+};
+/// A message that has come over a link, and that the node handles itself.
+struct link_message {
+  static constexpr bool skips_dead_letter = true;
+  std::shared_ptr<peer_link> link;
+  tell message;
+  counted_bytes queued_bytes;
+};
+/// See `remote_route::finish_sending`.
+struct finish_sending {
+  static constexpr bool skips_dead_letter = true;
+  std::function<void()> on_done;
+};
+/// A message for a node without links.
 struct remote_tell {
   static constexpr bool may_run_inline = true;
   actor_address to;
@@ -200,6 +224,7 @@ using node_message =
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
                  node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
-                 node_input::lease_requested, node_input::arbiter_answered>;
+                 node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
+                 node_input::link_losses, node_input::link_message, node_input::finish_sending>;
 
 }  // namespace muster::cluster

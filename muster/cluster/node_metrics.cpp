@@ -1,7 +1,6 @@
 // `node::metrics`: the node's figures in Prometheus' text format.
 
 #include <algorithm>
-#include <array>
 #include <iterator>
 
 #include <fmt/format.h>
@@ -9,6 +8,7 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/node.hpp"
 #include "muster/cluster/node_state.hpp"
+#include "muster/cluster/peer_link.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -86,18 +86,18 @@ std::string node::metrics() const {
 
   out.begin("dead_letters_total", "The messages that were not delivered.");
   if (const auto kernel = current->kernel.lock()) {
-    constexpr std::array<std::string_view, dead_letter_reasons> reasons{"stopped", "mailbox_full", "unreachable",
-                                                                        "unhandled", "unsendable"};
-    for (std::size_t i = 0; i < reasons.size(); ++i) {
-      out.sample(metric_label("reason", reasons[i]),
-                 kernel->dead_letter_sink().count(static_cast<dead_letter_reason>(i)));
+    for (std::size_t i = 0; i < dead_letter_reasons; ++i) {
+      const auto reason = static_cast<dead_letter_reason>(i);
+      out.sample(metric_label("reason", to_string(reason)), kernel->dead_letter_sink().count(reason));
     }
   }
 
   std::size_t outgoing_bytes = 0;
-  for (const auto& [name, peer] : current->routes.with([](const auto& routes) { return routes; })) {
-    outgoing_bytes += peer.queue->waiting_bytes.load(std::memory_order_relaxed) +
-                      peer.queue->over->in_flight_bytes(peer.queue->address, channel::actors);
+  const auto over = current->shared_transport.lock();
+  for (const auto& [name, link] : current->links.with([](const auto& links) { return links; })) {
+    const std::size_t in_flight_bytes = over ? over->in_flight_bytes(link->settings().address, channel::actors) : 0;
+    // A link still holds the messages that wait in the transport.
+    outgoing_bytes += std::max(link->held_bytes(), link->queue_for_old_peer().waiting_bytes.load() + in_flight_bytes);
   }
   out.begin("queued_bytes", "The size of the messages that wait to be sent, and of the frames that wait to be read.")
       .sample(R"(direction="out")", outgoing_bytes)

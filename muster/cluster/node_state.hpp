@@ -5,7 +5,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <optional>
 #include <string>
 #include <unordered_map>
 #include <utility>
@@ -35,30 +34,17 @@ struct node_listeners {
 
 /// The state that a node shares with other threads. Internal to this folder.
 struct node_state {
-  /// The messages for one member that the node's actor has not handed to the transport yet.
-  struct peer_queue {
-    peer_queue(std::string to, std::shared_ptr<cluster::transport> via)
-        : address{std::move(to)}, over{std::move(via)} {}
-
-    const std::string address;
-    const std::shared_ptr<cluster::transport> over;
-    std::atomic<std::size_t> waiting_bytes{0};
-    std::atomic<std::size_t> reserved_bytes{0};  ///< the room that they will take in the transport
-  };
-  struct peer_route {
-    node_incarnation incarnation;
-    std::shared_ptr<peer_queue> queue;
-    bool is_reachable{true};
-  };
+  using link_map = std::unordered_map<std::string, std::shared_ptr<peer_link>>;  ///< by the member's name
 
   std::string address;
-  std::shared_ptr<cluster::transport> transport;  ///< only for the node's actor; the next join releases it
+  std::shared_ptr<cluster::transport> transport;       ///< only for the node's actor; the next join releases it
+  std::weak_ptr<cluster::transport> shared_transport;  ///< the same, for any thread
   std::weak_ptr<actor_kernel::kernel_state> kernel;
   gossip::options gossip_options;                 ///< the gossip options at the time of joining
   std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`
   std::size_t frame_bytes_max{0};
-  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member (`peer_queue::waiting_bytes`)
+  std::size_t waiting_bytes_max{0};  ///< limits the outgoing messages for one member
   std::size_t arrived_bytes_max{0};  ///< limits the incoming frames (`arrived_bytes` and `urgent` together)
 
   /// Inputs that bypass the mailbox, in arrival order. `has_urgent` is set when one is added.
@@ -73,7 +59,7 @@ struct node_state {
 
   actor_kernel::guarded<actor_ref<node_message>> actor;  ///< null before the node has begun and after it has stopped
   actor_kernel::guarded<std::shared_ptr<const member_snapshot>> members;
-  actor_kernel::guarded<std::unordered_map<std::string, peer_route>> routes;
+  actor_kernel::guarded<link_map> links;
   actor_kernel::guarded<node_listeners> listeners;  ///< filled when the node stops, for the next join
   /// The object that `try_join` returned. If it still exists when the actor system joins again, `try_join` gives it the
   /// new state and returns it again.
@@ -90,7 +76,9 @@ struct node_state {
   std::atomic<std::size_t> registration_count{0};
   std::atomic<std::size_t> own_registration_count{0};
 
-  [[nodiscard]] std::optional<peer_route> route_to(const actor_node& member) const;
+  /// The link to a member, or null. The first function takes any incarnation.
+  [[nodiscard]] std::shared_ptr<peer_link> link_to(const std::string& name) const;
+  [[nodiscard]] std::shared_ptr<peer_link> link_to(const actor_node& member) const;
 
   /// Queues an input ahead of the mailbox and wakes the node. Returns false if there is no room.
   bool tell_urgent(node_input::urgent&& input, std::size_t size_bytes);

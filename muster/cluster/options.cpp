@@ -40,6 +40,7 @@ result<void> validate(const options& options) {
            check(options.gap_frames_max > 0, "gap_frames_max", options.gap_frames_max, "1 or more"),
            check(options.gap_bytes_max > 0, "gap_bytes_max", options.gap_bytes_max, "1 or more"),
            check_time(options.gap_timeout, "gap_timeout"),
+           check_time(options.link_timeout, "link_timeout"),
            check_time(options.watch_retry, "watch_retry"),
            check_time(options.unknown_node_timeout, "unknown_node_timeout"),
            check_time(options.reunion_timeout, "reunion_timeout"),

@@ -44,13 +44,14 @@ struct options {
 
   // Actors of other nodes.
   std::size_t frame_bytes_max{std::size_t{1024} * 1024};  ///< the limit for one encoded actor message
-  /// Limits the messages that are queued for each other node. Above the limit, `try_tell` fails with `limit_exceeded`.
+  /// Limits the messages for each other node that it has not acknowledged. Above the limit, `try_tell` fails with
+  /// `limit_exceeded`.
   std::size_t waiting_bytes_max{std::size_t{8} * 1024 * 1024};
-  /// Limits the queued incoming frames. Above the limit, frames are dropped, and the event `frames_dropped` gives
-  /// their number. A part of the limit is reserved for membership frames.
+  /// Limits the incoming frames that wait for the node's actor. Above the limit, links pause. Other frames are dropped,
+  /// and the event `frames_dropped` gives their number. A part of the limit is reserved for membership frames.
   std::size_t arrived_bytes_max{std::size_t{64} * 1024 * 1024};
   std::size_t watches_per_node_max{100'000};                ///< between this node and one other, in each direction
-  duration gap_timeout{std::chrono::milliseconds{200}};     ///< how long a message waits for a missing earlier one
+  duration gap_timeout{std::chrono::milliseconds{200}};     ///< how long an old node's message waits for a gap
   std::size_t gap_frames_max{4096};                         ///< how many messages of one node may wait like that
   std::size_t gap_bytes_max{std::size_t{4} * 1024 * 1024};  ///< the limit for their total size
   duration watch_retry{std::chrono::milliseconds{500}};     ///< the delay before resending an unconfirmed watch
@@ -76,6 +77,11 @@ struct options {
   /// With an arbiter: how long singletons and entities keep running without an answer from it. The other nodes wait a
   /// little longer than this before they replace the actors of a node that has failed.
   duration arbiter_lease{std::chrono::seconds{10}};
+
+  /// A link gives up its messages if a reachable node acknowledges none of them for this long.
+  duration link_timeout{std::chrono::seconds{30}};
+  /// For tests of upgrades: if false, the node exchanges actor messages as release 0.2.0 does.
+  bool has_links{true};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and

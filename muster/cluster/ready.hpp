@@ -1,5 +1,6 @@
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <string>
@@ -50,6 +51,30 @@ struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
+  /// The asks whose `reply_to` it may hold. They are unknown if the receiver has no links.
+  std::optional<std::vector<std::uint64_t>> asks{};
+};
+
+[[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
+
+/// This node has learned whether a peer has links.
+struct link_decision {
+  actor_node node;
+  bool has_links{false};
+};
+
+/// An encoded `actor_envelope` to send over the link to a peer.
+struct link_control {
+  actor_node node;
+  bytes envelope;
+};
+
+/// The messages of actors that a link has carried since its last report.
+struct link_traffic {
+  std::uint64_t sent{0};
+  std::uint64_t received{0};
+  std::uint64_t undelivered{0};
+  bool is_sending{false};  ///< some may not be acknowledged yet
 };
 
 struct member_link {
@@ -63,6 +88,8 @@ struct member_link {
 struct ready {
   std::optional<actor_node> new_identity;  ///< set at the start and after a rejoin; pass it to `actor_system::set_node`
   std::vector<outgoing> frames;
+  std::vector<link_decision> link_decisions;
+  std::vector<link_control> link_controls;
   std::vector<delivery> deliveries;
   std::vector<local_watch> watches;
   std::vector<local_stop> stops;
@@ -78,9 +105,9 @@ struct ready {
   bool is_drain_over{false};
 
   [[nodiscard]] bool empty() const noexcept {
-    return !new_identity && frames.empty() && deliveries.empty() && watches.empty() && stops.empty() &&
-           terminated.empty() && lost_messages.empty() && news.empty() && events.empty() && !members_changed &&
-           log.empty() && !is_drain_over;
+    return !new_identity && frames.empty() && link_decisions.empty() && link_controls.empty() && deliveries.empty() &&
+           watches.empty() && stops.empty() && terminated.empty() && lost_messages.empty() && news.empty() &&
+           events.empty() && !members_changed && log.empty() && !is_drain_over;
   }
 };
 

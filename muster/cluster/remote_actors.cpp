@@ -3,16 +3,23 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/cluster/frame.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/links/packet.hpp"
+
 namespace muster::cluster {
 namespace {
 
 /// Limits the messages that one `retry` resends. Later retries resend the rest, once the first are confirmed.
 constexpr std::size_t retries_at_once_max = 4096;
+constexpr int retry_doublings_max = 4;
 
 actor_key key_of(const actor_address& address) { return {address.path, address.incarnation.value()}; }
 
-dead_letter_reason reason_of(delivery_failure reason) noexcept {
-  switch (reason) {
+}  // namespace
+
+dead_letter_reason reason_of(delivery_failure failure) noexcept {
+  switch (failure) {
     case delivery_failure::stopped: return dead_letter_reason::stopped;
     case delivery_failure::full: return dead_letter_reason::mailbox_full;
     case delivery_failure::unhandled:
@@ -20,8 +27,6 @@ dead_letter_reason reason_of(delivery_failure reason) noexcept {
   }
   return dead_letter_reason::unhandled;
 }
-
-}  // namespace
 
 // --- nodes ---
 
@@ -32,7 +37,7 @@ void remote_actors::handle_node_up(const actor_node& node, instant now) {
   if (const auto waiting = pending_watches_.find(node); waiting != pending_watches_.end()) {
     const auto entry = pending_watches_.extract(waiting);
     peer = conversation_with(node);
-    for (const auto& watcher : entry.mapped().watchers) {
+    for (const auto& [key, watcher] : entry.mapped().watchers) {
       add_watch(peer, watcher, now);
     }
   }
@@ -73,6 +78,7 @@ void remote_actors::handle_node_removed(const actor_node& node, instant now) {
 void remote_actors::handle_node_dropped(const actor_node& node) {
   if (const auto peer = conversations_.find(node); peer != conversations_.end()) {
     end_watches(node, peer->second);
+    if (options_.has_links) peer->second.kind = peer_kind::unknown;  // it would get a new link
     peer->second.is_reachable = false;
     peer->second.retry_at = instant_never;
   }
@@ -80,13 +86,13 @@ void remote_actors::handle_node_dropped(const actor_node& node) {
 
 void remote_actors::handle_cluster_left() {
   for (auto& [peer, waiting] : std::exchange(pending_watches_, {})) {
-    std::ranges::move(waiting.watchers, std::back_inserter(out_.terminated));
+    terminate_all(waiting.watchers);
   }
 }
 
 void remote_actors::end_watches(const actor_node& node, conversation& peer_state) {
   for (auto& [target, state] : std::exchange(peer_state.watches, {})) {
-    std::ranges::move(state.watchers, std::back_inserter(out_.terminated));
+    terminate_all(state.watchers);
   }
   peer_state.unconfirmed.clear();
   drop_incoming_watches(node, peer_state);
@@ -111,6 +117,8 @@ void remote_actors::handle_new_incarnation(actor_node self) {
   for (auto& [peer, peer_state] : conversations_) {
     drop_incoming_watches(peer, peer_state);
     peer_state.last_sequence = 0;
+    if (options_.has_links) peer_state.kind = peer_kind::unknown;
+    peer_state.is_offering = true;
     counters_.duplicates += peer_state.inbox.counters().duplicates;
     counters_.skipped += peer_state.inbox.counters().skipped;
     peer_state.inbox.reset();
@@ -156,21 +164,21 @@ void remote_actors::watch(const death_watch& watcher, bool is_known_gone, instan
   if (watchers.size() >= options_.watches_per_node_max) {
     out_.at_watch_limit.push_back(target.node);
     out_.terminated.push_back(watcher);
-  } else if (std::ranges::find(watchers, watcher) == watchers.end()) {
-    watchers.push_back(watcher);
+  } else {
+    watchers.try_emplace({watcher.watcher_number(), key_of(target)}, watcher);
   }
 }
 
 void remote_actors::unwatch(const death_watch& watcher, instant now) {
   const actor_address target = watcher.target();
   if (const auto waiting = pending_watches_.find(target.node); waiting != pending_watches_.end()) {
-    std::erase(waiting->second.watchers, watcher);
+    waiting->second.watchers.erase({watcher.watcher_number(), key_of(target)});
   }
   const auto peer = conversations_.find(target.node);
   if (peer == conversations_.end()) return;
   const actor_key key = key_of(target);
   const auto found = peer->second.watches.find(key);
-  if (found == peer->second.watches.end() || std::erase(found->second.watchers, watcher) == 0) return;
+  if (found == peer->second.watches.end() || found->second.watchers.erase(watcher.watcher_number()) == 0) return;
   if (found->second.watchers.empty()) {
     found->second.is_wanted = false;
     start_round(peer, key, now);
@@ -207,9 +215,64 @@ void remote_actors::handle_undelivered(const delivery& delivery, delivery_failur
   }
 }
 
+// --- links ---
+
+void remote_actors::offer_link(const actor_node& node, instant now) {
+  if (!options_.has_links) return;
+  if (const auto peer = conversation_with(node); peer != conversations_.end()) offer_link(peer, now);
+}
+
+void remote_actors::offer_link(conversations::iterator peer, instant now) {
+  conversation& peer_state = peer->second;
+  if (peer_state.kind != peer_kind::unknown || std::exchange(peer_state.is_offering, true)) return;
+  if (!peer_state.is_reachable) return;  // `handle_node_up` calls `retry`
+  schedule_retry(peer_state, now + options_.watch_retry);
+  send_link_notice(peer, link_notice::offer);
+}
+
+void remote_actors::send_link_notice(conversations::iterator to, std::string_view name) {
+  send_without_link(to, cluster::tell{{std::string{link_notice::offer_path}, 1}, std::string{name}, {}});
+}
+
+void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now) {
+  if (peer->second.kind != peer_kind::unknown) return;
+  peer->second.kind = kind;
+  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links});
+  if (peer->second.is_reachable) retry(peer, now);
+}
+
+result<void> remote_actors::handle_link_control(const actor_node& from, byte_view payload, instant now) {
+  auto envelope = decode_actor_envelope(payload);
+  if (!envelope) return fail(std::move(envelope).error());
+  const auto peer = envelope->to == self_.incarnation.value() ? conversation_with(from) : conversations_.end();
+  if (peer == conversations_.end()) {
+    ++counters_.misdirected;
+    return {};
+  }
+  decide(peer, peer_kind::with_links, now);
+  dispatch(peer, envelope->message, now);
+  return {};
+}
+
+result<void> remote_actors::reject_packet(byte_view payload) {
+  byte_reader reader{payload.subspan(1)};
+  (void)reader.size();  // the receiver's incarnation
+  if (auto packet = links::decode_packet(reader.rest()); !packet) return fail(std::move(packet).error());
+  ++counters_.misdirected;
+  return {};
+}
+
+void remote_actors::count(const link_traffic& traffic) noexcept {
+  counters_.sent += traffic.sent;
+  counters_.undelivered += traffic.undelivered;
+  counters_.delivered += traffic.received;
+  counters_.delivered -= std::min(counters_.delivered, traffic.undelivered);
+}
+
 // --- from other nodes, and timers ---
 
 result<void> remote_actors::handle_payload(const actor_node& from, byte_view payload, instant now) {
+  if (options_.has_links && !payload.empty() && payload.front() == link_version) return reject_packet(payload);
   auto envelope = decode_actor_envelope(payload);
   if (!envelope) return fail(std::move(envelope).error());
   if (envelope->to != self_.incarnation.value()) {
@@ -221,6 +284,13 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
     ++counters_.misdirected;
     return {};
   }
+  const auto* const told = options_.has_links ? std::get_if<cluster::tell>(&envelope->message) : nullptr;
+  if (told != nullptr && (told->name == link_notice::offer || told->name == link_notice::accept)) {
+    if (told->name == link_notice::offer) send_link_notice(peer, link_notice::accept);
+    decide(peer, peer_kind::with_links, now);
+    return {};
+  }
+  decide(peer, peer_kind::old, now);  // a node with links sends nothing else without them
   std::vector<actor_message> messages;
   peer->second.inbox.push(envelope->sequence, std::move(envelope->message), payload.size(), now, messages);
   wake_at(peer->second.inbox.next_deadline());
@@ -247,7 +317,7 @@ void remote_actors::handle_tick(instant now) {
       wake_at(entry.second.deadline);
       return false;
     }
-    std::ranges::move(entry.second.watchers, std::back_inserter(out_.terminated));
+    terminate_all(entry.second.watchers);
     return true;
   });
 }
@@ -285,6 +355,14 @@ bool remote_actors::is_prefix_watched(std::string_view prefix) const {
 // --- messages ---
 
 void remote_actors::send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient) {
+  if (to->second.kind != peer_kind::with_links) return send_without_link(to, std::move(message), std::move(recipient));
+  // The link keeps the order, so the sequence number means nothing.
+  out_.link_controls.push_back(
+      {to->first, encode(actor_envelope{to->first.incarnation.value(), 1, std::move(message)})});
+}
+
+void remote_actors::send_without_link(conversations::iterator to, actor_message message,
+                                      std::optional<actor_address> recipient) {
   out_.payloads.push_back(
       {to->first, encode(actor_envelope{to->first.incarnation.value(), ++to->second.last_sequence, std::move(message)}),
        std::move(recipient)});
@@ -399,19 +477,15 @@ void remote_actors::add_watch(conversations::iterator peer, const death_watch& w
       return;
     }
     found = watches.emplace(key, outgoing_watch{}).first;
-  } else if (found->second.is_wanted) {
-    auto& watchers = found->second.watchers;
-    if (std::ranges::find(watchers, watcher) == watchers.end()) watchers.push_back(watcher);
-    return;
   }
-  found->second.is_wanted = true;
-  found->second.watchers.push_back(watcher);
-  start_round(peer, key, now);
+  found->second.watchers.try_emplace(watcher.watcher_number(), watcher);
+  if (!std::exchange(found->second.is_wanted, true)) start_round(peer, key, now);
 }
 
 void remote_actors::start_round(conversations::iterator peer, const actor_key& key, instant now) {
   peer->second.unconfirmed.insert(key);
   peer->second.watches.at(key).round = ++peer->second.rounds;
+  if (peer->second.kind == peer_kind::unknown) return offer_link(peer, now);
   if (!peer->second.is_reachable) return;
   schedule_retry(peer->second, now + options_.watch_retry);
   send_request(peer, key);
@@ -428,9 +502,18 @@ void remote_actors::send_request(conversations::iterator peer, const actor_key& 
 
 void remote_actors::retry(conversations::iterator peer, instant now) {
   conversation& peer_state = peer->second;
-  peer_state.retry_at = peer_state.unconfirmed.empty() && peer_state.unconfirmed_ends.empty()
-                            ? instant_never
-                            : now + options_.watch_retry;
+  if (peer_state.kind == peer_kind::unknown) {
+    peer_state.retry_at = instant_never;
+    if (std::exchange(peer_state.is_offering, false)) offer_link(peer, now);
+    return;
+  }
+  // A link still holds the earlier copies unless it was given up. So on a slow line, further copies must not fill it.
+  const std::size_t count = peer_state.unconfirmed.size() + peer_state.unconfirmed_ends.size();
+  const bool is_fruitless =
+      peer_state.kind == peer_kind::with_links && count >= std::exchange(peer_state.last_unconfirmed, count);
+  peer_state.fruitless_retries =
+      is_fruitless && count != 0 ? std::min(peer_state.fruitless_retries + 1, retry_doublings_max) : 0;
+  peer_state.retry_at = count == 0 ? instant_never : now + options_.watch_retry * (1 << peer_state.fruitless_retries);
   wake_at(peer_state.retry_at);
   std::size_t sent = 0;
   for (const auto& [target, round] : peer_state.unconfirmed_ends) {
@@ -447,7 +530,7 @@ void remote_actors::terminate_pending_before(const actor_node& node) {
   const auto first = pending_watches_.lower_bound({node.name, node_incarnation{0}});
   const auto last = pending_watches_.lower_bound(node);
   for (auto it = first; it != last; ++it) {
-    std::ranges::move(it->second.watchers, std::back_inserter(out_.terminated));
+    terminate_all(it->second.watchers);
   }
   pending_watches_.erase(first, last);
 }
@@ -455,7 +538,7 @@ void remote_actors::terminate_pending_before(const actor_node& node) {
 void remote_actors::terminate_watch(conversation& peer_state, const actor_key& key) {
   const auto found = peer_state.watches.find(key);
   if (found == peer_state.watches.end()) return;
-  std::ranges::move(found->second.watchers, std::back_inserter(out_.terminated));
+  terminate_all(found->second.watchers);
   peer_state.unconfirmed.erase(key);
   peer_state.watches.erase(found);
 }

@@ -21,12 +21,13 @@
 
 namespace muster::cluster {
 
-/// Handles ordered messages, watches and stop requests between local and remote actors. It is a part of `node_core`,
-/// which reports member changes to it. Internal to this folder.
+/// Handles the watches between local and remote actors, and finds out which peers have links. For those that have none,
+/// it also carries messages and stop requests. It is a part of `node_core`, which reports member changes to it.
+/// Internal to this folder.
 ///
-/// Actor messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other
-/// node confirms them. So both nodes eventually agree on the watches, even if messages are lost. Each new request or
-/// notice gets a number, its *round*, which the confirmation repeats.
+/// Messages are sent once. Watch requests, and notices that a watched actor has ended, are resent until the other node
+/// confirms them. So both nodes eventually agree on the watches, even if frames are lost or a link is given up. Each
+/// new request or notice gets a number, its *round*, which the confirmation repeats.
 class remote_actors {
  public:
   struct outgoing_payload {
@@ -45,6 +46,8 @@ class remote_actors {
   };
   struct effects {
     std::vector<outgoing_payload> payloads;
+    std::vector<link_decision> link_decisions;
+    std::vector<link_control> link_controls;
     std::vector<delivery> deliveries;
     std::vector<local_watch> watches;
     std::vector<local_stop> stops;
@@ -89,6 +92,13 @@ class remote_actors {
   void handle_local_ended(const actor_key& key, instant now);
   void handle_undelivered(const delivery& delivery, delivery_failure reason);
 
+  // --- links ---
+
+  /// Offers a link to the member until it is known whether it has links.
+  void offer_link(const actor_node& node, instant now);
+  [[nodiscard]] result<void> handle_link_control(const actor_node& from, byte_view payload, instant now);
+  void count(const link_traffic& traffic) noexcept;
+
   // --- from other nodes, and timers ---
 
   /// `from` is a member. Fails if the payload cannot be decoded.
@@ -108,16 +118,20 @@ class remote_actors {
   [[nodiscard]] bool is_prefix_watched(std::string_view prefix) const;
 
  private:
+  enum class peer_kind : std::uint8_t { unknown, with_links, old };
   struct outgoing_watch {
-    bool is_wanted{true};    ///< false: the latest request is an `unwatch`
+    bool is_wanted{false};   ///< false: the latest request is an `unwatch`
     std::uint64_t round{0};  ///< numbers the latest request; answers to earlier requests are ignored
-    std::vector<death_watch> watchers;
+    std::map<actor_incarnation, death_watch> watchers;  ///< by `death_watch::watcher_number`
   };
   enum class watched_state : std::uint8_t { alive, ended };
   /// The state between this incarnation and one incarnation of a peer.
   struct conversation {
-    explicit conversation(const options& options) : inbox{options} {}
+    explicit conversation(const options& options)
+        : kind{options.has_links ? peer_kind::unknown : peer_kind::old}, inbox{options} {}
 
+    peer_kind kind;  ///< while it is unknown, only offers are sent
+    bool is_offering{false};
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
     std::uint64_t rounds{0};         ///< the number of rounds that this node has started
@@ -127,17 +141,30 @@ class remote_actors {
     std::map<actor_key, watched_state> watched_by;        ///< our actors that the peer watches
     std::map<actor_key, std::uint64_t> unconfirmed_ends;  ///< unconfirmed `ended` notices, with their rounds
     instant retry_at{instant_never};
+    int fruitless_retries{0};         ///< in a row, after which nothing was confirmed
+    std::size_t last_unconfirmed{0};  ///< the number of unconfirmed requests and notices at the last retry
   };
   using conversations = std::map<actor_node, conversation>;
   /// The watches on the actors of a node that is not known as a member yet.
   struct pending_watches {
     instant deadline;
-    std::vector<death_watch> watchers;
+    std::map<std::pair<actor_incarnation, actor_key>, death_watch> watchers;  ///< by watcher and target
   };
 
   /// Creates a member's conversation on first use, because most pairs of nodes never exchange actor messages.
   [[nodiscard]] conversations::iterator conversation_with(const actor_node& node);
   void send(conversations::iterator to, actor_message message, std::optional<actor_address> recipient = {});
+  void send_without_link(conversations::iterator to, actor_message message,
+                         std::optional<actor_address> recipient = {});
+  void send_link_notice(conversations::iterator to, std::string_view name);
+  void offer_link(conversations::iterator peer, instant now);
+  void decide(conversations::iterator peer, peer_kind kind, instant now);
+  /// A packet comes here only if it is malformed, or for no current link. Its sender will repeat it.
+  [[nodiscard]] result<void> reject_packet(byte_view payload);
+  template <typename Watchers>
+  void terminate_all(Watchers& watchers) {
+    for (auto& [key, watcher] : watchers) out_.terminated.push_back(std::move(watcher));
+  }
   void dispatch(conversations::iterator from, actor_message& message, instant now);
   void flush_inbox(conversations::iterator peer, instant now);
   void handle(conversations::iterator from, cluster::tell& message, instant now);

@@ -99,8 +99,9 @@ TEST(any_incarnation, watch_ends_when_the_actor_stops_or_immediately_if_the_path
   EXPECT_EQ(observer.terminations().size(), 3U);
 }
 
-TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
+TEST(remote_tell_without_links, keeps_its_order_when_frames_are_lost) {
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
@@ -121,8 +122,9 @@ TEST(remote_tell, keeps_its_order_when_frames_are_lost) {
   EXPECT_LT(receiver.messages().size(), 500U);
 }
 
-TEST(remote_tell, arrives_though_the_previous_message_was_lost_and_the_sender_is_gone) {
+TEST(remote_tell_without_links, arrives_though_the_previous_message_was_lost_and_the_sender_is_gone) {
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.settings.gap_timeout = seconds{10};
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
@@ -239,8 +241,9 @@ TEST(remote_tell, is_limited_by_the_bytes_queued_for_the_target_node) {
   EXPECT_TRUE(remote.try_tell({"there is room again"}));
 }
 
-TEST(remote_tell, is_limited_by_the_bytes_in_flight_in_the_transport) {
+TEST(remote_tell_without_links, is_limited_by_the_bytes_in_flight_in_the_transport) {
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
   const auto remote = cluster.remote_ref_to("A", receiver.ref());
@@ -256,9 +259,10 @@ TEST(remote_tell, is_limited_by_the_bytes_in_flight_in_the_transport) {
       << "refused messages leave no gap in the sequence numbers";
 }
 
-TEST(remote_tell, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender) {
+TEST(remote_tell_without_links, whose_frame_the_transport_drops_is_a_dead_letter_at_the_sender) {
   std::vector<bytes> dropped;
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> receiver{cluster.system("B")};
   const probe<dead_letter> subscriber{cluster.system("A")};
@@ -503,8 +507,9 @@ void run_briefly_and_heal(test_cluster& cluster) {
   cluster.network.heal("at-A", "at-B");
 }
 
-TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
+TEST(remote_watch_without_links, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> target{cluster.system("B")};
   const watcher observer{cluster.system("A")};
@@ -523,8 +528,9 @@ TEST(remote_watch, is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   EXPECT_TRUE(observer.terminations().empty());
 }
 
-TEST(remote_watch, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
+TEST(remote_watch_without_links, cancellation_is_not_confirmed_by_a_late_answer_to_an_earlier_request) {
   test_cluster cluster;
+  cluster.settings.has_links = false;
   cluster.start_all(2);
   const probe<test_message> target{cluster.system("B")};
   const watcher observer{cluster.system("A")};

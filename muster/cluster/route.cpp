@@ -1,10 +1,13 @@
 #include "muster/cluster/route.hpp"
 
-#include <algorithm>
-#include <optional>
+#include <array>
 #include <utility>
 
+#include "muster/actor/cell.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/link_arrivals.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/old_route.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -13,8 +16,7 @@ namespace {
 constexpr std::size_t small_gossip_bytes = 1024;
 
 /// A message up to this size is encoded with one allocation.
-constexpr std::size_t small_message_bytes = 64;
-constexpr std::size_t message_overhead_bytes = frame_overhead_bytes_max + transport_overhead_bytes_max;
+constexpr std::size_t small_message_bytes = 128;
 
 /// Added to the size of each queued *urgent input* (a membership frame or a broken connection), so that empty inputs
 /// count towards the queue's byte limit too.
@@ -32,29 +34,30 @@ bool has_room_for_arrival(const node_state& state, std::size_t frame_bytes) noex
 
 }  // namespace
 
-std::optional<node_state::peer_route> node_state::route_to(const actor_node& member) const {
-  return routes.with([&](const auto& known) -> std::optional<peer_route> {
-    const auto found = known.find(member.name);
-    if (found == known.end() || found->second.incarnation != member.incarnation) return std::nullopt;
-    return found->second;
+std::shared_ptr<peer_link> node_state::link_to(const std::string& name) const {
+  return links.with([&](const link_map& known) {
+    const auto found = known.find(name);
+    return found != known.end() ? found->second : nullptr;
   });
 }
 
-bool route::has_room(const actor_node& node) const {
-  const auto peer = state_->route_to(node);
-  if (!peer || !peer->is_reachable) return true;  // `tell` fails for another reason
-  const node_state::peer_queue& queue = *peer->queue;
-  // Leave room for the largest message, unless that alone fills the queue.
-  const std::size_t next_bytes = std::min(state_->frame_bytes_max, state_->waiting_bytes_max / 2);
-  return queue.waiting_bytes.load() + next_bytes <= state_->waiting_bytes_max &&
-         queue.over->has_room(queue.address, channel::actors,
-                              queue.reserved_bytes.load() + next_bytes + message_overhead_bytes);
+std::shared_ptr<peer_link> node_state::link_to(const actor_node& member) const {
+  auto link = link_to(member.name);
+  if (link && link->settings().peer.incarnation != member.incarnation) link = nullptr;
+  return link;
+}
+
+bool route::has_room(const actor_address& to) const {
+  // If the node cannot be reached, `tell` fails for another reason.
+  const auto link = state_->link_to(to.node);
+  const auto outcome = link ? link->check_room(to) : peer_link::outcome::unreachable;
+  if (outcome == peer_link::outcome::old_peer) return old_route::has_room(*state_, *link);
+  return outcome != peer_link::outcome::full;
 }
 
 result<void> route::tell(const actor_address& to, const outbound_message& message) {
-  const auto peer = state_->route_to(to.node);
-  if (!peer) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
-  if (!peer->is_reachable) return fail(errc::unavailable, "the node of {} cannot be reached now", to);
+  const auto link = state_->link_to(to.node);
+  if (!link) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
   byte_writer writer;
   writer.reserve(small_message_bytes);
   message.write(writer);
@@ -67,19 +70,18 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
         "a message '{}' for {} takes up to {} bytes; between nodes at most {} are allowed (cluster.frame-bytes-max)",
         name, to, size, state_->frame_bytes_max);
   }
-  // Reserve the room first and check it then, so that the transport can take every message that is accepted here.
-  node_state::peer_queue& queue = *peer->queue;
-  node_input::remote_tell input{to,
-                                std::string{name},
-                                std::move(content),
-                                {{peer->queue, &queue.waiting_bytes}, size},
-                                {{peer->queue, &queue.reserved_bytes}, size + message_overhead_bytes}};
-  if (queue.waiting_bytes.load() > state_->waiting_bytes_max ||
-      !queue.over->has_room(queue.address, channel::actors, queue.reserved_bytes.load())) {
+  using role = links::ordering::role;
+  const links::ordering order{to.path.starts_with(actor_kernel::ask_path_prefix) ? role::answer : role::plain,
+                              actor_kernel::cell::running_here().value()};
+  const links::heading heading{to.path, to.incarnation.value(), name};
+  auto outcome = name == actor_kernel::unanswered_name ? link->send_notice(heading, content, order)
+                                                       : link->send(heading, content, order);
+  if (outcome == peer_link::outcome::old_peer) outcome = old_route::send(*state_, link, to, name, std::move(content));
+  if (outcome == peer_link::outcome::accepted) return {};
+  if (outcome == peer_link::outcome::full) {
     return fail(errc::limit_exceeded, "the send queue for the node '{}' is full; try again later", to.node.name);
   }
-  if (!state_->tell(std::move(input))) return fail(errc::unavailable, "this node has left the cluster");
-  return {};
+  return fail(errc::unavailable, "the node of {} cannot be reached now", to);
 }
 
 void route::watch(const death_watch& watcher) {
@@ -91,12 +93,22 @@ void route::unwatch(const death_watch& watcher) {
 }
 
 void route::stop(const actor_address& address, stop_when when) {
-  (void)state_->tell(node_input::remote_stop{address, when});
+  const auto link = state_->link_to(address.node);
+  if (!link || address.path.size() > path_bytes_max) return;
+  const std::array content{static_cast<std::uint8_t>(when)};
+  if (link->send_notice({address.path, address.incarnation.value(), link_notice::stop}, content) ==
+      peer_link::outcome::old_peer) {
+    (void)state_->tell(node_input::remote_stop{address, when});
+  }
 }
 
 void route::begin_leave(std::function<void()> on_done) {
   state_->is_shutting_down = true;
   state_->tell_with_callback<node_input::drain>(std::move(on_done));
+}
+
+void route::finish_sending(std::function<void()> on_done) {
+  state_->tell_with_callback<node_input::finish_sending>(std::move(on_done));
 }
 
 // --- input ---
@@ -124,7 +136,22 @@ std::vector<node_input::urgent> node_state::take_urgent() {
   return urgent.with([](urgent_inputs& queue) { return std::exchange(queue, {}).inputs; });
 }
 
+bool frame_receiver::handle_packet(byte_view frame, std::string_view authenticated_name) const {
+  if (!is_link_frame(frame)) return false;
+  const std::string_view sender = decode_frame(frame)->header.name;
+  if (!authenticated_name.empty() && authenticated_name != sender) return false;
+  const auto link = state_->link_to(std::string{sender});
+  const auto content = link ? link->packet_in(frame) : std::nullopt;
+  if (!content) return false;
+  const auto packet = links::decode_packet(*content);
+  if (!packet) return false;
+  // While the node's actor is behind, the packet is not acknowledged. So its sender stops, and sends it again.
+  if (has_room_for_arrival(*state_, /*frame_bytes=*/0)) receive_packet(*arrivals_, link, *packet);
+  return true;
+}
+
 void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_name) {
+  if (handle_packet(frame, authenticated_name)) return;
   const std::size_t size = frame.size();
   // The second byte of a frame is its `frame_header::layer`.
   const bool is_membership = size > 1 && frame[1] == static_cast<std::uint8_t>(channel::membership);
@@ -151,7 +178,8 @@ void frame_receiver::handle_frame(bytes frame, std::string_view authenticated_na
 }
 
 bool frame_receiver::wants_pause_after(byte_view frame) const {
-  // Slow the senders early. Their frames are still dropped if the node stays behind. Probes never wait.
+  // Slow the senders early. The frames of nodes without links are still dropped if the node stays behind.
+  // Probes never wait.
   return frame.size() > 1 && frame[1] == static_cast<std::uint8_t>(channel::actors) &&
          state_->arrived_bytes->load(std::memory_order_relaxed) > state_->arrived_bytes_max / 16;
 }
@@ -165,8 +193,8 @@ void frame_receiver::handle_connection_refused(std::string_view address) {
 }
 
 void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {
-  // Report only actor frames. Membership and gossip recover from lost frames on their own.
-  if (frame->size() > 1 && (*frame)[1] == static_cast<std::uint8_t>(channel::actors)) {
+  // Membership, gossip and links recover from lost frames on their own.
+  if (frame->size() > 1 && (*frame)[1] == static_cast<std::uint8_t>(channel::actors) && !is_link_frame(*frame)) {
     (void)state_->tell(node_input::frame_lost{std::string{address}, frame});
   }
 }

@@ -8,19 +8,21 @@
 
 namespace muster::cluster {
 
-/// Routes messages from local actors to other members. It checks as much as possible on the caller's thread, and leaves
-/// the rest to the actor that runs this cluster node. That actor's mailbox keeps each sender's messages in order.
-/// Internal to this folder.
+class arrivals;
+
+/// Routes messages from local actors to other members. It encodes them on the caller's thread, and adds them to the
+/// member's `peer_link`. Watches go through the node's actor. Internal to this folder.
 class route final : public remote_route {
  public:
   explicit route(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
 
   [[nodiscard]] result<void> tell(const actor_address& to, const outbound_message& message) override;
-  [[nodiscard]] bool has_room(const actor_node& node) const override;
+  [[nodiscard]] bool has_room(const actor_address& to) const override;
   void watch(const death_watch& watcher) override;
   void unwatch(const death_watch& watcher) override;
   void stop(const actor_address& address, stop_when when) override;
   void begin_leave(std::function<void()> on_done) override;
+  void finish_sending(std::function<void()> on_done) override;
 
   [[nodiscard]] const std::shared_ptr<node_state>& state() const noexcept { return state_; }
 
@@ -28,10 +30,12 @@ class route final : public remote_route {
   const std::shared_ptr<node_state> state_;
 };
 
-/// Passes incoming frames and connection failures from the transport to the node's actor. Internal to this folder.
+/// Passes incoming packets to their links, and other frames and connection failures to the node's actor. Internal to
+/// this folder.
 class frame_receiver final : public transport_receiver {
  public:
-  explicit frame_receiver(std::shared_ptr<node_state> state) noexcept : state_{std::move(state)} {}
+  frame_receiver(std::shared_ptr<node_state> state, std::shared_ptr<const arrivals> incoming) noexcept
+      : state_{std::move(state)}, arrivals_{std::move(incoming)} {}
 
   void handle_frame(bytes frame, std::string_view authenticated_name) override;
   void handle_connection_lost(std::string_view address) override;
@@ -40,9 +44,12 @@ class frame_receiver final : public transport_receiver {
   [[nodiscard]] bool wants_pause_after(byte_view frame) const override;
 
  private:
+  /// Returns false unless the frame is a valid packet of a current link. The node's core then says what is wrong.
+  [[nodiscard]] bool handle_packet(byte_view frame, std::string_view authenticated_name) const;
   void handle_connection_failed(std::string_view address, bool was_refused);
 
   const std::shared_ptr<node_state> state_;
+  const std::shared_ptr<const arrivals> arrivals_;
 };
 
 }  // namespace muster::cluster

@@ -35,6 +35,7 @@ class memory_network {
   faults link_faults;
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< per sender, address and channel
   std::function<void(const std::string& from, const std::string& to, channel channel, const bytes& frame)> on_send;
+  std::function<bool(channel channel, const bytes& frame)> drops;  ///< whether to lose this frame silently
   /// Called by `transport::disconnect`, which has no other effect in this network.
   std::function<void(const std::string& from, const std::string& to)> on_disconnect;
   std::uint64_t frames{0};  ///< the number of frames sent, including lost ones
@@ -196,6 +197,7 @@ class memory_network {
     ++frames;
     sent_bytes += frame->size();
     if (on_send) on_send(from.address_, to, channel, *frame);
+    if (drops && drops(channel, *frame)) return;
     if (is_cut(from.address_, to) || one_way_cuts_.contains({from.address_, to})) return;
     connections_.insert(std::minmax(from.address_, to));
     if (!listeners_.contains(to)) {

@@ -151,6 +151,34 @@ TEST_F(two_nodes, ask_each_other) {
   EXPECT_EQ(answer.get(), result<std::int32_t>{42});
 }
 
+TEST_F(two_nodes, need_two_frames_for_an_ask) {
+  const auto account = remote_to<account_message>(start_account());
+  (void)executor_->run_until([] { return false; }, executor_->now() + 1s);
+  std::size_t frames = 0;
+  network_.on_send = [&](const auto&, const auto&, cluster::channel kind, const bytes&) {
+    frames += kind == cluster::channel::actors ? 1U : 0U;
+  };
+  for (int i = 0; i < 4; ++i) {
+    auto answer = a_.system.ask<std::int32_t>(
+        account, [](auto reply_to) { return query{reply_to}; }, 5s);
+    ASSERT_TRUE(becomes_ready(answer));
+  }
+  network_.on_send = {};
+  EXPECT_EQ(frames, 8U);
+}
+
+TEST_F(two_nodes, fail_an_ask_at_once_if_its_receiver_drops_it_and_stops_or_if_the_answer_is_too_large) {
+  const auto stops = b_.system.spawn<choice>("stops", [](auto& self, const choice&) { self.stop(); });
+  const auto talks = b_.system.spawn<choice>(
+      "talks", [](const choice& received) { received.reply_to.tell(std::string(2'000'000, 'x')); });
+  for (const auto& [target, code] : {std::pair{stops, errc::unavailable}, std::pair{talks, errc::limit_exceeded}}) {
+    auto reply = a_.system.ask<std::variant<std::int32_t, std::string>>(
+        remote_to<choice>(target), [](auto reply_to) { return choice{reply_to}; }, 1h);
+    ASSERT_TRUE(becomes_ready(reply));
+    EXPECT_EQ(reply.get().error().code, code);
+  }
+}
+
 TEST_F(two_nodes, answer_with_one_of_several_messages) {
   const auto chooser =
       b_.system.spawn<choice>("chooser", [](const choice& received) { received.reply_to.tell(std::string{"both"}); });

@@ -68,7 +68,9 @@ writer::block::~block() {
 }
 
 void write_content(byte_writer& into, const void* value, void (*write)(writer& into, const void* value)) {
+  constexpr std::size_t small_message_bytes = 128;
   writer out;
+  out.reserve(small_message_bytes);
   out.u8(content_version);
   write(out, value);
   // After a failure, write only a 0. The receiver reads it as an invalid version and rejects the message.

@@ -19,6 +19,9 @@ inline constexpr std::size_t nesting_max = 100;
 /// or the byte 255 followed by four bytes. docs/internals/protocols/messages.md describes each kind of value.
 class writer {
  public:
+  /// Allocates room for this many bytes in total. The writer still grows if it needs more.
+  void reserve(std::size_t total_bytes) { out_.reserve(total_bytes); }
+
   void boolean(bool value) { u8(value ? 1 : 0); }
   void u8(std::uint8_t value) { out_.push_back(value); }
   void u16(std::uint16_t value);

@@ -145,12 +145,29 @@ TEST_F(a_fast_sender, that_waits_for_room_loses_nothing_on_the_way_to_a_remote_a
 
   nodes_.network.stall("at-A", seconds{1});
   result<void> room;
-  for (int sent = 0; room && sent < 100; ++sent) {
+  for (int sent = 0; room && sent < 2000; ++sent) {
     remote.tell({0, std::string(4000, 'x')});
     room = wait_for_room(nodes_.system("B"), remote, milliseconds{100});
   }
   ASSERT_FALSE(room);
   EXPECT_EQ(room.error().code, errc::timed_out);
+}
+
+TEST_F(a_fast_sender, that_waits_for_room_loses_nothing_while_the_singleton_waits_for_its_restart) {
+  options_.waiting_max = 100;
+  start_hosts({"A", "B"});
+  const auto singleton = singletons_.at("B").ref();
+  for (int i = 0; i < 2; ++i) {  // the second start waits for a second
+    nodes_.system("A").stop(services("A").lookup(note_key).refs[0]);
+    nodes_.run(milliseconds{50});
+  }
+  ASSERT_TRUE(services("A").lookup(note_key).refs.empty());
+  std::size_t sent = 0;
+  for (; sent < 10'000 && wait_for_room(nodes_.system("B"), singleton, milliseconds{100}); ++sent) singleton.tell({});
+  EXPECT_LE(sent, 1024U);
+  EXPECT_TRUE(wait_for_room(nodes_.system("B"), singleton, seconds{3}));
+  EXPECT_EQ(singleton_history_.numbers.size(), sent);
+  EXPECT_EQ(dead_letters_of("B"), 0U);
 }
 
 TEST_F(a_fast_sender, that_is_an_actor_continues_when_there_is_room) {

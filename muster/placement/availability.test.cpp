@@ -96,7 +96,8 @@ TEST_F(with_rejoin, a_node_waits_longer_after_each_attempt_that_fails) {
   cut_off_until_forced_out("C");
   nodes_.run(milliseconds{10});
   const auto squatter = nodes_.network.make_transport("at-C");
-  ASSERT_TRUE(squatter->start(std::make_shared<cluster::frame_receiver>(std::make_shared<cluster::node_state>())));
+  ASSERT_TRUE(
+      squatter->start(std::make_shared<cluster::frame_receiver>(std::make_shared<cluster::node_state>(), nullptr)));
   nodes_.run(seconds{20});
   EXPECT_EQ(nodes_.at("C").log.values("rejoin_failed", "why").size(), 5U);  // after 0.5, 1.5, 3.5, 7.5 and 15.5 s
   squatter->stop();

@@ -56,7 +56,19 @@ bool dispatcher::has_room(const key_endpoint& to) const {
   return state_.with([&](const state& locked) {
     // Messages wait for a reason that more messages would not remove, so the sender should pause.
     if (locked.waiting.contains(to.key()) || !can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
-    return !locked.local[to.slot()] || locked.actors->has_room(to);
+    if (locked.local[to.slot()]) {
+      const auto actor = locked.actors->find(to);
+      return !actor || actor->has_room();
+    }
+    const actor_node* const owner = locked.remote_owner(to.slot());
+    const auto cluster_route = owner != nullptr ? setup_.kernel->route() : nullptr;
+    return cluster_route == nullptr || cluster_route->has_room({*owner, to.path(), any_incarnation});
+  });
+}
+
+actor_kernel::endpoint_ptr dispatcher::local_actor(const key_endpoint& to) const {
+  return state_.with([&](const state& locked) {
+    return locked.local[to.slot()] && !locked.waiting.contains(to.key()) ? locked.actors->find(to) : nullptr;
   });
 }
 
@@ -88,7 +100,7 @@ tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
     if (!locked.waiting.contains(to.key())) {
       if (const auto outcome = try_send(locked, to, item, encoded)) return *outcome;
     }
-    if (!can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
+    if (!item->has_credit() && !can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
     ++locked.waiting_count;
     locked.waiting_bytes += encoded.size();
     const instant deadline =

@@ -45,6 +45,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
   [[nodiscard]] bool has_room(const key_endpoint& to) const;
+  /// The actor of this node whose mailbox takes the key's messages now, or null.
+  [[nodiscard]] actor_kernel::endpoint_ptr local_actor(const key_endpoint& to) const;
   [[nodiscard]] cluster::tenant_figures figures() const;
 
   // --- from `region_actor` only ---

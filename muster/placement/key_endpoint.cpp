@@ -17,6 +17,7 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
 /// A message from another node. It is routed as bytes, and decoded only in the turn of the key's actor.
 struct routed_bytes final : erased_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return decoded_type; }
+  [[nodiscard]] bool has_credit() const noexcept override { return message->has_credit(); }
   void write(byte_writer& into) override { into.raw(message->content()); }
   void handle_sent() noexcept override { message->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }
@@ -43,7 +44,7 @@ actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::me
 
 actor_kernel::tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
                                                          actor_kernel::cell& /*spare*/) {
-  const auto* const type = dispatcher_->setup().types.find_type(message->type().name);
+  const auto* const type = dispatcher_->setup().types.find_type(message->type()->name);
   if (type == nullptr) return actor_kernel::tell_outcome::unsendable;
   auto routed = std::make_unique<routed_bytes>();
   routed->decoded_type = type;
@@ -53,6 +54,8 @@ actor_kernel::tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_k
   if (outcome != actor_kernel::tell_outcome::accepted) message = std::move(static_cast<routed_bytes&>(*item).message);
   return outcome;
 }
+
+actor_kernel::endpoint_ptr key_endpoint::mailbox_owner() { return dispatcher_->local_actor(*this); }
 
 bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 

@@ -60,6 +60,7 @@ class key_endpoint final : public actor_kernel::endpoint {
       const actor_kernel::message_type& type) const noexcept override;
   [[nodiscard]] actor_kernel::tell_outcome offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
                                                            actor_kernel::cell& spare) override;
+  [[nodiscard]] actor_kernel::endpoint_ptr mailbox_owner() override;
   [[nodiscard]] bool has_room() const override;
   [[nodiscard]] bool stands_for_key() const noexcept override { return true; }
   [[nodiscard]] bool is_stopped() const noexcept override { return false; }

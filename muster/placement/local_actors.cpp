@@ -59,9 +59,9 @@ actor_kernel::endpoint_ptr local_actors::start(std::size_t slot, std::string_vie
   return new_cell;
 }
 
-bool local_actors::has_room(const key_endpoint& to) const {
+actor_kernel::endpoint_ptr local_actors::find(const key_endpoint& to) const {
   const auto found = by_slot_[to.slot()].find(to.key());
-  return found == by_slot_[to.slot()].end() || found->second.actor->has_room();
+  return found == by_slot_[to.slot()].end() ? nullptr : found->second.actor;
 }
 
 bool local_actors::handle_ended(const actor_ended& notice) {

@@ -35,7 +35,8 @@ class local_actors {
   [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
   /// Returns true if the actor has failed at its start.
   bool handle_ended(const actor_ended& notice);
-  [[nodiscard]] bool has_room(const key_endpoint& to) const;
+  /// The actor for `to.key()`, or null.
+  [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
   /// Asks the slot's actors to handle their queued messages and then stop. Returns true if all have already ended.
   /// Call it repeatedly: after `handover_timeout` the actors no longer wait for their coroutines.

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/links/packet.hpp"
 #include "muster/receptionist/test_receptionists.hpp"
 
 namespace muster::routing::testing {
@@ -23,15 +24,17 @@ using strings = std::vector<std::string>;
   return received_texts;
 }
 
-/// A cluster in virtual time. The fixture counts, by receiving node, the network frames of `channel::actors`.
+/// A cluster in virtual time. The fixture counts, by receiving node, the frames that carry messages of actors.
 class routing_test : public ::testing::Test {
   std::map<std::string, std::size_t> frames_by_address_;
 
  public:
   routing_test() {
-    cluster.network.on_send = [this](const std::string&, const std::string& to, cluster::channel used_channel,
-                                     const bytes&) {
-      if (used_channel == cluster::channel::actors) ++frames_by_address_[to];
+    cluster.network.on_send = [this](const std::string&, const std::string& to, cluster::channel, const bytes& frame) {
+      if (!cluster::is_link_frame(frame)) return;
+      byte_reader payload{cluster::decode_frame(frame)->payload.subspan(1)};
+      (void)payload.size();  // the receiver's incarnation
+      if (links::decode_packet(payload.rest())->kind != links::body_kind::none) ++frames_by_address_[to];
     };
   }
 

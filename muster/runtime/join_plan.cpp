@@ -116,6 +116,9 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   reader.number(
       "in-flight-bytes-max", transport.in_flight_bytes_max, two_frames, std::numeric_limits<std::size_t>::max(),
       fmt::format("a number of bytes of at least {}, enough for two frames (cluster.frame-bytes-max)", two_frames));
+  if (node.waiting_bytes_max == std::max(options{}.waiting_bytes_max, node.frame_bytes_max)) {
+    node.waiting_bytes_max = transport.in_flight_bytes_max;
+  }
   const auto read_milliseconds = [&](std::string_view short_name, std::chrono::milliseconds& setting) {
     duration time{setting};
     reader.time(short_name, time);
@@ -126,6 +129,8 @@ void read_settings(config::property_reader& reader, options& node, net::transpor
   duration silence{transport.silence_timeout};
   reader.time("silence-timeout", silence, /*minimum=*/std::chrono::seconds{1});
   transport.silence_timeout = std::chrono::ceil<std::chrono::seconds>(silence);
+  // A link must outlast the replacement of a silent connection in each direction.
+  node.link_timeout = std::max<duration>(node.link_timeout, 3 * transport.silence_timeout);
 }
 
 /// Fills the fields that the program has left at their defaults. Returns the name of a setting that is set, if any.

@@ -117,6 +117,7 @@ void node::start() {
   cluster::options settings = env_.settings.node_options;
   settings.name = name_;
   settings.cluster = "site";
+  settings.has_links = false;  // links belong to the core's driver; the world "messages" has them
   for (node_index seed = 0; seed < env_.settings.seeds; ++seed) settings.seeds.push_back(address_of(seed));
   auto new_core =
       cluster::node_core::make(std::move(settings), address_of(host_), incarnation_ms_, proc.random, local_now());

@@ -1,0 +1,127 @@
+#include "muster/cluster/link_arrivals.hpp"
+
+#include <array>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/path_messages.hpp"
+#include "muster/links/pace.hpp"
+#include "muster/links/receiver.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// Follows a sender's messages through a mailbox. It returns as credit however it leaves the mailbox.
+class mark_signal final : public actor_kernel::envelope {
+ public:
+  mark_signal(std::shared_ptr<peer_link> link, std::string_view path, links::progress mark)
+      : link_{std::move(link)}, path_{path}, mark_{mark} {}
+  ~mark_signal() override { link_->send_notice({.path = path_, .name = link_notice::credit}, links::encode(mark_)); }
+
+  void deliver(actor_kernel::cell& to) override { mark_.capacity = to.capacity(); }
+  [[nodiscard]] bool waits_with_messages() const noexcept override { return true; }
+
+ private:
+  const std::shared_ptr<peer_link> link_;
+  const std::string path_;
+  links::progress mark_;
+};
+
+bool is_for_node(std::string_view name) {
+  // The node's actor reports a refused request before it hears that the request's `reply_to` was dropped.
+  return name == link_notice::control || name == link_notice::undelivered || name == path_question::message_name ||
+         name == actor_kernel::unanswered_name;
+}
+
+class batch_delivery {
+ public:
+  batch_delivery(const arrivals& incoming, const std::shared_ptr<peer_link>& link) : incoming_{incoming}, link_{link} {}
+
+  peer_link::delivered deliver(byte_view batch) {
+    peer_link::delivered out;
+    std::array<resolved_heading, links::slot_count> headings;
+    links::batch_reader reader{batch};
+    std::uint64_t position = 0;
+    for (; const auto entry = reader.next(); ++position) {
+      resolved_heading& heading = headings[entry->slot];
+      if (entry->is_new_heading) heading = resolve(entry->item.to);
+      const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
+      if (failure) links::add_refusal(out.refusals, position, static_cast<std::uint8_t>(*failure));
+      out.count += heading.to || !entry->item.to.name.starts_with(link_notice::prefix) ? 1U : 0U;
+    }
+    if (reader.failed()) links::add_refusal(out.refusals, position, links::unreadable, links::batch_messages_max);
+    return out;
+  }
+
+ private:
+  struct resolved_heading {
+    std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
+    actor_kernel::endpoint_ptr receiver;
+  };
+
+  [[nodiscard]] actor_address address_of(const links::heading& to) const {
+    return {link_->settings().self, std::string{to.path}, actor_incarnation{to.incarnation}};
+  }
+  [[nodiscard]] actor_kernel::endpoint_ptr find(const links::heading& to) const {
+    return incoming_.kernel().find(to.path, actor_incarnation{to.incarnation});
+  }
+  [[nodiscard]] resolved_heading resolve(const links::heading& to) const {
+    auto destination = incoming_.destination_of(address_of(to), to.name, link_);
+    return destination ? resolved_heading{std::move(destination), find(to)} : resolved_heading{};
+  }
+
+  std::optional<delivery_failure> offer(const resolved_heading& heading, const links::message& item) {
+    auto message = arrivals::make_message(heading.to, item.content, item.has_credit);
+    const auto failure = incoming_.offer(heading.receiver.get(), message);
+    if (failure) refused_.push_back(std::move(message));
+    return failure;
+  }
+
+  [[nodiscard]] std::optional<delivery_failure> deliver_without_turn(const links::message& item) const {
+    const std::string_view name = item.to.name;
+    if (name == link_notice::mark || name == link_notice::credit) {
+      const auto progress = links::decode_progress(item.content);
+      if (!progress) return delivery_failure::undecodable;
+      name == link_notice::mark ? queue_mark(item.to, *progress) : link_->handle_credit(item.to.path, *progress);
+    } else if (name == link_notice::stop) {
+      if (item.content.size() != 1) return delivery_failure::undecodable;
+      incoming_.stop(address_of(item.to), item.content.front() == 0 ? stop_when::drained : stop_when::now);
+    } else if (is_for_node(name)) {
+      const node_state& state = incoming_.state();
+      const std::size_t size = sizeof(node_input::link_message) + item.to.path.size() + item.content.size();
+      (void)state.tell(node_input::link_message{link_,
+                                                {{std::string{item.to.path}, item.to.incarnation},
+                                                 std::string{name},
+                                                 {item.content.begin(), item.content.end()}},
+                                                {state.arrived_bytes, size}});
+    } else {
+      return incoming_.decode_here(address_of(item.to), name, item.content);
+    }
+    return std::nullopt;
+  }
+
+  void queue_mark(const links::heading& to, const links::progress& mark) const {
+    const auto receiver = find(to);
+    const auto owner = receiver ? receiver->mailbox_owner() : nullptr;
+    // The messages for a singleton or an entity may wait outside a mailbox. The sender will repeat its mark.
+    if (receiver && !owner && !receiver->has_room()) return;
+    auto signal = std::make_unique<mark_signal>(link_, to.path, mark);
+    if (owner) static_cast<actor_kernel::cell&>(*owner).signal(std::move(signal));
+  }
+
+  const arrivals& incoming_;
+  const std::shared_ptr<peer_link>& link_;
+  /// Destroying one releases its `reply_to`. The asker must not hear of that before the link has the refusal.
+  std::vector<std::unique_ptr<actor_kernel::undecoded_message>> refused_;
+};
+
+}  // namespace
+
+void receive_packet(const arrivals& incoming, const std::shared_ptr<peer_link>& link, const links::packet& arrived) {
+  batch_delivery delivery{incoming, link};
+  link->handle_packet(arrived, [&delivery](byte_view batch) { return delivery.deliver(batch); });
+}
+
+}  // namespace muster::cluster

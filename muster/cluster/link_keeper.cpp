@@ -1,0 +1,209 @@
+#include "muster/cluster/link_keeper.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/base/duration_text.hpp"
+#include "muster/cluster/link_notices.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// An acknowledgement waits this long at most for a packet in its direction.
+constexpr duration link_tick_interval = std::chrono::milliseconds{10};
+
+static_assert(links::unreadable == static_cast<std::uint8_t>(delivery_failure::undecodable));
+static_assert(links::path_bytes_max == path_bytes_max && links::name_bytes_max == message_name_bytes_max);
+
+actor_address address_at(const actor_node& node, const links::heading& to) {
+  return {node, std::string{to.path}, actor_incarnation{to.incarnation}};
+}
+
+lost_message to_lost_message(const peer_link::setup& link, const links::message& item, dead_letter_reason reason) {
+  // If the sender cannot be told that its message was unreadable, this node reports that.
+  if (auto failure =
+          item.to.name == link_notice::undelivered ? link_notice::decode_late_failure(item.content) : std::nullopt) {
+    return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
+            std::vector<std::uint64_t>{}};
+  }
+  return {address_at(link.peer, item.to), reason, std::string{item.to.name}, actor_kernel::asks_named_in(item.content)};
+}
+
+}  // namespace
+
+// --- members ---
+
+std::shared_ptr<peer_link> link_keeper::make_link(const member& peer) const {
+  const options& settings = core_.settings();
+  const auto link = std::make_shared<peer_link>(peer_link::setup{
+      .self = core_.self(),
+      .peer = peer.node,
+      .address = peer.address,
+      .cluster_key = cluster_key(settings.cluster),
+      .held_bytes_max = settings.waiting_bytes_max,
+      .message_bytes_max = settings.frame_bytes_max,
+      .batch_bytes_max = core_.frame_bytes_max(),
+      .timeout = settings.link_timeout,
+      .clock = system_.kernel()->executor(),
+      .wake = [node = node_](std::shared_ptr<peer_link> self) { node.tell(node_input::flush_link{std::move(self)}); }});
+  if (!settings.has_links) (void)link->fall_back();
+  return link;
+}
+
+void link_keeper::handle_members(const member_snapshot& snapshot) {
+  node_state::link_map previous = state_.links.with([](const auto& links) { return links; });
+  node_state::link_map current;
+  current.reserve(snapshot.members.size());
+  std::vector<std::shared_ptr<peer_link>> unreachable;
+  for (const member& peer : snapshot.members) {
+    if (peer.node == snapshot.self) continue;
+    const auto found = previous.find(peer.node.name);
+    const bool is_kept = found != previous.end() && found->second->settings().peer == peer.node &&
+                         found->second->settings().self == snapshot.self;
+    const auto link = is_kept ? std::move(previous.extract(found).mapped()) : make_link(peer);
+    const bool is_reachable = peer.is_reachable && !peer.has_broken_link;
+    link->set_reachable(is_reachable);
+    if (!is_reachable) unreachable.push_back(link);
+    current.emplace(peer.node.name, link);
+  }
+  state_.links.with([&](auto& links) { links.swap(current); });
+  for (const auto& link : unreachable) report_losses(*link);
+  for (const auto& [name, link] : previous) close(link);
+}
+
+void link_keeper::close(const std::shared_ptr<peer_link>& link) {
+  const bool is_ticking = std::ranges::find(ticking_, link) != ticking_.end();
+  if (is_ticking) write(link, link->tick(system_.now()));  // the last acknowledgement
+  link->close();
+  report_losses(*link);
+  // After a rejoin, the answers to open asks go to this node's old incarnation.
+  if (link->settings().self != core_.self()) system_.kernel()->handle_unreachable(link->settings().peer);
+}
+
+void link_keeper::end() {
+  for (const auto& [name, link] : state_.links.with([](auto& links) { return std::exchange(links, {}); })) close(link);
+  ticking_.clear();
+  on_finished_ = {};
+}
+
+void link_keeper::handle_effects(const ready& effects) {
+  for (const auto& [node, has_links] : effects.link_decisions) {
+    const auto link = state_.link_to(node);
+    if (link == nullptr) continue;
+    has_links ? link->open() : fall_back(*link);
+    (void)flush(link);
+  }
+  for (const auto& [node, envelope] : effects.link_controls) {
+    // The notice that an actor has ended must follow all messages of that actor.
+    if (const auto link = state_.link_to(node)) {
+      link->send_notice({.path = {}, .name = link_notice::control}, envelope, {links::ordering::role::barrier});
+    }
+  }
+}
+
+void link_keeper::fall_back(peer_link& link) {
+  for (const links::loss& waiting : link.fall_back()) {
+    links::batch_reader reader{waiting.batch};
+    while (const auto entry = reader.next()) {
+      const auto& [to, content, has_credit] = entry->item;
+      if (to.name == link_notice::stop) {
+        core_.handle_stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
+      } else if (!to.name.starts_with(link_notice::prefix)) {
+        core_.handle_tell(address_at(link.settings().peer, to), to.name, {content.begin(), content.end()});
+      }
+    }
+  }
+}
+
+void link_keeper::handle_connection_lost(std::string_view address) {
+  for (const auto& link : ticking_) {
+    if (link->settings().address == address) link->handle_connection_lost();
+  }
+}
+
+// --- packets ---
+
+bool link_keeper::flush(const std::shared_ptr<peer_link>& link) {
+  const instant now = system_.now();
+  const peer_link::effects effects = link->flush(now);
+  write(link, effects);
+  if (effects.starts_ticks) {
+    ticking_.push_back(link);
+    next_tick_ = std::min(next_tick_, now + link_tick_interval);
+  }
+  if (effects.has_losses) node_.tell(node_input::link_losses{link});
+  return effects.starts_ticks || effects.needs_decision;
+}
+
+void link_keeper::write(const std::shared_ptr<peer_link>& link, const peer_link::effects& effects) {
+  const peer_link::setup& settings = link->settings();
+  if (effects.needs_decision) core_.handle_link_wanted(settings.peer, system_.now());
+  core_.handle_link_traffic(effects.traffic, system_.now());
+  if (effects.packets.empty()) return;
+  bool is_refused = false;
+  for (const auto& [frame, header] : effects.packets) {
+    is_refused = state_.transport->enqueue(settings.address, channel::actors, frame) == send_outcome::refused;
+    if (is_refused) {
+      link->handle_not_sent(header);
+      break;
+    }
+  }
+  state_.transport->flush(settings.address, channel::actors);
+  if (effects.has_more && !is_refused) node_.tell(node_input::flush_link{link});
+}
+
+void link_keeper::tick() {
+  const instant now = system_.now();
+  bool is_sending = false;
+  std::erase_if(ticking_, [&](const std::shared_ptr<peer_link>& link) {
+    const peer_link::effects effects = link->tick(now);
+    write(link, effects);
+    if (effects.has_timed_out) {
+      system_.kernel()->write(event{severity::warning, "link_timed_out"}
+                                  .with("node", core_.self().name)
+                                  .with("to", link->settings().peer.name)
+                                  .with("after", to_duration_text(link->settings().timeout)));
+      state_.transport->disconnect(link->settings().address);
+    }
+    if (effects.has_losses) report_losses(*link);
+    is_sending = is_sending || effects.traffic.is_sending;
+    return effects.ends_ticks;
+  });
+  next_tick_ = ticking_.empty() ? instant_never : now + link_tick_interval;
+  if (on_finished_ && (!is_sending || now >= finish_deadline_)) std::exchange(on_finished_, {})();
+}
+
+void link_keeper::report_losses(peer_link& link) {
+  for (const links::loss& lost : link.take_losses()) {
+    links::batch_reader reader{lost.batch};
+    auto refused = lost.refusals.begin();
+    for (std::uint64_t position = 0; const auto entry = reader.next(); ++position) {
+      auto reason = dead_letter_reason::may_have_arrived;
+      if (!lost.refusals.empty()) {
+        while (refused != lost.refusals.end() && refused->first + refused->count <= position) ++refused;
+        if (refused == lost.refusals.end() || refused->first > position) continue;
+        reason = reason_of(static_cast<delivery_failure>(refused->reason));
+      }
+      on_lost_(to_lost_message(link.settings(), entry->item, reason));
+    }
+  }
+}
+
+// --- the node's own needs ---
+
+void link_keeper::tell(const actor_address& to, std::string_view name, bytes content) {
+  const auto link = state_.link_to(to.node);
+  if (link && link->send({to.path, to.incarnation.value(), name}, content, {}) == peer_link::outcome::old_peer) {
+    core_.handle_tell(to, name, std::move(content));
+  }
+}
+
+void link_keeper::finish_sending(std::function<void()> on_done) {
+  on_finished_ = std::move(on_done);
+  finish_deadline_ = system_.now() + core_.settings().drain_timeout;
+  tick();
+}
+
+}  // namespace muster::cluster

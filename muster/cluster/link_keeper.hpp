@@ -1,0 +1,65 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <vector>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/cluster/node_core.hpp"
+#include "muster/cluster/node_state.hpp"
+#include "muster/cluster/peer_link.hpp"
+
+namespace muster::cluster {
+
+/// The part of the node's actor that looks after its links. It makes one for each member, writes their packets, keeps
+/// their time, and reports what they have lost. Internal to this folder.
+class link_keeper {
+ public:
+  using loss_callback = std::function<void(const lost_message&)>;
+
+  link_keeper(actor_system& system, node_state& state, node_core& core, loss_callback on_lost)
+      : system_{system}, state_{state}, core_{core}, on_lost_{std::move(on_lost)} {}
+
+  /// Call it first, with the node's actor.
+  void start(actor_ref<node_message> node) { node_ = std::move(node); }
+  /// Updates `node_state::links`. Gives up the links to members that are unreachable or gone.
+  void handle_members(const member_snapshot& snapshot);
+  /// Carries out `link_decisions` and `link_controls`.
+  void handle_effects(const ready& effects);
+  void handle_connection_lost(std::string_view address);
+  /// Closes all links.
+  void end();
+
+  /// Writes what the link has to send. It calls no user code. Returns true if the node must poll its core and set its
+  /// timer.
+  bool flush(const std::shared_ptr<peer_link>& link);
+  void report_losses(peer_link& link);
+  /// Sends the acknowledgements that wait, and tells the core of the traffic. It may be called early.
+  void tick();
+  [[nodiscard]] instant next_deadline() const noexcept { return next_tick_; }
+
+  /// Sends a message of the node itself, which may be lost without a report.
+  void tell(const actor_address& to, std::string_view name, bytes content);
+  /// Calls `on_done` when all messages of actors are acknowledged or given up, or after `options::drain_timeout`.
+  void finish_sending(std::function<void()> on_done);
+
+ private:
+  [[nodiscard]] std::shared_ptr<peer_link> make_link(const member& peer) const;
+  void write(const std::shared_ptr<peer_link>& link, const peer_link::effects& effects);
+  void close(const std::shared_ptr<peer_link>& link);
+  void fall_back(peer_link& link);
+
+  actor_system& system_;
+  node_state& state_;
+  node_core& core_;
+  const loss_callback on_lost_;
+  actor_ref<node_message> node_;
+  std::vector<std::shared_ptr<peer_link>> ticking_;
+  instant next_tick_{instant_never};
+  std::function<void()> on_finished_;
+  instant finish_deadline_{};
+};
+
+}  // namespace muster::cluster

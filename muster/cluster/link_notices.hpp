@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/cluster/delivery_failure.hpp"
+
+/// The messages that nodes send for themselves, to agree on a link and over it. See docs/internals/protocols/links.md.
+namespace muster::cluster::link_notice {
+
+inline constexpr std::string_view prefix = "muster.link.";
+
+/// These two are sent as a `tell` in an `actor_envelope`, to a path without an actor. So an older node answers an offer
+/// with `undelivered`.
+inline constexpr std::string_view offer = "muster.link.offer";
+inline constexpr std::string_view accept = "muster.link.accept";
+inline constexpr std::string_view offer_path = "/system/cluster/link";
+
+/// An `actor_envelope` about a watch.
+inline constexpr std::string_view control = "muster.link.control";
+/// Stops its receiver. The content is a `stop_when`.
+inline constexpr std::string_view stop = "muster.link.stop";
+/// A `links::progress`. Credit has the heading of its mark, which names an actor of the node that sends the credit.
+inline constexpr std::string_view mark = "muster.link.mark";
+inline constexpr std::string_view credit = "muster.link.credit";
+/// A `late_failure`, with the path and incarnation of the failed message.
+inline constexpr std::string_view undelivered = "muster.link.undelivered";
+
+/// A message had entered its mailbox, but could not be decoded there.
+struct late_failure {
+  delivery_failure reason{};
+  std::string name;
+  std::vector<std::uint64_t> asks;  ///< see `actor_kernel::asks_named_in`
+
+  friend bool operator==(const late_failure&, const late_failure&) = default;
+};
+
+[[nodiscard]] bytes encode(const late_failure& failure);
+[[nodiscard]] std::optional<late_failure> decode_late_failure(byte_view input);
+
+}  // namespace muster::cluster::link_notice

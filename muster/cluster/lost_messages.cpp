@@ -1,0 +1,63 @@
+#include "muster/cluster/lost_messages.hpp"
+
+#include <utility>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/cluster/arrivals.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/path_messages.hpp"
+
+namespace muster::cluster {
+namespace {
+
+constexpr std::size_t lost_names_max = 1024;
+
+/// Represents a remote actor in a dead letter. It accepts no messages.
+class dead_letter_target final : public actor_kernel::remote_target {
+ public:
+  dead_letter_target(std::shared_ptr<actor_kernel::kernel_state> kernel, const actor_address& address)
+      : remote_target{std::move(kernel), address} {}
+  [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(const actor_kernel::message_type&) const noexcept override {
+    return nullptr;
+  }
+};
+
+/// A node repeats these as long as it needs them, or an older node is expected to refuse them.
+bool is_sent_by_node(std::string_view name) {
+  return name == actor_kernel::unanswered_name || name == path_question::message_name ||
+         name == path_answer::message_name || name.starts_with(link_notice::prefix);
+}
+
+error error_of(const lost_message& message, const actor_kernel::endpoint& to) {
+  using actor_kernel::tell_outcome;
+  switch (message.reason) {
+    case dead_letter_reason::stopped: return to_result(tell_outcome::stopped, to).error();
+    case dead_letter_reason::mailbox_full: return to_result(tell_outcome::full, to).error();
+    case dead_letter_reason::unhandled:
+      return {errc::incompatible, fmt::format("{} cannot read a request '{}'", message.to, message.name)};
+    default: return to_result(tell_outcome::unreachable, to).error();
+  }
+}
+
+}  // namespace
+
+void report_lost(actor_system& system, const lost_message& message) {
+  if (is_sent_by_node(message.name)) return;
+  const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
+  system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason);
+  if (!message.asks) {
+    // An old host that cannot read a request cannot release its `reply_to` either.
+    if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {
+      system.kernel()->handle_unreadable(message.to.path, message.name);
+    }
+    return;
+  }
+  for (const std::uint64_t number : *message.asks) {
+    const std::string path = fmt::format("{}{}", actor_kernel::ask_path_prefix, number);
+    if (const auto ask = system.kernel()->find(path, actor_incarnation{number})) {
+      ask->handle_undelivered(message.to, error_of(message, *to));
+    }
+  }
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,285 @@
+#include "muster/cluster/peer_link.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "muster/actor/remote.hpp"
+#include "muster/cluster/frame.hpp"
+#include "muster/cluster/link_notices.hpp"
+#include "muster/links/pace.hpp"
+#include "muster/links/receiver.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// The node's actor turns that many messages into dead letters before it misses a probe.
+constexpr std::size_t held_count_max = 200'000;
+/// Senders that have seen room at the same time all find it.
+constexpr std::size_t spare_count = 1024;
+/// Notices may exceed the bounds by these factors.
+constexpr std::size_t notice_factor = 2;
+/// After this many packets the node's actor looks at its other inputs.
+constexpr std::size_t packets_per_flush_max = 16;
+
+bytes link_frame_prefix(std::uint64_t cluster, const actor_node& from, const actor_node& to) {
+  byte_writer payload;
+  payload.u8(link_version);
+  payload.size(to.incarnation.value());
+  return encode_frame({channel::actors, cluster, from.name, from.incarnation.value()}, std::move(payload).take());
+}
+
+/// A later link between the same two incarnations begins much later than this one has given up for the last time.
+std::uint64_t first_epoch(instant now) {
+  const auto milliseconds = std::chrono::duration_cast<std::chrono::milliseconds>(now.time_since_epoch()).count();
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(milliseconds, 0)) + 1;
+}
+
+void add_mark(links::sender& out, links::heading to, const std::optional<links::progress>& mark) {
+  if (!mark) return;
+  to.name = link_notice::mark;
+  out.add({to, links::encode(*mark)}, {});
+}
+
+}  // namespace
+
+struct peer_link::cores {
+  links::sender out;
+  links::receiver in;
+  links::pace_table paces{};
+
+  void give_up() {
+    out.give_up();
+    paces.clear();
+  }
+};
+
+peer_link::peer_link(setup settings)
+    : setup_{std::move(settings)},
+      outgoing_prefix_{link_frame_prefix(setup_.cluster_key, setup_.self, setup_.peer)},
+      incoming_prefix_{link_frame_prefix(setup_.cluster_key, setup_.peer, setup_.self)} {}
+
+peer_link::~peer_link() = default;
+
+peer_link::cores& peer_link::cores_of(shared_state& locked) const {
+  if (!locked.parts) {
+    locked.parts = std::make_unique<cores>(
+        cores{{first_epoch(setup_.clock.now()), setup_.timeout}, links::receiver{setup_.batch_bytes_max}});
+  }
+  return *locked.parts;
+}
+
+bool peer_link::has_work(const shared_state& locked) noexcept {
+  if (!locked.parts || locked.current == mode::closed) return false;
+  const cores& parts = *locked.parts;
+  return (locked.current == mode::open && parts.out.has_packet()) || parts.out.has_losses() ||
+         parts.in.must_acknowledge() || (!locked.is_ticking && (!parts.out.is_idle() || parts.in.owes_ack()));
+}
+
+template <typename Change>
+auto peer_link::update(Change&& change) {
+  bool must_wake = false;
+  auto out = state_.with([&](shared_state& locked) {
+    auto changed = std::forward<Change>(change)(locked);
+    must_wake = !locked.is_flush_requested && has_work(locked);
+    locked.is_flush_requested = locked.is_flush_requested || must_wake;
+    return changed;
+  });
+  if (must_wake) setup_.wake(shared_from_this());
+  return out;
+}
+
+// --- senders ---
+
+peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order) {
+  return update([&](shared_state& locked) {
+    if (!locked.is_reachable) return outcome::unreachable;
+    if (locked.current == mode::old_peer) return outcome::old_peer;
+    cores& parts = cores_of(locked);
+    if (parts.out.held_bytes() + content.size() > setup_.held_bytes_max || parts.out.held_count() >= held_count_max) {
+      return outcome::full;
+    }
+    links::pace* const pace = parts.paces.find(to.path);
+    parts.out.add({to, content, /*has_credit=*/pace != nullptr && pace->has_credit()}, order);
+    if (pace != nullptr) add_mark(parts.out, to, pace->handle_sent(content.size()));
+    ++locked.traffic.sent;
+    locked.traffic.is_sending = true;
+    return outcome::accepted;
+  });
+}
+
+peer_link::outcome peer_link::send_notice(const links::heading& to, byte_view content, const links::ordering& order) {
+  return update([&](shared_state& locked) {
+    if (locked.current == mode::closed) return outcome::unreachable;
+    if (locked.current == mode::old_peer) return outcome::old_peer;
+    links::sender& out = cores_of(locked).out;
+    if (out.held_bytes() > notice_factor * setup_.held_bytes_max || out.held_count() > notice_factor * held_count_max) {
+      return outcome::full;
+    }
+    out.add({to, content}, order);
+    return outcome::accepted;
+  });
+}
+
+peer_link::outcome peer_link::check_room(const actor_address& to) {
+  return update([&](shared_state& locked) {
+    if (!locked.is_reachable) return outcome::unreachable;
+    if (locked.current == mode::old_peer) return outcome::old_peer;
+    cores& parts = cores_of(locked);
+    // Leave room for the largest message, unless that alone fills the link.
+    const std::size_t next_bytes = std::min(setup_.message_bytes_max, setup_.held_bytes_max / 2);
+    if (parts.out.held_bytes() + next_bytes > setup_.held_bytes_max ||
+        parts.out.held_count() + spare_count > held_count_max) {
+      return outcome::full;
+    }
+    if (to.path.size() > links::path_bytes_max) return outcome::accepted;  // `tell` fails for another reason
+    links::pace& pace = parts.paces.find_or_add(to.path);
+    if (pace.has_room()) return outcome::accepted;
+    add_mark(parts.out, {to.path, to.incarnation.value(), {}}, pace.handle_waiting(setup_.clock.now()));
+    return outcome::full;
+  });
+}
+
+std::size_t peer_link::held_bytes() const {
+  return state_.with([](const shared_state& locked) { return locked.parts ? locked.parts->out.held_bytes() : 0; });
+}
+
+// --- readers ---
+
+std::optional<byte_view> peer_link::packet_in(byte_view frame) const noexcept {
+  const std::size_t size = incoming_prefix_.size();
+  if (frame.size() < size || !std::equal(incoming_prefix_.begin(), incoming_prefix_.end(), frame.begin())) return {};
+  return frame.subspan(size);
+}
+
+void peer_link::handle_packet(const links::packet& arrived, const std::function<delivered(byte_view)>& deliver) {
+  delivery_.with([&](std::monostate) {
+    auto batch = update([&](shared_state& locked) -> std::optional<byte_view> {
+      if (locked.current == mode::closed) return std::nullopt;
+      if (locked.current == mode::undecided) locked.current = mode::open;
+      cores& parts = cores_of(locked);
+      parts.out.handle_ack(arrived.ack, setup_.clock.now());
+      return parts.in.handle_packet(arrived);
+    });
+    while (batch) {
+      const delivered done = deliver(*batch);
+      batch = update([&](shared_state& locked) -> std::optional<byte_view> {
+        if (locked.current == mode::closed) return std::nullopt;
+        locked.traffic.received += done.count;
+        for (const links::refusal& refused : done.refusals) locked.traffic.undelivered += refused.count;
+        return locked.parts->in.handle_delivered(done.refusals);
+      });
+    }
+  });
+}
+
+void peer_link::handle_credit(std::string_view path, const links::progress& credit) {
+  state_.with([&](shared_state& locked) {
+    if (links::pace* const pace = locked.parts->paces.find(path)) pace->handle_credit(credit);
+  });
+}
+
+bool peer_link::report_late_failure(const links::heading& to, byte_view content, delivery_failure reason) {
+  state_.with([](shared_state& locked) { ++locked.traffic.undelivered; });
+  return outcome::accepted ==
+         send_notice({to.path, to.incarnation, link_notice::undelivered},
+                     link_notice::encode({reason, std::string{to.name}, actor_kernel::asks_named_in(content)}));
+}
+
+// --- the node's actor ---
+
+peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
+  constexpr std::size_t header_bytes = 64;
+  effects out;
+  if (!locked.parts || locked.current == mode::closed) return out;
+  auto& [sender, receiver, paces] = *locked.parts;
+  while (out.packets.size() < packets_per_flush_max) {
+    auto next = locked.current == mode::open ? sender.poll_packet(now) : std::nullopt;
+    if (!next && !receiver.must_acknowledge()) break;
+    links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
+    packet.ack = receiver.take_ack();
+    byte_writer frame;
+    frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
+    frame.raw(outgoing_prefix_);
+    links::encode(packet, frame);
+    packet.body = {};
+    out.packets.push_back({std::make_shared<const bytes>(std::move(frame).take()), std::move(packet)});
+  }
+  out.has_more = out.packets.size() == packets_per_flush_max;
+  out.has_losses = sender.has_losses();
+  out.needs_decision = locked.current == mode::undecided && !sender.is_idle();
+  return out;
+}
+
+peer_link::effects peer_link::flush(instant now) {
+  return state_.with([&](shared_state& locked) {
+    locked.is_flush_requested = false;
+    effects out = poll(locked, now);
+    out.starts_ticks = locked.parts && !std::exchange(locked.is_ticking, true);
+    return out;
+  });
+}
+
+peer_link::effects peer_link::tick(instant now) {
+  return state_.with([&](shared_state& locked) {
+    cores& parts = *locked.parts;
+    parts.in.handle_tick();
+    const bool has_timed_out = parts.out.handle_tick(now);
+    if (has_timed_out) parts.paces.clear();
+    effects out = poll(locked, now);
+    out.has_timed_out = has_timed_out;
+    out.traffic = std::exchange(locked.traffic, {});
+    out.traffic.is_sending = locked.traffic.is_sending = out.traffic.is_sending && !parts.out.is_idle();
+    // A link that has just carried messages will probably carry more.
+    const bool is_quiet = out.traffic.sent == 0 && out.traffic.received == 0 && parts.out.is_idle();
+    out.ends_ticks = is_quiet || locked.current == mode::closed;
+    locked.is_ticking = !out.ends_ticks;
+    return out;
+  });
+}
+
+void peer_link::handle_not_sent(const links::packet& header) {
+  state_.with([&](shared_state& locked) { locked.parts->out.handle_not_sent(header); });
+}
+
+void peer_link::handle_connection_lost() {
+  state_.with([](shared_state& locked) { locked.parts->out.handle_connection_lost(); });
+}
+
+std::vector<links::loss> peer_link::take_losses() {
+  return state_.with(
+      [](shared_state& locked) { return locked.parts ? locked.parts->out.take_losses() : std::vector<links::loss>{}; });
+}
+
+void peer_link::open() {
+  state_.with([](shared_state& locked) {
+    if (locked.current == mode::undecided) locked.current = mode::open;
+  });
+}
+
+std::vector<links::loss> peer_link::fall_back() {
+  return state_.with([](shared_state& locked) -> std::vector<links::loss> {
+    if (locked.current != mode::undecided) return {};
+    locked.current = mode::old_peer;
+    if (!locked.parts) return {};
+    locked.traffic = {};
+    locked.parts->give_up();
+    return locked.parts->out.take_losses();
+  });
+}
+
+void peer_link::set_reachable(bool is_reachable) {
+  state_.with([&](shared_state& locked) {
+    if (std::exchange(locked.is_reachable, is_reachable) && !is_reachable && locked.parts) locked.parts->give_up();
+  });
+}
+
+void peer_link::close() {
+  state_.with([](shared_state& locked) {
+    locked.current = mode::closed;
+    locked.is_reachable = false;
+    if (locked.parts) locked.parts->give_up();
+  });
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,149 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <variant>
+#include <vector>
+
+#include "muster/actor/actor_address.hpp"
+#include "muster/actor/executor.hpp"
+#include "muster/actor/guarded.hpp"
+#include "muster/cluster/ready.hpp"
+#include "muster/cluster/transport.hpp"
+#include "muster/links/sender.hpp"
+
+namespace muster::links {
+struct progress;
+}
+
+namespace muster::cluster {
+
+/// The link between this incarnation and one incarnation of a peer, for all threads. Senders add their messages, and
+/// the thread that reads a packet delivers its messages. The node's actor writes the packets and decides when to give
+/// up; see `link_keeper`. Internal to this folder.
+class peer_link final : public std::enable_shared_from_this<peer_link> {
+ public:
+  struct setup {
+    actor_node self;
+    actor_node peer;
+    std::string address;
+    std::uint64_t cluster_key{0};
+    std::size_t held_bytes_max{0};
+    std::size_t message_bytes_max{0};  ///< outgoing
+    std::size_t batch_bytes_max{0};    ///< incoming
+    duration timeout{};
+    actor_executor& clock;  ///< unused once the link is closed
+    /// Makes the node's actor call `flush`. It may do so on the calling thread.
+    std::function<void(std::shared_ptr<peer_link>)> wake;
+  };
+  enum class outcome : std::uint8_t {
+    accepted,
+    full,
+    unreachable,
+    old_peer,  ///< the peer has no links; see old_route.hpp
+  };
+  /// What `old_route` has given to the node's actor for this peer.
+  struct old_queue {
+    std::atomic<std::size_t> waiting_bytes{0};
+    std::atomic<std::size_t> reserved_bytes{0};  ///< the room that they will take in the transport
+  };
+
+  explicit peer_link(setup settings);
+  peer_link(const peer_link&) = delete;
+  peer_link& operator=(const peer_link&) = delete;
+  ~peer_link();
+
+  [[nodiscard]] const setup& settings() const noexcept { return setup_; }
+  [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
+
+  // --- senders ---
+
+  [[nodiscard]] outcome send(const links::heading& to, byte_view content, const links::ordering& order);
+  /// For a `link_notice`. It is accepted for an unreachable peer too, and has room of its own.
+  outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
+  /// From the first call on, the link follows the pace of this actor. The result is `accepted` if there is room.
+  [[nodiscard]] outcome check_room(const actor_address& to);
+  [[nodiscard]] std::size_t held_bytes() const;
+
+  // --- readers ---
+
+  /// The outcome of a batch.
+  struct delivered {
+    std::vector<links::refusal> refusals{};
+    std::uint64_t count{0};  ///< of all messages but notices
+  };
+  /// The packet in a frame, if that is a link's frame from the peer to this incarnation.
+  [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
+  /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
+  void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
+  void handle_credit(std::string_view path, const links::progress& credit);
+  /// Tells the peer that a message could not be decoded in its receiver's turn. Returns false if it cannot.
+  bool report_late_failure(const links::heading& to, byte_view content, delivery_failure reason);
+
+  // --- the node's actor ---
+
+  struct outgoing_packet {
+    shared_frame frame;
+    links::packet header;  ///< for `handle_not_sent`
+  };
+  struct effects {
+    std::vector<outgoing_packet> packets{};
+    bool has_more{false};        ///< call `flush` again, unless the transport has refused a packet
+    bool has_losses{false};      ///< call `take_losses`
+    bool needs_decision{false};  ///< messages wait for `open` or `fall_back`
+    bool starts_ticks{false};    ///< call `tick` from now on
+    // Only from `tick`:
+    bool ends_ticks{false};
+    bool has_timed_out{false};
+    link_traffic traffic{};
+  };
+  [[nodiscard]] effects flush(instant now);
+  [[nodiscard]] effects tick(instant now);
+  void handle_not_sent(const links::packet& header);
+  void handle_connection_lost();
+  [[nodiscard]] std::vector<links::loss> take_losses();
+
+  /// The peer has links too.
+  void open();
+  /// The peer has no links. Returns the waiting messages, of which none was sent.
+  [[nodiscard]] std::vector<links::loss> fall_back();
+  /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
+  void set_reachable(bool is_reachable);
+  /// Gives up for good.
+  void close();
+
+ private:
+  enum class mode : std::uint8_t { undecided, open, old_peer, closed };
+  struct cores;
+  struct shared_state {
+    std::unique_ptr<cores> parts;  ///< made on first use, because most pairs of nodes exchange no messages
+    mode current{mode::undecided};
+    bool is_reachable{true};
+    bool is_flush_requested{false};
+    bool is_ticking{false};
+    link_traffic traffic{};
+  };
+
+  /// Calls `change` under the lock, and then wakes the node's actor if it has work.
+  template <typename Change>
+  auto update(Change&& change);
+  [[nodiscard]] cores& cores_of(shared_state& locked) const;
+  [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
+  [[nodiscard]] effects poll(shared_state& locked, instant now) const;
+
+  const setup setup_;
+  const bytes outgoing_prefix_;  // what precedes the packet in a frame
+  const bytes incoming_prefix_;
+  old_queue old_queue_;
+  /// Held during a delivery, which may send on any link. So it is never taken under `state_`'s lock, nor by the node's
+  /// actor.
+  actor_kernel::guarded<std::monostate> delivery_;
+  actor_kernel::guarded<shared_state> state_;
+};
+
+}  // namespace muster::cluster
