@@ -1,6 +1,7 @@
 #include "sim/worlds.hpp"
 
 #include "sim/allocations/run.hpp"
+#include "sim/messages/run.hpp"
 #include "sim/nodes/run.hpp"
 #include "sim/peers/run.hpp"
 #include "sim/placement/run.hpp"
@@ -47,6 +48,7 @@ const std::vector<world>& worlds() {
       {"peers", "listings sent", names_of<peers::sabotage>(peers::sabotage_count), &run_peers},
       {"nodes", "calls answered", names_of<nodes::sabotage>(nodes::sabotage_count), &run_nodes},
       {"allocations", "objects allocated", allocations::sabotage_names(), &allocations::run_seed},
+      {"messages", "messages handled", messages::sabotage_names(), &messages::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
       {"services", "requests taken", services::sabotage_names(), &services::run_seed}};

@@ -40,6 +40,7 @@ struct run_state {
   bool keeps_majority{false};      ///< the value of the nodes' option `keep_majority`
   bool rejoins{false};             ///< the value of the nodes' option `rejoin`; without it the fleet joins them again
   bool has_pods{false};            ///< the seeds are DNS names, and a machine's replacement has a new name and address
+  bool has_links{true};            ///< the value of the nodes' option `has_links`
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   duration arbiter_lease{0};       ///< 0 without an arbiter
   scheduler clock{};

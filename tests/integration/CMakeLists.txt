@@ -79,7 +79,7 @@ if(TARGET muster)
     set(slots ${MUSTER_SLOTS_WAITING})
     if(subject MATCHES "^(subproject|without_ice)$")
       set(slots ${MUSTER_SLOTS_PARALLEL})
-    elseif(subject MATCHES "^(.*_scale|compiler_messages|install|names|packages|released_programs|sessions)$")
+    elseif(subject MATCHES "^(.*_scale|compiler_messages|install|links|names|packages|released_programs|sessions)$")
       set(slots ${MUSTER_SLOTS_BUSY})
     endif()
     muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}

@@ -52,6 +52,7 @@ void serve(const std::vector<std::string>& arguments) {
   self.commands["dead-letters"] = [&](const std::string&) { return fmt::to_string(system.dead_letters().count()); };
   add_load_commands(self);
   add_routing_commands(self);
+  add_stream_commands(self);
   add_placement_commands(self);
   report("listening", "null");
 
@@ -63,6 +64,7 @@ void serve(const std::vector<std::string>& arguments) {
     report(name, self.commands.at(name)(argument));
   }
   self.commands.at("rest")({});  // stops the load
+  self.commands.at("end-stream")({});
 }
 
 }  // namespace

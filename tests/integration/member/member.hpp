@@ -34,6 +34,7 @@ void report(std::string_view name, std::string_view json);
 /// the requests since the previous "tally".
 void add_load_commands(member& self);
 void add_routing_commands(member& self);
+void add_stream_commands(member& self);
 void add_placement_commands(member& self);
 
 }  // namespace muster::tests
