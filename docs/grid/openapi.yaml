@@ -592,6 +592,7 @@ components:
         replicas: {type: array, items: {$ref: "#/components/schemas/Replica"}}
         nodes: {type: array, items: {$ref: "#/components/schemas/Node"}}
         servers: {type: object, additionalProperties: {type: integer}}
+        rollouts: {type: array, items: {$ref: "#/components/schemas/Rollout"}}
     Problem:
       type: object
       required: [kind, subject, subject_type, since, message]
@@ -714,6 +715,9 @@ components:
       type: object
       required: [switched, total, failure]
       properties:
+        application: {type: string}
+        running: {type: boolean, description: "False while it is interrupted"}
+        begun_by: {type: [string, "null"], description: "Who has begun or resumed it; null unless it runs"}
         switched: {type: integer}
         total: {type: integer}
         failure: {type: [string, "null"]}

@@ -135,6 +135,18 @@ class ConsoleTest(ServiceTest):
         self.page.wait_text("is deployed as")
         self.assertEqual(self.ask("a.Hello", property_name="Volume"), "11")
 
+    def test_the_overview_is_not_silent_about_a_running_rollout(self):
+        self.start_replicas()
+        self.start_node()
+        self.deploy(server("a"))
+        self.admin.startServer("a")
+        self.open()
+        self.page.wait_text("The grid")
+        file = self.grid.scratch / "app.xml"
+        file.write_text(XML.replace("</server>", f'<property name="Test.StartGate" value="{file}.gate"/></server>'))
+        self.in_background("app", "sync", str(file), "--rolling", "-u", "joe")
+        self.page.wait_text("1 of 1 server switched · begun by joe")
+
     def test_a_lost_replica_leaves_an_old_picture_and_a_way_on(self):
         slave = self.start_replicas("slave1")
         self.agent.register("a")

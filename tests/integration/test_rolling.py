@@ -7,9 +7,9 @@ from concurrent.futures import ThreadPoolExecutor
 
 import Ice
 from support.api import Api
-from support.commands import muster
+from support.commands import muster, run
 from support.descriptors import GATE, PROGRAMS
-from support.grid import wait_until
+from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid, communicator
 from support.node_test import State
 from support.operator_test import OperatorTest
@@ -68,10 +68,10 @@ class RollingTest(OperatorTest):
             for caller in callers:
                 caller.result()
 
-    def hold_at_b(self):
+    def hold_at_b(self, *options):
         """Begins a rollout to version 2, in which `b` does not become active until its gate opens."""
         self.update(self.file("1"), "--wait")
-        command = self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
+        command = self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING, *options)
         self.wait_state("b", State.Activating)
         return command
 
@@ -173,6 +173,19 @@ class RollingTest(OperatorTest):
         self.grid.open_gate("b")
         wait_until(lambda: self.admin.getApplicationInfo("app").revision == 2, "the rollout is complete")
         self.assertEqual(self.versions(), dict.fromkeys("abc", "2"))
+
+    def test_status_and_app_list_are_not_silent_about_a_running_rollout(self):
+        self.hold_at_b("-u", "ann").process.kill()
+        progress = "running, begun by ann; 2 of 3 servers"
+        for replica in ("Master", "slave1"):
+            wait_until(lambda: progress in self.muster("app", "list", "--replica", replica), f"{replica} shows it")
+        self.assertRegex(run(MUSTER, "status", "--locator", self.grid.locator).stdout, f"ROLLOUT.*\napp +{progress}")
+        rollout = {"application": "app", "switched": 2, "total": 3, "failure": None, "running": True, "begun_by": "ann"}
+        self.assertEqual(Api(self.slave).get("/status")["rollouts"], [rollout])
+        self.assertEqual(self.json("app", "list")["applications"][0]["rollout"], rollout)
+        self.assertEqual(self.problems(), {})
+        self.master.kill()
+        wait_until(lambda: "interrupted; 2 of 3" in self.muster("app", "list"), "the slave knows that it has stopped")
 
     def test_an_interrupted_rollout_is_a_problem_and_can_be_resumed(self):
         command = self.hold_at_b()

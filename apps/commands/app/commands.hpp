@@ -17,6 +17,9 @@ void describe_applications(const config::app_command_line& line, report& out);
 /// `diff` and `--dry-run` send no changes.
 void change_applications(const config::app_command_line& line, report& out);
 
+/// The unfinished rollouts by the names of their applications. IceGrid and release 0.1.0 have none.
+[[nodiscard]] boost::json::object unfinished_rollouts(const ice::admin_client& client);
+
 /// Runs `resume` or `undo`.
 void continue_rollouts(const config::app_command_line& line, report& out);
 

@@ -10,6 +10,8 @@
 #include "apps/commands/app/outline.hpp"
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/app/valid_files.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
 #include "muster/grid/api/application_json.hpp"
 #include "muster/grid/api/json_text.hpp"
 #include "muster/grid/catalog/conflicts.hpp"
@@ -112,8 +114,10 @@ void show_files(const config::app_command_line& line, report& out) {
 }
 
 void list_applications(const config::app_command_line& line, report& out) {
-  const auto state = registry_access{line, ice::admin_client::purpose::for_reading}.copy_applications();
+  registry_access access{line, ice::admin_client::purpose::for_reading};
+  const auto state = access.copy_applications();
   if (!state) return out.add_error(state.error());
+  auto rollouts = unfinished_rollouts(*access.client());
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
   for (const catalog::application& stored : state->applications()) {
@@ -123,10 +127,13 @@ void list_applications(const config::app_command_line& line, report& out) {
   for (const auto& [name, stored] : by_name) {
     json::object summary = stored_json(*stored);
     summary["counts"] = counts_json(*stored->owned);
+    const auto& rollout = rollouts[api::to_json_text(name)];
+    summary["rollout"] = rollout;
+    const auto progress = rollout.is_null() ? "" : "; rollout " + operate::printable(operate::rollout_text(rollout));
     out.add(std::move(summary),
-            fmt::format("{:<{}}  revision {} of {} by {}: {}\n{}", name, width, stored->info->revision,
+            fmt::format("{:<{}}  revision {} of {} by {}: {}{}\n{}", name, width, stored->info->revision,
                         utc_text(stored->info->updateTime), stored->info->updateUser, counts_text(*stored->owned),
-                        problems_text(*stored->owned)));
+                        progress, problems_text(*stored->owned)));
   }
 }
 

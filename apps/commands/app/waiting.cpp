@@ -44,6 +44,17 @@ result<void> with_progress(const ice::admin_client& client, const std::string& n
   return fail(outcome.error().code, "{}", operate::printable(outcome.error().message));  // it may quote a server
 }
 
+boost::json::object unfinished_rollouts(const ice::admin_client& client) {
+  boost::json::object rollouts;
+  const auto listed = operate::call_route(client, "GET", {"applications"});
+  if (!listed) return rollouts;
+  for (const auto& application : listed->as_array()) {
+    const auto& rollout = application.at("rollout");
+    if (!rollout.is_null()) rollouts[operate::field(application, "name")] = rollout;
+  }
+  return rollouts;
+}
+
 void continue_rollouts(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_writing};
   if (!access.client()) return out.add_error(access.client().error());

@@ -56,7 +56,28 @@ std::string problems_view(const json::array& problems) {
   return out;
 }
 
+/// Empty if there is no rollout. A replica of 0.2.0 lists none.
+std::string rollouts_view(const json::value& status) {
+  const auto* rollouts = status.as_object().if_contains("rollouts");
+  if (rollouts == nullptr || rollouts->as_array().empty()) return {};
+  table rows{{{"ROLLOUT", colour::bold}, {"PROGRESS", colour::bold}}};
+  for (const auto& rollout : rollouts->as_array()) {
+    rows.push_back({{field(rollout, "application"), colour::yellow}, {rollout_text(rollout)}});
+  }
+  return aligned(rows) + '\n';
+}
+
 }  // namespace
+
+std::string rollout_text(const json::value& rollout) {
+  const auto running = field(rollout, "running");
+  std::string state = "unfinished";  // a replica of 0.2.0 does not say whether it runs
+  if (running == "false") state = "interrupted";
+  if (running == "true") state = field(rollout, "failure").empty() ? "running" : "going back";
+  if (const auto user = field(rollout, "begun_by"); !user.empty()) state += ", begun by " + user;
+  return fmt::format("{}; {} of {} servers have the new descriptor", state, field(rollout, "switched"),
+                     field(rollout, "total"));
+}
 
 std::string state_text(const json::value& item) {
   return fmt::format("{}{}{}", field(item, "state"), field(item, "enabled") == "false" ? ",disabled" : "",
@@ -101,7 +122,7 @@ std::string status_view(const json::value& status) {
     }
   }
   if (servers.empty()) servers.emplace_back("none");
-  return fmt::format("{}\n{}\n{}{}\n{}  {}\n", problems_view(status.at("problems").as_array()),
+  return fmt::format("{}\n{}{}\n{}{}\n{}  {}\n", problems_view(status.at("problems").as_array()), rollouts_view(status),
                      list_view("replicas", status.at("replicas").as_array()), list_view("nodes", nodes), more_nodes,
                      painted("SERVERS", colour::bold), fmt::join(servers, ", "));
 }

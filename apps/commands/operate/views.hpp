@@ -16,6 +16,8 @@ namespace muster::apps::operate {
 [[nodiscard]] std::string detail_view(const json::value& item, const std::string& indent = {});
 /// Such as "active" or "inactive,disabled".
 [[nodiscard]] std::string state_text(const json::value& item);
+/// Such as "running, begun by ann; 1 of 3 servers have the new descriptor".
+[[nodiscard]] std::string rollout_text(const json::value& rollout);
 
 [[nodiscard]] std::string json_line(const json::value& value);
 

@@ -89,6 +89,7 @@ export interface Rollout {
   switched: number;
   total: number;
   failure: string | null;
+  begun_by: string | null;
 }
 export interface Application {
   name: string;

@@ -58,6 +58,7 @@ export function RolloutCard({ name }: { name: string }): ReactElement | null {
       <div className="form">
         <label>
           {rollout.switched} of {count(rollout.total, "server")} switched
+          {rollout.begun_by && ` · begun by ${rollout.begun_by}`}
           <progress value={rollout.switched} max={rollout.total} />
         </label>
         <Failure sentence={rollout.failure ? `Going back: ${rollout.failure}` : undefined} />

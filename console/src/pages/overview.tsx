@@ -8,6 +8,7 @@ import { Problems } from "../parts/problems";
 import { Shares, State, tally, urgencyOf } from "../parts/state";
 import { byName, capitalised, count } from "../parts/text";
 import { Tiles } from "../parts/tiles";
+import { RolloutCard } from "./applications";
 import { NoNodes } from "./nodes";
 import { lagOf, useReplicas } from "./replicas";
 
@@ -78,6 +79,9 @@ export function Overview(): ReactElement {
           <strong>No problems.</strong>Nothing needs an operator.
         </p>
       )}
+      {[...grid.applications.keys()].map((name) => (
+        <RolloutCard key={name} name={name} />
+      ))}
       <div className="totals">
         <Total page="services" states={statesOf(grid.services)} />
         <Total page="servers" states={[...grid.servers.values()].map(stateOf)} />

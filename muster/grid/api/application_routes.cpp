@@ -58,7 +58,16 @@ json::object summarise_change(const valid_application& change) {
           {"warnings", texts_json(change.warnings)}};
 }
 
-json::object summarise_application(const catalog::application& application) {
+json::object summarise_rollout(const call& asked, const catalog::application& application) {
+  const auto& rollout = *application.rollout;
+  const auto user = asked.state->user_of_running_rollout(application);
+  return {
+      {"application", text(application.id())}, {"switched", rollout.switched},
+      {"total", rollout.steps.size()},         {"failure", text_or_null(problems::without_secrets(rollout.failure))},
+      {"running", user.has_value()},           {"begun_by", text_or_null(user.value_or(""))}};
+}
+
+json::object summarise_application(const call& asked, const catalog::application& application) {
   const auto& info = *application.info;
   json::object out{{"name", text(application.id())},
                    {"revision", info.revision},
@@ -66,11 +75,7 @@ json::object summarise_application(const catalog::application& application) {
                    {"updated_by", text(info.updateUser)},
                    {"servers", application.owned->servers.size()},
                    {"rollout", nullptr}};
-  if (const auto& rollout = application.rollout) {
-    out["rollout"] = {{"switched", rollout->switched},
-                      {"total", rollout->steps.size()},
-                      {"failure", text_or_null(problems::without_secrets(rollout->failure))}};
-  }
+  if (application.rollout) out["rollout"] = summarise_rollout(asked, application);
   return out;
 }
 
@@ -101,7 +106,15 @@ json::array applications_of(const call& asked) {
   std::map<std::string_view, const catalog::application*> sorted;
   for (const auto& application : asked.state->view.state.applications()) sorted[application.id()] = &application;
   json::array out;
-  for (const auto& [name, application] : sorted) out.emplace_back(summarise_application(*application));
+  for (const auto& [name, application] : sorted) out.emplace_back(summarise_application(asked, *application));
+  return out;
+}
+
+json::array rollouts_of(const call& asked) {
+  json::array out;
+  for (const auto& application : applications_of(asked)) {
+    if (const auto& rollout = application.at("rollout"); !rollout.is_null()) out.push_back(rollout);
+  }
   return out;
 }
 
@@ -112,7 +125,7 @@ void describe_application(const call& asked) {
   if (application == nullptr) {
     return asked.refuse({errc::not_found, fmt::format("there is no application '{}'", asked.name)});
   }
-  auto out = summarise_application(*application);
+  auto out = summarise_application(asked, *application);
   out["problems"] = problems_of(asked, "application");
   if (asked.sees_secrets) out["descriptor"] = application_json(application->info->descriptor, *application->owned);
   asked.answer(std::move(out));

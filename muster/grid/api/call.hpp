@@ -42,6 +42,8 @@ struct call {
 [[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
 [[nodiscard]] json::array nodes_of(const call& asked);
 [[nodiscard]] json::array applications_of(const call& asked);
+/// The unfinished ones, running or not.
+[[nodiscard]] json::array rollouts_of(const call& asked);
 [[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
 [[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
 [[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);

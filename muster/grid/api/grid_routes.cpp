@@ -111,7 +111,8 @@ void get_status(const call& asked) {
                       {"problems", problems_of(asked)},
                       {"replicas", nullptr},
                       {"nodes", nodes_of(asked)},
-                      {"servers", std::move(servers)}};
+                      {"servers", std::move(servers)},
+                      {"rollouts", rollouts_of(asked)}};
   with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
     status["replicas"] = std::move(replicas);
     answer_at_door(asked, [status = std::move(status)] { return status; });

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <cstddef>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -63,6 +65,18 @@ struct published_state {
   /// As the argument of a client, `Master` means the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
     return name == config::master_replica_name && !master_name.empty() ? master_name : name;
+  }
+
+  /// Who has begun or resumed the application's rollout, if the master drives one. A master of 0.2.0 gives an empty
+  /// name.
+  [[nodiscard]] std::optional<std::string> user_of_running_rollout(const catalog::application& application) const {
+    const auto* master = replicas->find(master_name);
+    if (!application.rollout || master == nullptr) return std::nullopt;
+    for (std::size_t i = 0; i < master->driven_rollouts.size(); ++i) {
+      if (master->driven_rollouts[i] != application.row_key) continue;
+      return i < master->rollout_users.size() ? master->rollout_users[i] : std::string{};
+    }
+    return std::nullopt;
   }
 };
 

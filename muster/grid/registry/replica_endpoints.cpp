@@ -30,6 +30,7 @@ bytes encode(const replica_endpoints& endpoints) {
     for (const auto key : endpoints.driven_rollouts) out.u64(key);
     out.u8(endpoints.pauses_removal ? 1 : 0);
     out.string(endpoints.url);
+    for (const auto& user : endpoints.rollout_users) out.string(user);
   }
   return std::move(out).take();
 }
@@ -56,6 +57,9 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   for (auto count = in.u64(); count != 0 && !in.failed(); --count) endpoints.driven_rollouts.push_back(in.u64());
   endpoints.pauses_removal = in.u8() != 0;
   endpoints.url = in.string();
+  while (!in.failed() && !in.at_end() && endpoints.rollout_users.size() < endpoints.driven_rollouts.size()) {
+    endpoints.rollout_users.emplace_back(in.string());
+  }
   return endpoints;
 }
 

@@ -21,6 +21,8 @@ struct replica_endpoints {
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications; sent with `condition`
   bool pauses_removal{false};                    ///< see `services::monitor`; likewise
   std::string url{};                             ///< of the HTTP server; likewise
+  /// Who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
+  std::vector<std::string> rollout_users{};
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

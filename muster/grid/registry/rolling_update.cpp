@@ -10,6 +10,7 @@ namespace muster::registry {
 namespace {
 
 constexpr std::size_t driven_rollouts_max = 64;
+constexpr std::size_t announced_user_bytes_max = 256;
 
 result<void> check_nodes(const published_state& state, const catalog::rollout& wanted) {
   for (const auto& server : descriptor::expand_application(*wanted.target).servers) {
@@ -49,6 +50,7 @@ rolling_update::rolling_update(administration& owner, requester caller, const ca
                                catalog::rollout progress)
     : owner_{owner.shared_from_this()},
       replica_{owner.ports_.service},
+      begun_by_{caller.user.substr(0, announced_user_bytes_max)},
       caller_{std::move(caller)},
       row_key_{application.row_key},
       revision_{application.info->revision},
@@ -113,9 +115,14 @@ void rolling_update::announce(bool is_driven) {
   rollouts.erase(row_key_);
   if (is_driven) rollouts.emplace(row_key_, weak_from_this());
   std::vector<std::uint64_t> keys;
-  keys.reserve(rollouts.size());
-  for (const auto& [key, update] : rollouts) keys.push_back(key);
-  replica_.set_driven_rollouts(std::move(keys));
+  std::vector<std::string> users;
+  for (const auto& [key, driver] : rollouts) {
+    const auto update = driver.lock();
+    if (!update) continue;
+    keys.push_back(key);
+    users.push_back(update->begun_by_);
+  }
+  replica_.set_driven_rollouts(std::move(keys), std::move(users));
 }
 
 void rolling_update::add_waiter(rollout_goal goal, const done& answer) {

@@ -48,6 +48,7 @@ class rolling_update : public std::enable_shared_from_this<rolling_update> {
 
   const std::shared_ptr<administration> owner_;
   service& replica_;
+  const std::string begun_by_;  ///< unlike `caller_`, it stays when another operator turns the rollout back
   requester caller_;
   const std::uint64_t row_key_;
   const std::int32_t revision_;

@@ -253,9 +253,10 @@ void service::set_condition(node_protocol::daemon_condition condition) {
   });
 }
 
-void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys) {
+void service::set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users) {
   auto endpoints = publisher_.own_endpoints();
   endpoints.driven_rollouts = std::move(row_keys);
+  endpoints.rollout_users = std::move(users);
   announce(endpoints);
 }
 

@@ -125,8 +125,8 @@ class service {
   void set_condition(node_protocol::daemon_condition condition);
   /// Likewise for the URL of its HTTP server.
   void set_url(std::string url);
-  /// Likewise for the rollouts that this master drives. Call it on the strand.
-  void set_driven_rollouts(std::vector<std::uint64_t> row_keys);
+  /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
+  void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Passes `publisher::replica_views` and the status of the same moment to `done`.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);
