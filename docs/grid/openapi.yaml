@@ -227,6 +227,7 @@ paths:
         - $ref: "#/components/parameters/wait"
         - $ref: "#/components/parameters/rolling"
         - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/force"
       requestBody: {$ref: "#/components/requestBodies/Application"}
       responses: {"200": {$ref: "#/components/responses/Change"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/{name}:
@@ -393,7 +394,8 @@ components:
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
     force:
       {name: force, in: query, schema: {type: boolean},
-       description: "Even if a drain leaves a replica group without a member, or a promotion loses changes"}
+       description: "Even if a drain leaves a replica group without a member, a sync ends a running rollout,
+         or a promotion loses changes"}
     id:
       {name: id, in: query, schema: {type: array, items: {type: string}},
        description: "Ids, or patterns such as till-*"}

@@ -4,6 +4,7 @@ import contextlib
 import threading
 import unittest
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import Ice
 from support.api import Api
@@ -224,11 +225,44 @@ class RollingTest(OperatorTest):
         self.assertIn("restored", self.muster("app", "undo", "app"))
         self.assertEqual((command.process.wait(), self.versions()), (1, dict.fromkeys("abc", "1")))
 
-    def test_a_plain_sync_ends_a_rollout_and_a_partial_update_is_refused(self):
+    def test_a_plain_sync_does_not_overrun_a_running_rollout(self):
+        command = self.hold_at_b("-u", "ann")
+        file, other = self.file("3"), self.grid.scratch / "other.xml"
+        other.write_text('<icegrid><application name="other"/></icegrid>')
+        self.assertRegex(self.update(str(other), file, status=1), "begun by ann; 2 of 3.*--force")
+        self.assertEqual(self.admin.getAllApplicationNames(), ["app"])
+        self.assertIn("needs --force", self.muster("app", "diff", file))
+        self.assertRegex(Api(self.slave).post("/applications/sync", Path(file).read_text(), status=409),
+                         "begun by 'ann', and 2 of 3")
+        # The command's request, if the rollout begins after the command has looked.
+        with self.assertRaisesRegex(IceGrid.DeploymentException, "running rollout"):
+            self.admin.syncApplication(self.admin.getApplicationInfo("app").descriptor, {"Muster.Update": "live"})
+        self.grid.open_gate("b")
+        self.assertEqual((command.process.wait(), self.versions()), (0, dict.fromkeys("abc", "2")))
+
+    def test_the_api_ends_a_running_rollout_if_it_is_forced(self):
+        command = self.hold_at_b()
+        api, body = Api(self.master), Path(self.file("3")).read_text()
+        api.post("/applications/sync?force=true&rolling=true", body, status=400)
+        api.post("/applications/sync?force=true&restart=true&wait=true", body)
+        self.assertEqual((command.process.wait(), self.versions()), (1, dict.fromkeys("abc", "3")))
+
+    def test_icegrids_sync_ends_a_running_rollout(self):
+        command = self.hold_at_b()
+        self.admin.syncApplication(self.admin.getApplicationInfo("app").descriptor)
+        self.assertEqual((command.process.wait(), Api(self.master).get("/status")["rollouts"]), (1, []))
+
+    def test_a_plain_sync_ends_an_interrupted_rollout(self):
+        broken = {"Test.ExitCode": 4}
+        self.update(self.file("1", "b", b=broken))
+        self.update(self.file("2", "ab", b=broken), *ROLLING, status=1)
+        self.assertRegex(self.update(self.file("3")), "interrupted.*this change ends it")
+
+    def test_a_forced_sync_ends_a_rollout_and_a_partial_update_is_refused(self):
         command = self.hold_at_b()
         with self.assertRaises(IceGrid.DeploymentException):
             self.admin.updateApplication(IceGrid.ApplicationUpdateDescriptor("app"))
-        self.assertIn("unfinished rollout", self.update(self.file("3"), "--restart", "--wait"))
+        self.assertIn("unfinished rollout", self.update(self.file("3"), "--restart", "--wait", "--force"))
         self.assertEqual((command.process.wait(), self.versions()), (1, dict.fromkeys("abc", "3")))
         self.master.stop()
         self.assertIsNone(Api(self.master.start()).get("/applications")[0]["rollout"])

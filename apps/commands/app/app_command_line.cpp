@@ -95,6 +95,8 @@ void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_lin
         ->type_name("TIME")
         ->check(check_delay)
         ->needs(rolling);
+    parser.add_flag("--force", line.is_forced, "End a running rollout, and change all servers at once.")
+        ->excludes(rolling);
   }
   parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
 }

@@ -27,6 +27,7 @@ struct app_command_line {
   bool restarts{};          ///< --restart
   bool waits{};             ///< --wait
   bool rolls{};             ///< --rolling
+  bool is_forced{};         ///< --force
   std::string delay{};      ///< of a rollout; empty for the default
   /// The `--Name=Value` arguments in order, followed by the properties that options such as `--locator` set.
   std::vector<std::pair<std::string, std::string>> properties{};

@@ -13,6 +13,8 @@
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/app/valid_files.hpp"
 #include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/commands/operate/views.hpp"
 #include "muster/grid/api/application_change.hpp"
 #include "muster/grid/api/application_json.hpp"
 #include "muster/grid/api/json_text.hpp"
@@ -111,14 +113,16 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
 result<void> send_change(const config::app_command_line& line, const planned_change& change,
                          const ice::admin_client& client) {
   using restarts = ice::admin_client::restarts;
+  using running_rollout = ice::admin_client::running_rollout;
   if (!change.after) return client.remove(change.name);
   ice::admin_client::waiting wait;
   if (line.waits) wait.emplace();
   if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
   const auto send = [&] {
     if (!change.before) return client.add(*change.after->application, wait);
-    if (line.refuses_restarts) return client.sync(*change.after->application, restarts::refused, wait);
-    return client.sync(*change.after->application, line.restarts ? restarts::allowed : restarts::avoided, wait);
+    const auto rollout = line.is_forced ? running_rollout::ended : running_rollout::spared;
+    const auto policy = line.restarts ? restarts::allowed : restarts::avoided;
+    return client.sync(*change.after->application, line.refuses_restarts ? restarts::refused : policy, wait, rollout);
   };
   return wait ? with_progress(client, change.name, send) : send();
 }
@@ -164,16 +168,26 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin
   }
 }
 
-/// The differences are those to the stored descriptor, which some servers do not run during a rollout.
-void warn_of_rollouts(const std::vector<planned_change>& changes, const ice::admin_client& client, report& out) {
-  const auto listed = operate::call_route(client, "GET", {"applications"});
-  if (!listed) return;  // an older registry has no rollouts
-  for (const auto& application : listed->as_array()) {
-    const auto name = operate::field(application, "name");
-    if (application.at("rollout").is_null() || std::ranges::count(changes, name, &planned_change::name) == 0) continue;
-    out.warn(fmt::format(
-        "application '{}' has an unfinished rollout; this change ends it, and may restart more servers than it lists",
-        name));
+/// The master also refuses to overrun a running rollout, but by then an earlier file may be deployed.
+void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
+                    const ice::admin_client& client, report& out) {
+  const auto rollouts = unfinished_rollouts(client);
+  for (const planned_change& change : changes) {
+    const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
+    if (rollout == nullptr) continue;
+    const auto found = fmt::format("application '{}' has an unfinished rollout ({})", change.name,
+                                   operate::printable(operate::rollout_text(*rollout)));
+    const bool needs_force =
+        change.after != nullptr && !line.is_forced && operate::field(*rollout, "running") == "true";
+    if (!needs_force) {
+      // The differences are those to the stored descriptor, which some servers do not run during a rollout.
+      out.warn(found + "; this change ends it, and may restart more servers than it lists");
+    } else if (line.is_dry_run) {
+      out.warn(found + "; until it ends, this change needs --force");
+    } else {
+      report_refusal(change, {errc::conflict, found + "; wait for its end, use `muster app undo`, or add --force"},
+                     out);
+    }
   }
 }
 
@@ -215,9 +229,9 @@ void change_applications(const config::app_command_line& line, report& out) {
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
   check_on_copy(line, *changes, *stored, *access.client(), out);
+  if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, *access.client(), out);
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, *access.client(), out);
-  if (!line.rolls) warn_of_rollouts(*changes, *access.client(), out);
   for (planned_change& change : *changes) {
     if (const auto done = carry_out(line, change, *access.client()); !done) {
       return report_refusal(change, done.error(), out);

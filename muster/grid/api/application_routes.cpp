@@ -83,16 +83,20 @@ result<registry::update_policy> read_policy(const call& asked) {
   const auto restarts = asked.flag("restart");
   const auto waits = asked.flag("wait");
   const auto rolls = asked.flag("rolling");
-  for (const auto* flag : {&restarts, &waits, &rolls}) {
+  const auto is_forced = asked.flag("force");
+  for (const auto* flag : {&restarts, &waits, &rolls, &is_forced}) {
     if (!*flag) return fail(flag->error());
   }
   if (asked.target.parameters.contains(*rolls ? "restart" : "delay")) {
     return fail(errc::invalid_argument, "'delay' goes only with rolling=true, and 'restart' only without it");
   }
+  if (*rolls && *is_forced) return fail(errc::invalid_argument, "'force' goes only without rolling=true");
   const auto delay = parse_delay(asked.parameter("delay", restart_delay_default));
   if (!delay) return fail(delay.error());
-  registry::update_policy policy{
-      .restarts = registry::restarts::avoided, .is_reviewed = true, .waits = *waits || *rolls};
+  registry::update_policy policy{.restarts = registry::restarts::avoided,
+                                 .is_reviewed = true,
+                                 .waits = *waits || *rolls,
+                                 .spares_rollout = !*is_forced};
   if (*rolls) policy.rolling_delay = *delay;
   if (asked.target.parameters.contains("restart")) {
     policy.restarts = *restarts ? registry::restarts::allowed : registry::restarts::refused;

@@ -35,6 +35,8 @@ struct update_policy {
   bool waits{false};
   /// If set, a sync is a `rolling_update` with this delay.
   std::optional<duration> rolling_delay{};
+  /// A sync fails while this master drives a rollout of the application. Otherwise it ends that rollout.
+  bool spares_rollout{false};
 };
 
 struct node_description {

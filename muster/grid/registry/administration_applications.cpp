@@ -1,4 +1,5 @@
 #include <utility>
+#include <variant>
 
 #include "muster/grid/descriptor/expand_server.hpp"
 #include "muster/grid/descriptor/update.hpp"
@@ -28,6 +29,16 @@ std::shared_ptr<const T> share(T value) {
 result<const catalog::application*> find_application(const published_state& state, const std::string& name) {
   if (const auto* application = state.view.state.find_application(name)) return application;
   return fail(errc::not_found, "no application is named `{}'", name);
+}
+
+result<void> check_no_running_rollout(const published_state& state, const std::string& name) {
+  const auto* application = state.view.state.find_application(name);
+  const auto user = application != nullptr ? state.user_of_running_rollout(*application) : std::nullopt;
+  if (!user) return {};
+  return fail(errc::conflict,
+              "application '{}' has a running rollout, begun by '{}', and {}; wait for its end, use `muster app undo`, "
+              "or force the change",
+              name, *user, progress_text(*application->rollout));
 }
 
 /// Whether the application has files for IcePatch2 to distribute. Variables are substituted first, because an
@@ -160,6 +171,9 @@ void administration::change_application(const requester& caller, const std::stri
                                         update_policy policy, done answer) {
   auto make_change = [name, change = std::move(change),
                       policy](const published_state& state) -> result<catalog::change> {
+    if (policy.spares_rollout && std::holds_alternative<catalog::sync_application>(change)) {
+      if (const auto checked = check_no_running_rollout(state, name); !checked) return fail(checked.error());
+    }
     if (policy.restarts != restarts::refused) return change;
     return check_no_restart(state, name, change).map([&] { return change; });
   };

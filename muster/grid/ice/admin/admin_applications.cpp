@@ -37,6 +37,7 @@ registry::update_policy policy_of(const Ice::Current& current, registry::restart
   if (found == current.ctx.end()) return {restarts};
   const bool avoids = restarts == registry::restarts::allowed && found->second == request_context::live;
   registry::update_policy policy{avoids ? registry::restarts::avoided : restarts, /*is_reviewed=*/true};
+  policy.spares_rollout = !current.ctx.contains(request_context::force);
   const auto wait = current.ctx.find(request_context::wait);
   policy.waits = wait != current.ctx.end();
   if (!policy.waits || wait->second.empty()) return policy;

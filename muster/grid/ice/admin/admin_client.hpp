@@ -33,6 +33,8 @@ class admin_client {
     avoided,  ///< a server gets changed properties while it runs; IceGrid's registry restarts it
     refused,
   };
+  /// What a sync does if the master drives a rollout of the application.
+  enum class running_rollout { spared, ended };
 
   /// The value of `request_context::wait`. A call that waits has no timeout, nor has one that continues a rollout.
   /// Another thread should meanwhile `call` the registry: a failure there ends the session and all its calls.
@@ -64,7 +66,7 @@ class admin_client {
   [[nodiscard]] result<void> add(const IceGrid::ApplicationDescriptor& descriptor, const waiting& wait = {}) const;
   /// Replaces the deployed application that has the same name as `descriptor`.
   [[nodiscard]] result<void> sync(const IceGrid::ApplicationDescriptor& descriptor, restarts policy,
-                                  const waiting& wait = {}) const;
+                                  const waiting& wait = {}, running_rollout rollout = running_rollout::spared) const;
   [[nodiscard]] result<void> remove(const std::string& name) const;
 
   /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.

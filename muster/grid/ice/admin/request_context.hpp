@@ -11,6 +11,8 @@ inline constexpr const char* live = "live";
 inline constexpr const char* restart = "restart";
 /// With `update`: the change waits for its servers. The value is the delay of a rolling update, or else empty.
 inline constexpr const char* wait = "Muster.Wait";
+/// With `update`: the sync may end a running rollout. Release 0.2.0 ignores it, and always lets a sync do that.
+inline constexpr const char* force = "Muster.Force";
 
 /// For `getAllNodeNames`: only the nodes that the replica has seen.
 inline constexpr const char* seen_nodes = "Muster.SeenNodes";
