@@ -394,8 +394,8 @@ components:
        description: "From withdrawal to stop, up to 24h; by default 5s for a drain, otherwise 1s"}
     force:
       {name: force, in: query, schema: {type: boolean},
-       description: "Even if a drain leaves a replica group without a member, a sync ends a running rollout,
-         or a promotion loses changes"}
+       description: "Even if a drain leaves a replica group or a deployed service without a member,
+         a sync ends a running rollout, or a promotion loses changes"}
     id:
       {name: id, in: query, schema: {type: array, items: {type: string}},
        description: "Ids, or patterns such as till-*"}
@@ -407,7 +407,7 @@ components:
        description: "Only those of this application"}
     group:
       {name: group, in: query, schema: {type: string},
-       description: "Only the members of this replica group"}
+       description: "Only the members of this replica group, or else of this deployed service"}
     file:
       {name: file, in: query, schema: {type: string, default: stderr},
        description: "stdout, stderr, or a log that the descriptor lists"}

@@ -74,7 +74,7 @@ void add_server_options(CLI::App& parser, operate_command_line& line, std::vecto
       ->type_name("");
   add_parameter(parser, line.selection, "--node", "NAME", "Only the servers of this node.");
   add_parameter(parser, line.selection, "--app", "NAME", "Only those of this application.");
-  add_parameter(parser, line.selection, "--group", "ID", "Only the members of this replica group.");
+  add_parameter(parser, line.selection, "--group", "ID", "Only the members of this replica group or deployed service.");
   if (line.verb == "restart") {
     add_parameter(parser, line.parameters, "--delay", "TIME", "How long a withdrawn member still runs (default 1s).")
         ->check(check_delay);
@@ -141,7 +141,7 @@ void add_operate_options(CLI::App& parser, operate_command_line& line, std::vect
         ->check(check_delay);
     parser.add_flag_callback(
         "--force", [&line] { line.parameters.emplace_back("force", "true"); },
-        "Even if a replica group is left without a member.");
+        "Even if a replica group or a deployed service is left without a member.");
   }
   if (line.verb == "list") parser.add_flag("-q,--quiet", line.writes_names, "Write only the names.");
   parser.add_flag("--json", line.writes_json, "Write JSON.");

@@ -59,7 +59,7 @@ function KnownNode({ node: { name, state, running, host, load, version } }: { no
       </label>
       <label className="row">
         <input type="checkbox" name="force" value="true" />
-        Even if a replica group is left without a member
+        Even if a replica group or a deployed service is left without a member
       </label>
     </Action>
   );

@@ -47,6 +47,20 @@ result<server_selection> select_by_id(const call& asked) {
   return selected;
 }
 
+/// The servers of the replica group. If it has none, those of the deployed service with that name.
+std::set<std::string_view> members_of_group(const registry::published_state& state, const std::string& name) {
+  std::set<std::string_view> members;
+  if (const auto* group = state.view.state.find_replica_group(name)) {
+    for (const auto& member : group->deployed_members) members.insert(member.entry.server);
+  }
+  const auto* service = state.services.find(name);
+  if (!members.empty() || service == nullptr) return members;
+  for (const auto& entry : service->instances) {
+    if (entry.value.source == services::source::deployed) members.insert(entry.value.server);
+  }
+  return members;
+}
+
 result<void> narrow(const call& asked, server_selection& servers, std::string_view key, const std::string& name) {
   const auto& stored = asked.state->view.state;
   if (key == "node") {
@@ -57,10 +71,10 @@ result<void> narrow(const call& asked, server_selection& servers, std::string_vi
     if (stored.find_application(name) == nullptr) return fail(errc::not_found, "there is no application '{}'", name);
     std::erase_if(servers, [&](const auto& server) { return server.second->application != name; });
   } else if (key == "group") {
-    const auto* group = stored.find_replica_group(name);
-    if (group == nullptr) return fail(errc::not_found, "there is no replica group '{}'", name);
-    std::set<std::string_view> members;
-    for (const auto& member : group->deployed_members) members.insert(member.entry.server);
+    const auto members = members_of_group(*asked.state, name);
+    if (members.empty() && stored.find_replica_group(name) == nullptr) {
+      return fail(errc::not_found, "there is no replica group or deployed service '{}'", name);
+    }
     std::erase_if(servers, [&](const auto& server) { return !members.contains(server.first); });
   }
   return {};

@@ -154,7 +154,7 @@ class administration : public std::enable_shared_from_this<administration> {
   void ping_node(const std::string& name, done answer) const;
   void shut_down_node(const requester& caller, const std::string& name, done answer) const;
   /// Answers when the node has withdrawn its adapters, or offers them again. Unless `is_forced`, it refuses to take the
-  /// last member that can serve from a replica group.
+  /// last member that can serve from a replica group or a deployed service.
   void drain_node(const requester& caller, const std::string& name, node_protocol::drain_node command, bool is_forced,
                   done answer) const;
 

@@ -63,6 +63,42 @@ std::vector<std::string> groups_that_need(const published_state& state, const st
   return ids;
 }
 
+/// The better, the greater.
+enum class readiness : std::uint8_t { none, idle, serving };
+
+readiness readiness_of(const published_state& state, const services::instance& one) {
+  if (!one.server.empty() && state.nodes.servers.find(one.server) == nullptr) return readiness::none;
+  if (one.verdict.status != catalog::health::critical) return readiness::serving;
+  return one.verdict.is_idle ? readiness::idle : readiness::none;
+}
+
+/// The deployed services whose best instance is on this node. A query in DNS does not wait for a server to start, as a
+/// locate request does. So an idle instance does not replace one that serves.
+std::vector<std::string> services_that_need(const published_state& state, const std::string& node) {
+  std::vector<std::string> names;
+  for (const auto* service : state.services.sorted()) {
+    if (service->by_source.at(static_cast<std::size_t>(services::source::deployed)) == 0) continue;
+    auto here = readiness::none;
+    auto elsewhere = readiness::none;
+    for (const auto& entry : service->instances) {
+      auto& best = !entry.value.server.empty() && entry.value.node == node ? here : elsewhere;
+      best = std::max(best, readiness_of(state, entry.value));
+    }
+    if (here > elsewhere) names.push_back(service->name);
+  }
+  return names;
+}
+
+result<void> check_may_drain(const published_state& state, const std::string& node) {
+  auto names = groups_that_need(state, node);
+  for (auto& name : services_that_need(state, node)) {
+    if (std::ranges::count(names, name) == 0) names.push_back(std::move(name));
+  }
+  if (names.empty()) return {};
+  return fail(errc::conflict, "without node '{}', no member could serve in: {}; force the drain to accept that", node,
+              join_truncated(names, ", "));
+}
+
 }  // namespace
 
 admin_result<std::string> administration::host_of(const process_name& process) const {
@@ -219,11 +255,8 @@ void administration::drain_node(const requester& caller, const std::string& name
   if (!state->nodes.nodes.find(name)->condition) {
     return answer(refuse({errc::incompatible, fmt::format("node '{}' is too old to be drained; upgrade it", name)}));
   }
-  if (const auto groups = groups_that_need(*state, name); command.is_drained && !is_forced && !groups.empty()) {
-    return answer(
-        refuse({errc::conflict, fmt::format("without node '{}', no member could serve in: {}; force the drain "
-                                            "to accept that",
-                                            name, join_truncated(groups, ", "))}));
+  if (command.is_drained && !is_forced) {
+    if (const auto allowed = check_may_drain(*state, name); !allowed) return answer(refuse(allowed.error()));
   }
   command_node(name, command,
                with_audit({caller, command.is_drained ? "drain_node" : "resume_node", name}, std::move(answer)));

@@ -231,7 +231,7 @@ void rolling_update::complete() {
 bool rolling_update::must_prove(std::size_t index) const {
   const auto state = replica_.current();
   const auto& [server, was_running] = progress_.steps[index];
-  return should_run(*state, server, was_running, /*is_wanted=*/is_group_member(*state, server));
+  return should_run(*state, server, was_running, /*is_wanted=*/is_member(*state, server));
 }
 
 // --- The stored state ---

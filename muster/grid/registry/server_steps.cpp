@@ -52,9 +52,14 @@ bool runs_or_fails(const published_state& state, const std::string& server) {
   return reported->status.pid != 0 && reported->status.state != node_protocol::server_state::deactivating;
 }
 
-bool is_group_member(const published_state& state, const std::string& server) {
+bool is_member(const published_state& state, const std::string& server) {
   const auto* deployed = state.view.state.find_server(server);
   if (deployed == nullptr) return false;
+  const auto& properties = deployed->entry.server->propertySet.properties;
+  const auto names_service = [](const auto& entry) {
+    return entry.name == "Muster.Service.Name" && !entry.value.empty();
+  };
+  if (std::ranges::any_of(properties, names_service)) return true;
   const auto& adapters = state.view.state.find_application(deployed->application->text())->owned->adapters;
   return std::ranges::any_of(
       adapters, [&](const auto& adapter) { return adapter.server == server && !adapter.replica_group.empty(); });
@@ -71,7 +76,7 @@ void withdraw(service& replica, const std::string& server, duration delay, const
   const auto state = replica.current();
   auto& strand = replica.sessions().strand();
   const auto* reported = state->nodes.servers.find(server);
-  if (reported == nullptr || !is_group_member(*state, server) ||
+  if (reported == nullptr || !is_member(*state, server) ||
       has_old_node(*state, state->view.state.find_server(server)->entry)) {
     strand.post(then);
     return;

@@ -13,12 +13,13 @@ namespace muster::registry {
 
 /// A server that an earlier update has left failing counts, so that the next one must show that it is repaired.
 [[nodiscard]] bool runs_or_fails(const published_state& state, const std::string& server);
-[[nodiscard]] bool is_group_member(const published_state& state, const std::string& server);
+/// Whether the server is in a replica group, or is an instance of a deployed service.
+[[nodiscard]] bool is_member(const published_state& state, const std::string& server);
 /// Whether a deployed server must be active after an update. With `is_wanted`, one that starts on demand must be.
 [[nodiscard]] bool should_run(const published_state& state, const std::string& server, bool was_running,
                               bool is_wanted);
 
-/// See `node_protocol::withdraw_server`. Does nothing if the server is in no group, or its node is down or too old.
+/// See `node_protocol::withdraw_server`. Does nothing unless the server `is_member`, or if its node is down or too old.
 void withdraw(service& replica, const std::string& server, duration delay, const std::function<void()>& then);
 /// See `node_protocol::prove_server`. A node of release 0.1.0 only starts the server. An error names the server.
 void prove(service& replica, const std::string& server, const admin_answer<void>& answer);
