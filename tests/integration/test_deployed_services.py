@@ -1,10 +1,14 @@
 """What protects a service that an application deploys."""
 
+import os
+import signal
 import unittest
 
-from support.descriptors import application
+from support.descriptors import application, group, member
+from support.grid import MUSTER, wait_until
+from support.node_test import State
 from support.ports import free_port
-from support.services import ServiceTest, plain_server
+from support.services import ServiceTest, Web, plain_server, wait_equal
 
 
 def web(name, port, **properties):
@@ -44,6 +48,49 @@ class ProtectionTest(ServiceTest):
         self.assertEqual(self.admin.getServerPid("a"), pid)
         self.agent.register("c", Name="mail")
         self.assertIn("no replica group or deployed", self.muster("servers", "list", "--group", "mail", status=1))
+
+    def history(self, service):
+        return [step["health"] for step in self.json("services", "describe", service)["instances"][0]["history"]]
+
+    def reload(self):
+        count = self.node.log().count("event=serving")
+        self.node.signal(signal.SIGUSR2)
+        wait_until(lambda: self.node.log().count("event=serving") > count, "the node serves again")
+        self.node.wait_up()
+
+    def test_a_reload_of_the_node_does_not_empty_dns(self):
+        checked = self.enterContext(Web())
+        self.deploy(web("a", 81, Muster_Check=checked.url, Muster_Check_Interval="100ms",
+                        Muster_Check_Failures="100000"), member("m", activation="always"), groups=[group()])
+        self.agent.wait_health({"a": "passing"})
+        self.assertEqual(self.ask("group"), "m")
+        histories = self.history("web"), self.history("group")
+        checked.response = b""  # the reloaded node never sees the check pass, but tolerates the failures
+        for _ in range(2):
+            self.reload()
+            self.wait_state("a", State.Active)
+        self.assertIn(" 81 ", self.dig("+short", "web.service.consul", "SRV"))
+        self.assertEqual((self.history("web"), self.history("group")), histories)
+        pid = self.admin.getServerPid("a")
+        os.kill(pid, signal.SIGKILL)
+        self.wait_new_process("a", pid)
+        self.assertEqual(self.agent.health(), {"a": "critical"})
+
+    def test_a_node_that_does_not_return_from_its_reload_is_down(self):
+        program = self.grid.scratch / "muster"
+        program.symlink_to(MUSTER)
+        self.node.stop()
+        self.node.command = [program, "node"]
+        self.node.start()
+        self.deploy(web("a", 81))
+        self.agent.wait_health({"a": "passing"})
+        self.addCleanup(os.kill, self.admin.getServerPid("a"), signal.SIGKILL)
+        program.unlink()
+        program.write_text("#!/bin/sh\nexit 1\n")
+        program.chmod(0o755)
+        self.node.signal(signal.SIGUSR2)
+        wait_equal(lambda: self.dig("+short", "web.service.consul", "SRV"), "")
+        self.node.wait_end()
 
 
 if __name__ == "__main__":

@@ -107,15 +107,35 @@ void view_builder::update_server(const std::string& id) {
     for (const auto& adapter : known.adapters) {
       adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
     }
+    follow_reload(server->entry, known);
     for (auto& one : instances_of(server->entry, adapters, inputs_.grid)) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
-      put(at, std::move(one));
+      const bool is_kept = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
+      if (!is_kept) put(at, std::move(one));
     }
   } else if (known.adapters.empty()) {
     servers_.erase(id);
   }
   for (const auto& at : stale) erase(at);
+}
+
+void view_builder::follow_reload(const descriptor::server_entry& server, server_places& known) const {
+  const auto* reported = inputs_.grid.servers.find(server.id);
+  if (reported == nullptr) {
+    known.is_in_reload = inputs_.grid.is_awaited(server.node);
+    return;
+  }
+  const auto& status = reported->status;
+  const bool is_same_process = std::exchange(known.pid, status.pid) == status.pid;
+  known.is_in_reload = known.is_in_reload && is_same_process && status.state == node_protocol::server_state::active &&
+                       status.condition.awaits_check && !status.condition.is_withdrawn;
+}
+
+bool view_builder::passes_on(const place& at, std::string_view node) const {
+  const auto* whole = view_.by_name.get(at.first);
+  const auto* shown = whole != nullptr ? whole->instances.get(at.second) : nullptr;
+  return shown != nullptr && shown->verdict.status == health::passing && shown->node == node;
 }
 
 view_builder::place view_builder::place_of(const instance& one, std::string_view key) {

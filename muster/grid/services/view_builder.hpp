@@ -35,11 +35,17 @@ class view_builder {
   struct server_places {
     names adapters;
     std::set<place> shown;
+    std::int32_t pid{0};       ///< in its node's last report
+    bool is_in_reload{false};  ///< see `follow_reload`
   };
 
   [[nodiscard]] static place place_of(const instance& one, std::string_view key);
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
   void update_server(const std::string& id);
+  /// A node's reload leaves its servers running, but hides their health twice: the node is awaited, and then it has yet
+  /// to check the processes that it has adopted. Meanwhile a server `is_in_reload`, and what has passed still passes.
+  void follow_reload(const descriptor::server_entry& server, server_places& known) const;
+  [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_adapters(const catalog::state& previous);
   void replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after);
   void put(const place& at, instance next);
