@@ -93,5 +93,57 @@ class ProtectionTest(ServiceTest):
         self.node.wait_end()
 
 
+class ImpostorTest(ServiceTest):
+    def register_adapter(self, name, group_name=""):
+        proxy = self.grid.client().stringToProxy("x:tcp -h 127.0.0.1 -p 9")
+        self.locator().getRegistry().setReplicatedAdapterDirectProxy(name, group_name, proxy)
+
+    def test_nothing_adds_itself_to_an_exclusive_service(self):
+        slave = self.start_replicas("slave1", Muster__Registry__Services__Exclusive=1)
+        self.start_node()
+        self.agent.register("early", Name="WEB")
+        self.deploy(web("a", 81, Muster_Service_Tags="blue"), member("m"), groups=[group()])
+        self.assertIn("Exclusive", self.agent.register("late", status=409))
+        slave.agent.register("late", Name="Group", status=409)
+        self.muster("services", "register", "mail", "--port", "80")
+        for name, group_name in (("web", ""), ("x", "Web"), ("blue.web", ""), ("y", "GROUP")):
+            self.register_adapter(name, group_name)
+        for replica in (self.master, slave):
+            replica.agent.wait_health({"a": "passing"})
+            replica.wait_log("event=instance_excluded service=GROUP instance=y")
+        for name in ("web", "blue.web"):
+            self.assertRegex(self.dig("+short", f"{name}.service.consul", "SRV"), r"\A1 1 81 \S+\n\Z")
+        self.assertEqual(self.column("name", "services", "list"), ["group", "mail", "web"])
+        self.assertEqual(self.agent.health("group"), {})
+        self.assertIsNotNone(self.locator().findAdapterById("web"))
+        self.admin.removeAdapter("x")
+        self.admin.removeApplication("app")
+        self.assertEqual(self.agent.health(), {"early": "passing", "web": "passing"})
+
+    def test_an_actor_does_not_join_an_exclusive_service(self):
+        self.start_replicas(joins=True, Muster__Registry__Services__Exclusive=1)
+        self.start_node()
+        self.deploy(web("a", 81))
+        self.start_example("offer", "anna", "web")
+        self.master.wait_log("source=actors")
+        self.agent.wait_health({"a": "passing"})
+
+    def test_a_registration_does_not_take_the_id_of_a_deployed_instance(self):
+        self.start_replicas()
+        self.start_node()
+        self.agent.register("a", Name="early", Address="127.0.0.1")
+        self.deploy(web("a", 81), web("b", 82))
+        self.agent.wait_health({"a": "passing", "b": "passing"})
+        self.assertEqual(self.agent.health("early"), {})
+        for name in ("web", "other"):
+            self.assertIn("deployed instance", self.agent.register("b", Name=name, Address="127.0.0.1", status=409))
+        self.register_adapter("b", "web")
+        self.agent.register("b", Address="127.0.0.2")
+        self.assertCountEqual([(one["Address"], one["ServicePort"]) for one in self.agent.get("catalog/service/web")],
+                              [("127.0.0.1", 81), ("127.0.0.1", 82), ("127.0.0.2", 80)])
+        self.admin.removeApplication("app")
+        self.assertEqual(self.agent.health("early"), {"a": "passing"})
+
+
 if __name__ == "__main__":
     unittest.main()

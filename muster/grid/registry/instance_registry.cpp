@@ -45,6 +45,8 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   }
   record.caller = public_address_of(caller, ports_.publisher.own_endpoints());
   if (auto valid = check_rules(record); !valid) return valid;
+  // A deployment that overtakes this change is no danger: the view then excludes the instance.
+  if (auto is_free = ports_.publisher.current()->services.claims.check(record); !is_free) return is_free;
   for (auto& check : record.checks) {
     if (auto admitted = admit(caller, check.definition); !admitted) return admitted;
   }

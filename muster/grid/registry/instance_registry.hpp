@@ -42,8 +42,9 @@ class instance_registry {
   instance_registry(config::service_settings settings, ports dependencies)
       : settings_{std::move(settings)}, ports_{std::move(dependencies)} {}
 
-  /// Adds the caller's address to the edit. Fails like `service::propose`, and with `permission_denied` for a check
-  /// that the master may not run. A renewal also succeeds on a replica that accepts no changes.
+  /// Adds the caller's address to the edit. Fails like `service::propose`, with `permission_denied` for a check
+  /// that the master may not run, and like `services::claims::check`. A renewal also succeeds on a replica that accepts
+  /// no changes.
   void edit(const requester& caller, catalog::service_edit wanted, const edit_done& done);
 
   /// Call the first before a turn's commit, and the second after it.

@@ -9,7 +9,8 @@
 namespace muster::registry {
 
 publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
-                     event_log& log, std::function<std::int64_t()> wall_clock_ms)
+                     event_log& log, std::function<std::int64_t()> wall_clock_ms,
+                     const config::service_settings& service_settings)
     : instance_name_{std::move(instance_name)},
       name_{endpoints.published.name},
       own_endpoints_{std::move(endpoints)},
@@ -17,7 +18,8 @@ publisher::publisher(std::string instance_name, replica_endpoints endpoints, con
       log_{log},
       wall_clock_ms_{std::move(wall_clock_ms)},
       builtins_{std::make_shared<const locator::well_known>()},
-      replicas_{std::make_shared<const replica_list>()} {}
+      replicas_{std::make_shared<const replica_list>()},
+      services_{wall_clock_ms_(), service_settings} {}
 
 void publisher::start(observer on_published) {
   on_published_ = std::move(on_published);
@@ -58,6 +60,7 @@ void publisher::republish() {
   if (state->is_serving) {
     services_.update({state->view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){}},
                      wall_clock_ms_());
+    for (const auto& entry : services_.poll_events()) log_.write(entry);
   }
   state->services = services_.current();
   state->knows_services = knows_services_;

@@ -24,7 +24,8 @@ class publisher {
   /// `endpoints.published.name` is this replica's name.
   publisher(
       std::string instance_name, replica_endpoints endpoints, const replication_driver& driver, event_log& log,
-      std::function<std::int64_t()> wall_clock_ms = [] { return 0; });
+      std::function<std::int64_t()> wall_clock_ms = [] { return 0; },
+      const config::service_settings& service_settings = {});
 
   /// Publishes the first state. Call it once the driver has loaded the store. `on_published` gets each state.
   void start(observer on_published);
@@ -75,7 +76,7 @@ class publisher {
   std::shared_ptr<const replica_list> replicas_;
   deployment::grid_state nodes_;
   std::shared_ptr<const services::cluster_state> cluster_;
-  services::view_builder services_{wall_clock_ms_()};
+  services::view_builder services_;
   bool knows_services_{false};
   application_problems problems_;
   problems::problem_tracker tracker_;

@@ -10,6 +10,7 @@
 #include <vector>
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/services/claims.hpp"
 
 namespace muster::services {
 
@@ -81,6 +82,7 @@ struct view {
   std::uint64_t index{1};
   std::uint64_t catalog_index{1};  ///< covers all but health
   std::uint64_t absence_index{1};  ///< that of each service that does not exist
+  services::claims claims{};       ///< no instance in `by_name` violates them
 
   /// Ignores case. Null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;

@@ -30,7 +30,8 @@ bool have_same_entry(const catalog::registration& left, const catalog::registrat
 
 }  // namespace
 
-view_builder::view_builder(std::int64_t wall_clock_ms) {
+view_builder::view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings)
+    : is_exclusive_{settings.is_exclusive} {
   // This leaves room for a million changes a second, and stays below the 2^53 of JavaScript's numbers.
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
 }
@@ -50,7 +51,9 @@ void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
          [](const catalog::stored_registration& stored) { return instance_of(stored.content); });
   follow(previous.offers, inputs_.offers, [](const actor_offer& offer) { return instance_of(offer); });
   update_adapters(previous.stored);
+  const auto previous_claims = view_.claims;
   for (const auto& id : take_changed_servers(previous)) update_server(id);
+  enforce_claims(previous_claims);
 }
 
 void view_builder::update_adapters(const catalog::state& previous) {
@@ -146,8 +149,72 @@ view_builder::place view_builder::place_of(const instance& one, std::string_view
 
 void view_builder::replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after) {
   const auto at = after ? place_of(*after, key) : place{};
-  if (before && place_of(*before, key) != at) erase(place_of(*before, key));
-  if (after) put(at, *std::move(after));
+  if (const auto left = before ? place_of(*before, key) : at; left != at) {
+    erase(left);
+    excluded_.erase(left);
+  }
+  if (after) admit(at, *std::move(after));
+}
+
+void view_builder::admit(const place& at, instance next) {
+  const auto allowed = view_.claims.check(*next.record);
+  if (allowed) {
+    excluded_.erase(at);
+    return put(at, std::move(next));
+  }
+  if (!excluded_.contains(at)) {
+    events_.push_back(event{severity::warning, "instance_excluded"}
+                          .with("service", next.record->instance.name)
+                          .with("instance", next.id())
+                          .with("source", to_string(next.source))
+                          .with("message", allowed.error().message));
+  }
+  erase(at);
+  next.history.clear();
+  excluded_.insert_or_assign(at, std::move(next));
+}
+
+void view_builder::enforce_claims(const claims& previous) {
+  if (previous.ids.is_same_as(view_.claims.ids) && previous.names.is_same_as(view_.claims.names)) return;
+  auto doubtful = rivals_since(previous);
+  for (const auto& [at, one] : excluded_) {
+    if (view_.claims.check(*one.record)) doubtful.emplace(at, one);
+  }
+  for (auto& [at, one] : doubtful) admit(at, std::move(one));
+}
+
+std::map<view_builder::place, instance> view_builder::rivals_since(const claims& previous) const {
+  std::map<place, instance> rivals;
+  for_each_difference(previous.names, view_.claims.names, [&](const auto* before, const auto* after) {
+    const auto* whole = before == nullptr ? view_.by_name.get(after->name) : nullptr;
+    if (whole == nullptr) return;
+    for (const auto& entry : whole->instances) {
+      if (entry.value.server.empty()) rivals.emplace(place{after->name, entry.name}, entry.value);
+    }
+  });
+  const auto add = [&](std::string_view key, const instance& one) { rivals.emplace(place_of(one, key), one); };
+  const auto& stored = inputs_.stored;
+  names new_ids;
+  for_each_difference(previous.ids, view_.claims.ids, [&](const auto* before, const auto* after) {
+    if (before == nullptr) new_ids.emplace(claims::id_in(after->name));
+  });
+  if (new_ids.empty()) return rivals;
+  for (const auto& id : new_ids) {
+    if (const auto* registered = stored.services().instances.get(id)) add(id, instance_of(registered->content));
+    if (const auto* adapter = stored.find_adapter(id)) {
+      add(id, instance_of(*adapter, stored.services().withdrawals.get(id)));
+    }
+  }
+  for (const auto& offer : inputs_.offers) {
+    if (new_ids.contains(offer.value.instance.id)) add(offer.name, instance_of(offer.value));
+  }
+  return rivals;
+}
+
+void view_builder::count_claims(const instance& one, int step) {
+  if (one.server.empty()) return;
+  view_.claims.count_id(*one.record, step);
+  if (is_exclusive_) view_.claims.count_names(*one.record, step);
 }
 
 void view_builder::put(const place& at, instance next) {
@@ -167,7 +234,15 @@ void view_builder::put(const place& at, instance next) {
     next.history.push_back({time_ms, next.verdict.status, next.verdict.reason});
   }
   whole.index = ++view_.index;
-  if (known == nullptr || !have_same_entry(*known->record, *next.record)) view_.catalog_index = view_.index;
+  if (known == nullptr || !have_same_entry(*known->record, *next.record)) {
+    view_.catalog_index = view_.index;
+    // An instance that is about to be excluded must not leave its spelling of the name behind.
+    if (is_exclusive_ && !next.server.empty() && view_.claims.names.get(at.first) == nullptr) {
+      whole.name = next.record->instance.name;
+    }
+    if (known != nullptr) count_claims(*known, -1);
+    count_claims(next, 1);
+  }
   tally(whole, next, 1);
   whole.instances.put(at.second, std::move(next));
   view_.by_name.put(at.first, std::move(whole));
@@ -177,7 +252,9 @@ void view_builder::erase(const place& at) {
   const auto* existing = view_.by_name.get(at.first);
   if (existing == nullptr || existing->instances.get(at.second) == nullptr) return;
   auto whole = *existing;
-  tally(whole, whole.instances.erase(at.second)->value, -1);
+  const auto erased = whole.instances.erase(at.second);
+  tally(whole, erased->value, -1);
+  count_claims(erased->value, -1);
   whole.index = view_.catalog_index = ++view_.index;
   if (!whole.instances.empty()) return view_.by_name.put(at.first, std::move(whole));
   view_.by_name.erase(at.first);

@@ -7,7 +7,10 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
+#include "muster/base/event.hpp"
 #include "muster/grid/services/sources.hpp"
+#include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::services {
 
@@ -19,14 +22,19 @@ struct view_inputs {
 };
 
 /// Keeps the `view`. Sans-IO, and owned by one strand.
+///
+/// An instance that has registered itself is *excluded* while it violates the `claims` of deployed ones, no matter
+/// which came first. It stays in its source, and returns to the view when the claim ends.
 class view_builder {
  public:
   /// The indices begin at the time of the start, so that a client does not see them fall when the replica restarts.
-  explicit view_builder(std::int64_t wall_clock_ms);
+  explicit view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings = {});
 
   /// Looks only at what differs from the last call.
   void update(view_inputs next, std::int64_t wall_clock_ms);
   [[nodiscard]] const view& current() const noexcept { return view_; }
+  /// One event for each instance that has been excluded since the last call.
+  [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
 
  private:
   using names = std::set<std::string, std::less<>>;
@@ -48,11 +56,20 @@ class view_builder {
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
   void update_adapters(const catalog::state& previous);
   void replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after);
+  /// Shows an instance that has registered itself, or excludes it.
+  void admit(const place& at, instance next);
+  void enforce_claims(const claims& previous);
+  /// The instances that have registered themselves, and may violate a claim that `previous` lacks.
+  [[nodiscard]] std::map<place, instance> rivals_since(const claims& previous) const;
+  void count_claims(const instance& one, int step);
   void put(const place& at, instance next);
   void erase(const place& at);
 
+  bool is_exclusive_;
   view_inputs inputs_;
   view view_;
+  std::map<place, instance> excluded_;
+  std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;
   std::map<std::string, names, std::less<>> servers_of_node_;
   std::int64_t now_ms_{0};

@@ -230,6 +230,10 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "A shorter DeregisterCriticalServiceAfter is raised to this time, as in Consul.", ""},
     {"Muster.Registry.Services.Datacenter", text, "dc1", 0, 0, supported,
      "The name of this grid for Consul's clients and in DNS.", ""},
+    {"Muster.Registry.Services.Exclusive", boolean, "0", 0, int_max, supported,
+     "Keep registered instances, dynamic adapters and actors' offers out of each service that an application deploys. "
+     "Set it on all replicas.",
+     ""},
     {"Muster.Registry.AdapterCheck.Interval", seconds, "0", 0, seconds_per_day, supported,
      "So often the master connects to each dynamically registered adapter. After three failures it withdraws the "
      "adapter from its group. With 0 it does not check.",

@@ -61,7 +61,8 @@ result<service_settings> read_service_settings(value_reader& reader) {
                        .remove_after_min = reader.seconds("Muster.Registry.Services.RemoveAfterMin"),
                        .adapter_check_interval = reader.seconds("Muster.Registry.AdapterCheck.Interval"),
                        .adapter_remove_after = reader.seconds("Muster.Registry.AdapterCheck.RemoveAfter"),
-                       .dns = *dns};
+                       .dns = *dns,
+                       .is_exclusive = reader.boolean("Muster.Registry.Services.Exclusive")};
   const auto has_caller = read_networks(reader, "Muster.Registry.Services.CheckNetworks", "caller", out.check_networks);
   if (!has_caller) return fail(has_caller.error());
   out.checks_callers = *has_caller;

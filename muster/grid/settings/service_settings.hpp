@@ -29,6 +29,7 @@ struct service_settings {
   std::chrono::seconds adapter_check_interval{};  ///< zero: dynamic adapters are not checked
   std::chrono::seconds adapter_remove_after{};    ///< zero: never
   dns_settings dns{};
+  bool is_exclusive{false};  ///< nothing that registers itself joins a service that a deployment defines
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };
