@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "muster/grid/catalog/hash.hpp"
 #include "muster/grid/locator/key_order.hpp"
 
 namespace muster::locator {
@@ -73,9 +74,45 @@ bool has_precedence(const candidate& left, const candidate& right) {
   return left.adapter->priority < right.adapter->priority;
 }
 
-void order_by_policy(candidates& list, const descriptor::replica_group_entry& settings, const activity& activity,
-                     std::uint64_t rotation, prng& random) {
-  if (list.size() < 2) return;
+std::uint32_t member_hash(std::string_view id) noexcept { return static_cast<std::uint32_t>(catalog::hash_bytes(id)); }
+
+// Returns the index of the member that follows `last` in `list`, which is sorted by id. A count of requests would not
+// do: it points to another member whenever the list grows or shrinks.
+std::size_t position_after(round_robin_turn last, const candidates& list, const catalog::replica_group& group) {
+  const std::size_t position = last.position;
+  if (position < list.size() && member_hash(list[position].id()) == last.member) return (position + 1) % list.size();
+  for (const auto& member : group.deployed_members) {
+    if (member_hash(member.entry.id) != last.member) continue;
+    const auto next = std::upper_bound(list.begin(), list.end(), candidate{&member.entry}, has_lower_id);
+    return static_cast<std::size_t>(next - list.begin()) % list.size();
+  }
+  // An update has removed that member, so the one after it has moved into its place.
+  return position % list.size();
+}
+
+// Chooses the next member of `list`, records the choice in `last_turn`, and returns the member's index.
+std::size_t take_turn(std::atomic<round_robin_turn>& last_turn, const candidates& list,
+                      const catalog::replica_group& group) {
+  auto last = last_turn.load(std::memory_order_relaxed);
+  while (true) {
+    const auto position = position_after(last, list, group);
+    const round_robin_turn next{member_hash(list[position].id()), static_cast<std::uint32_t>(position)};
+    if (last_turn.compare_exchange_weak(last, next, std::memory_order_relaxed)) return position;
+  }
+}
+
+void order_in_turn(candidates& list, const catalog::replica_group& group, round_robin_counters* counters,
+                   prng& random) {
+  std::sort(list.begin(), list.end(), has_lower_id);
+  auto* last_turn = counters != nullptr ? counters->last_turn_of(group.id()) : nullptr;
+  const std::size_t first = last_turn != nullptr ? take_turn(*last_turn, list, group) : random.below(list.size());
+  std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(first), list.end());
+}
+
+void order_by_policy(candidates& list, const catalog::replica_group& group, const activity& activity,
+                     round_robin_counters* counters, prng& random) {
+  if (list.empty()) return;
+  const auto& settings = settings_of(group);
   switch (settings.policy) {
     case load_balancing::random:
       for (std::size_t remaining = list.size(); remaining > 1; --remaining) {
@@ -91,12 +128,7 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
         return std::tie(left.load, left.tie_breaker) < std::tie(right.load, right.tie_breaker);
       });
       return;
-    case load_balancing::round_robin:
-      // The rotation is over the usable members only. If it were over all members, the member after a dead one would
-      // get twice its share of requests.
-      std::sort(list.begin(), list.end(), has_lower_id);
-      std::rotate(list.begin(), list.begin() + static_cast<std::ptrdiff_t>(rotation % list.size()), list.end());
-      return;
+    case load_balancing::round_robin: order_in_turn(list, group, counters, random); return;
     case load_balancing::ordered: std::sort(list.begin(), list.end(), has_precedence); return;
   }
 }
@@ -104,12 +136,9 @@ void order_by_policy(candidates& list, const descriptor::replica_group_entry& se
 usable_members ordered_members_of(const catalog::replica_group& group, const activity& activity, encoding requested,
                                   round_robin_counters* counters, prng& random) {
   auto members = usable_members_of(group, activity, requested);
-  if (members.preferred.empty() && members.last_resort.empty()) return members;
-  const auto& settings = settings_of(group);
-  const bool uses_counter = settings.policy == load_balancing::round_robin && counters != nullptr;
-  const std::uint64_t rotation = uses_counter ? counters->next(group.id()) : random();
-  order_by_policy(members.preferred, settings, activity, rotation, random);
-  order_by_policy(members.last_resort, settings, activity, rotation, random);
+  order_by_policy(members.preferred, group, activity, counters, random);
+  // A request takes one turn, in the list that it tries first.
+  order_by_policy(members.last_resort, group, activity, members.preferred.empty() ? counters : nullptr, random);
   return members;
 }
 

@@ -51,7 +51,7 @@ void apply_preference(Members& members, const member_preference& preference) {
 
 /// Orders the members that are active or may become active by the group's load-balancing policy, and selects the first
 /// active ones. Members whose node has missed several pings, or whose `startability` says so, are a last resort. If
-/// `counters` is null, round robin begins at a random member.
+/// `counters` is null or full, round robin begins at a random member.
 [[nodiscard]] selection select_members(const catalog::replica_group& group, const activity& activity,
                                        encoding requested, round_robin_counters* counters, prng& random,
                                        const member_preference& preference);

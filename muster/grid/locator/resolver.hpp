@@ -59,8 +59,8 @@ class resolver {
   [[nodiscard]] locate_result find_adapter(const view& current, std::string_view id, encoding requested, prng& random,
                                            bytes& buffer);
 
-  /// Like `find_adapter`, for a request that has waited for adapters to become active, or for a filter. The group's
-  /// round-robin counter has already advanced for that request, so this function does not advance it again.
+  /// Like `find_adapter`, for a request that has waited for adapters to become active, or for a filter. That request
+  /// has already taken its turn in a round-robin group, so this function takes no other.
   [[nodiscard]] static locate_result find_adapter_again(const view& current, std::string_view id, encoding requested,
                                                         prng& random, bytes& buffer,
                                                         const member_preference& preference);

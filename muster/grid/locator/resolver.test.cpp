@@ -5,9 +5,12 @@
 #include <rapidcheck/gtest.h>
 
 #include <algorithm>
+#include <array>
+#include <atomic>
 #include <map>
 #include <set>
 #include <string>
+#include <thread>
 #include <vector>
 
 #include "muster/grid/locator/test_views.hpp"
@@ -214,6 +217,71 @@ TEST(find_adapter, takes_turns_among_the_active_members_only) {
   std::map<int, int> counts;
   for (int i = 0; i < 100; ++i) ++counts[client.ports("G").at(0)];
   EXPECT_EQ(counts, (std::map<int, int>{{1, 50}, {3, 50}})) << "the turns of the inactive m2 must not all go to m3";
+}
+
+/// Locates the group "G" once in each view, with one resolver. Returns the first port of each answer.
+std::vector<int> turns_in(const std::vector<view_builder>& views) {
+  resolver shared;
+  prng random{1};
+  bytes buffer;
+  std::vector<int> ports;
+  ports.reserve(views.size());
+  for (const view& current : views) {
+    ports.push_back(ports_of(shared.find_adapter(current, "G", encoding::v1_1, random, buffer).proxy).at(0));
+  }
+  return ports;
+}
+
+view_builder in_turn(const std::vector<int>& active) {
+  return three_members(policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"), active);
+}
+
+TEST(find_adapter, round_robin_skips_no_member_when_the_one_before_it_leaves) {
+  const auto all = in_turn({1, 2, 3});
+  EXPECT_EQ(turns_in({all, in_turn({2, 3}), in_turn({2, 3})}), (std::vector{1, 2, 3}));
+  EXPECT_EQ(turns_in({all, all, in_turn({1, 3}), in_turn({1, 3})}), (std::vector{1, 2, 3, 1}));
+  EXPECT_EQ(turns_in({all, all, in_turn({2, 3}), in_turn({2, 3})}), (std::vector{1, 2, 3, 2}));
+  EXPECT_EQ(turns_in({all, all, all, in_turn({1, 2})}), (std::vector{1, 2, 3, 1}));
+}
+
+TEST(find_adapter, round_robin_repeats_no_member_when_another_returns) {
+  const auto all = in_turn({1, 2, 3});
+  EXPECT_EQ(turns_in({in_turn({2, 3}), all, all}), (std::vector{2, 3, 1}));
+  EXPECT_EQ(turns_in({in_turn({2}), all, all}), (std::vector{2, 3, 1}));
+}
+
+TEST(find_adapter, round_robin_skips_no_member_when_an_update_removes_the_one_before_it) {
+  view_builder without_m2;
+  without_m2.application(application("app", "G", policy<IceGrid::RoundRobinLoadBalancingPolicy>("1"),
+                                     {{.adapter = "m1", .group = "G"}, {.adapter = "m3", .group = "G"}}));
+  without_m2.active("m1", dummy({1})).active("m3", dummy({3}));
+  const auto all = in_turn({1, 2, 3});
+  EXPECT_EQ(turns_in({all, all, without_m2, without_m2}), (std::vector{1, 2, 3, 1}));
+}
+
+TEST(find_adapter, round_robin_takes_turns_among_the_members_of_a_silent_node) {
+  auto silent = in_turn({1, 2, 3});
+  silent.node("n", node_presence::silent);
+  EXPECT_EQ(turns_in({silent, silent, silent, silent}), (std::vector{1, 2, 3, 1}));
+}
+
+TEST(find_adapter, round_robin_never_gives_the_same_turn_to_two_threads) {
+  const auto registry = in_turn({1, 2, 3});
+  resolver shared;
+  std::array<std::atomic<int>, 3> counts{};
+  std::vector<std::jthread> threads(4);
+  for (auto& thread : threads) {
+    thread = std::jthread{[&] {
+      prng random{1};
+      bytes buffer;
+      for (int i = 0; i < 9000; ++i) {
+        const auto answer = shared.find_adapter(registry, "G", encoding::v1_1, random, buffer);
+        ++counts.at(static_cast<std::size_t>(ports_of(answer.proxy).at(0) - 1));
+      }
+    }};
+  }
+  threads.clear();
+  for (const auto& count : counts) EXPECT_EQ(count.load(), 12'000);
 }
 
 TEST(find_adapter, orders_by_ascending_priority_and_skips_inactive_members) {

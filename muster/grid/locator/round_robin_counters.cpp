@@ -6,7 +6,7 @@ namespace muster::locator {
 
 round_robin_counters::round_robin_counters() : slots_{std::make_unique<std::array<slot, capacity>>()} {}
 
-std::uint32_t round_robin_counters::next(std::string_view group) noexcept {
+std::atomic<round_robin_turn>* round_robin_counters::last_turn_of(std::string_view group) noexcept {
   const std::uint64_t hash = catalog::hash_bytes(group) | 1U;  // never 0, which marks a free slot
   // The lowest bit is always 1, so the index does not use it.
   const std::size_t first_slot = static_cast<std::size_t>(hash >> 1U) % capacity;
@@ -16,9 +16,9 @@ std::uint32_t round_robin_counters::next(std::string_view group) noexcept {
     // If another thread claims the slot first, the exchange fails and loads the slot's new value into `owner`. That
     // thread may have claimed it for the same group.
     if (owner == 0 && entry.group.compare_exchange_strong(owner, hash, std::memory_order_relaxed)) owner = hash;
-    if (owner == hash) return entry.turns.fetch_add(1, std::memory_order_relaxed);
+    if (owner == hash) return &entry.last_turn;
   }
-  return (*slots_)[first_slot].turns.fetch_add(1, std::memory_order_relaxed);
+  return nullptr;
 }
 
 }  // namespace muster::locator

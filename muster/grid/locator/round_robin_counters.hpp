@@ -9,27 +9,31 @@
 
 namespace muster::locator {
 
-/// Counts the locate requests (*turns*) of each replica group that has round-robin balancing. The count decides which
-/// member is next. Lock-free; any thread may use it.
+/// The member that round robin has chosen last in a replica group.
+struct alignas(std::uint64_t) round_robin_turn {
+  std::uint32_t member{0};    ///< a hash of its adapter id
+  std::uint32_t position{0};  ///< its index among the members that could be chosen then
+};
+
+/// Keeps the last turn of each replica group that has round-robin balancing. Lock-free; any thread may use it.
 ///
-/// The counters form a hash table of fixed size, so memory stays bounded even if many groups come and go. At its first
-/// request, a group probes a few slots and claims the first free one. If none is free, the group shares a counter with
-/// another group. Requests may then be spread unevenly over the members.
+/// The turns form a hash table of fixed size, so memory stays bounded even if many groups come and go. At its first
+/// request, a group probes a few slots and claims the first free one.
 class round_robin_counters {
  public:
   static constexpr std::size_t capacity = 4096;
 
   round_robin_counters();
 
-  /// Increments the counter of `group`, and returns its previous value.
-  [[nodiscard]] std::uint32_t next(std::string_view group) noexcept;
+  /// Null if no slot is free for `group`.
+  [[nodiscard]] std::atomic<round_robin_turn>* last_turn_of(std::string_view group) noexcept;
 
  private:
   static constexpr std::size_t probes_max = 16;
 
   struct slot {
     std::atomic<std::uint64_t> group{0};  // the hash of the group's name; 0 = free
-    std::atomic<std::uint32_t> turns{0};
+    std::atomic<round_robin_turn> last_turn{};
   };
 
   std::unique_ptr<std::array<slot, capacity>> slots_;
