@@ -218,6 +218,19 @@ TEST(deactivation, a_client_of_a_server_that_is_shutting_itself_down_gets_the_ne
   EXPECT_EQ(node.outcome(client), "done");
 }
 
+TEST(deactivation, a_server_that_shuts_itself_down_before_its_process_object_has_registered_gets_no_sigterm) {
+  test_node node;
+  node.assign(test_plan());
+  node.ask(activate_adapter{"s", "a"});
+  node.ask(register_adapter{"s", "a", proxy_at(101)});
+  node.ask(register_adapter{"s", "a", {}});
+  EXPECT_EQ(node.outcome(node.ask(register_process{"s", proxy_at(100)})), "done");
+  node.advance_time(15s);
+  EXPECT_EQ(node.take_steps(), "install spawn");
+  node.ask(stop_server{"s"});
+  EXPECT_EQ(node.take_steps(), "shutdown") << "the server may have closed only that adapter";
+}
+
 TEST(deactivation, a_process_left_over_from_before_the_node_restarted_is_ended_before_the_server_starts) {
   test_node node{/*settings=*/{}, {{.id = "s", .pid = 7}}};
   node.assign(test_plan(activation_mode::always));

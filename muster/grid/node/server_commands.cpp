@@ -175,7 +175,9 @@ void server::handle(const node_protocol::register_process& command, const caller
   if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
   if (state_ == state::deactivating && process_.is_null()) {
     process_ = command.proxy;
-    ask_process_to_end();
+    // With Ice.Admin.DelayCreation, a server may serve a request and shut itself down before this registration takes
+    // effect. Its process object is closed by then, so a call to it would fail and lead to SIGTERM.
+    if (!is_stopping_itself_) ask_process_to_end();
   }
   check_activation();
   shared_.answer(requester, {});
