@@ -801,7 +801,7 @@ components:
         changes: {type: integer}
     Service:
       type: object
-      required: [name, state, passing, warning, critical, idle, sources, tags, index]
+      required: [name, state, passing, warning, critical, idle, starting, sources, tags, index]
       properties:
         name: {type: string}
         state: {enum: [passing, degraded, failing, idle]}
@@ -809,13 +809,15 @@ components:
         warning: {type: integer}
         critical: {type: integer}
         idle: {type: integer}
+        starting: {type: integer, description: The idle instances whose server is starting or restarting.}
         sources: {type: array, items: {enum: [registered, ice, deployed, actors]}}
         tags: {type: array, items: {type: string}}
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
     Instance:
       type: object
-      required: [id, source, address, port, health, idle, reason, since, node, server, tags, meta, checks, history]
+      required: [id, source, address, port, health, idle, starting, reason, since, node, server, tags, meta, checks,
+                 history]
       properties:
         id: {type: string}
         source: {enum: [registered, ice, deployed, actors]}
@@ -823,6 +825,7 @@ components:
         port: {type: integer}
         health: {enum: [passing, warning, critical]}
         idle: {type: boolean}
+        starting: {type: boolean, description: It is idle because its server is starting or restarting.}
         reason: {type: [string, "null"]}
         since: {type: string, format: date-time}
         node: {type: [string, "null"]}

@@ -10,9 +10,9 @@ from support.api import Api
 from support.arbiters import Etcd
 from support.browser import Browser
 from support.commands import muster, run
-from support.descriptors import XML, adapter, application, group, member, server
+from support.descriptors import GATE, XML, adapter, application, group, member, server
 from support.grid import wait_until
-from support.services import ServiceTest, ttl, wait_equal
+from support.services import ServiceTest, plain_server, ttl, wait_equal
 from support.takeover import KEY, PATIENT, arbiter_properties
 
 PAGES = ("overview", "services", "servers", "nodes", "applications", "replicas", "cluster", "events")
@@ -111,6 +111,44 @@ class ConsoleTest(ServiceTest):
         self.page.one("[type=search]").send_keys("ann maintenance")
         self.page.refresh()
         self.page.wait_text("2 of ", ".toolbar")
+
+    def test_a_restarting_server_does_not_look_disabled_nor_its_service_idle(self):
+        self.start_as_admin()
+        self.deploy(member("a", {"Test.StopGate": GATE}), server("lazy"), server("off"), groups=[group()])
+        self.admin.enableServer("off", False)
+        self.admin.startServer("a")
+        self.open("servers", "a")
+        self.page.confirm("Restart")
+        self.open()
+        icons = [self.page.one(f"[aria-label='{label}'] .icon") for label in ("a: restarting", "off: disabled")]
+        self.assertNotEqual(*(icon.value_of_css_property("color") for icon in icons))
+        self.assertNotEqual(*(icon.get_property("innerHTML") for icon in icons))
+        self.open("services")
+        self.page.wait_text("1 starting", "tbody")
+        for service, state in (("lazy.Hello", "idle"), ("group", "starting")):
+            self.open("services", service)
+            self.page.wait_text(service, "h1")
+            self.page.wait_text(state, ".page-head .state")
+            self.page.wait_text(state, "tbody .state")
+        self.grid.open_gate("a")
+        self.page.wait_text("passing", ".page-head .state")
+
+    def test_a_server_without_ice_has_no_empty_card_for_adapters(self):
+        self.start_as_admin()
+        self.deploy(server("a"), plain_server("plain", "true", {}, activation="manual"))
+        self.open("servers", "a")
+        self.page.wait_text("a.Hello", "[aria-label=Adapters]")
+        self.open("servers", "plain")
+        self.page.wait_text("/bin/sh", "[aria-label=Process]")
+        self.assertEqual(self.page.all("[aria-label=Adapters]"), [])
+
+    def test_a_slave_that_has_each_change_shows_no_unknown_lag(self):
+        slave = self.start_replicas("slave1")
+        self.page.get(f"http://127.0.0.1:{slave.http_port}/ui/#/replicas")
+        self.page.wait_text("it has each confirmed change", "tbody")
+        self.page.wait_text("up to date", "tbody")
+        self.master.kill()
+        self.page.wait_text("lag unknown", "tbody")
 
     def test_a_bad_file_shows_its_line_and_a_good_one_rolls_out(self):
         self.start_as_admin()

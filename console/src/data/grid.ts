@@ -1,5 +1,5 @@
 import { createContext, useContext, useMemo } from "react";
-import type { Caller, Picture, Right, Server } from "./types";
+import type { Caller, Picture, Right, Server, Service } from "./types";
 
 export interface Grid extends Picture {
   caller: Caller;
@@ -18,6 +18,10 @@ export const useValues = <Item>(items: Map<string, Item>): Item[] => useMemo(() 
 
 /** The key of a service in the picture. As on the server, only A to Z have a case. */
 export const serviceKey = (name: string): string => name.replace(/[A-Z]/g, (letter) => letter.toLowerCase());
+
+/** Gives one word for a service. It is idle only if it waits for a client. */
+export const serviceState = ({ state, starting }: Service): string =>
+  state === "idle" && starting > 0 ? "starting" : state;
 
 /** Gives one word for a server, which also tells of its problems. */
 export function useServerState(): (server: Server) => string {

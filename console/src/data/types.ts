@@ -118,6 +118,7 @@ export interface Service {
   warning: number;
   critical: number;
   idle: number;
+  starting: number;
   sources: string[];
   tags: string[];
   index: number;
@@ -139,6 +140,7 @@ export interface Instance {
   port: number;
   health: string;
   idle: boolean;
+  starting: boolean;
   reason: string | null;
   since: string;
   node: string | null;

@@ -92,7 +92,7 @@ export function Overview(): ReactElement {
         title="The grid"
         aside={
           <span className="row minor" aria-hidden>
-            {["active", "inactive", "disabled", "failing"].map((state) => (
+            {["active", "inactive", "restarting", "disabled", "failing"].map((state) => (
               <State key={state} state={state} />
             ))}
           </span>

@@ -13,9 +13,14 @@ import { Rates } from "./rates";
 export const consoleOf = ({ url }: Replica): string | undefined =>
   url?.match(/^https?:\/\//) ? `${url}/ui/${location.hash}` : undefined;
 
-/** The master comes first. */
-export const useReplicas = (): Replica[] =>
-  [...useGrid().replicas.values()].sort((a, b) => byName(a.role, b.role) || byName(a.name, b.name));
+/** The master comes first. Only the master counts lags, but each slave that is active has all confirmed changes. */
+export function useReplicas(): Replica[] {
+  const replicas = [...useGrid().replicas.values()];
+  const hasMaster = replicas.some(({ role }) => role === "master");
+  return replicas
+    .map((one) => (hasMaster && one.state === "active" ? { ...one, lag: one.lag ?? 0 } : one))
+    .sort((a, b) => byName(a.role, b.role) || byName(a.name, b.name));
+}
 
 export const lagOf = ({ lag }: Replica): string =>
   lag === null ? "lag unknown" : lag === 0 ? "up to date" : `${count(lag, "change")} behind`;

@@ -4,7 +4,7 @@ import { useGrid, useRight, useServerState } from "../data/grid";
 import { useAnswer } from "../data/polling";
 import type { Server, ServerDetail } from "../data/types";
 import { Action } from "../parts/action";
-import { Card, Empty, Facts, Failure, Link, Missing, Page } from "../parts/layout";
+import { Card, Facts, Failure, Link, Missing, Page } from "../parts/layout";
 import { Problems } from "../parts/problems";
 import { State } from "../parts/state";
 import { Ago } from "../parts/text";
@@ -62,23 +62,24 @@ function KnownServer({ server }: { server: Server }): ReactElement {
             }}
           />
         </Card>
-        <Card title="Adapters">
-          <ul className="items">
-            {detail?.adapters?.map(({ id, group, endpoints }) => (
-              <li key={id}>
-                <State state={endpoints ? "active" : "inactive"} />
-                <div>
-                  <p>
-                    {group && `${id} in `}
-                    <Link page="services" name={group ?? id} />
-                  </p>
-                  <code className="muted">{endpoints}</code>
-                </div>
-              </li>
-            ))}
-          </ul>
-          {detail?.adapters?.length === 0 && <Empty title="This server has no Ice adapters" />}
-        </Card>
+        {!!detail?.adapters?.length && (
+          <Card title="Adapters">
+            <ul className="items">
+              {detail.adapters.map(({ id, group, endpoints }) => (
+                <li key={id}>
+                  <State state={endpoints ? "active" : "inactive"} />
+                  <div>
+                    <p>
+                      {group && `${id} in `}
+                      <Link page="services" name={group ?? id} />
+                    </p>
+                    <code className="muted">{endpoints}</code>
+                  </div>
+                </li>
+              ))}
+            </ul>
+          </Card>
+        )}
       </div>
       {lastFailure && (
         <Card title="Last failure">

@@ -1,6 +1,6 @@
 import { type ReactElement, useMemo } from "react";
 import { path, post, remove } from "../data/client";
-import { serviceKey, useGrid } from "../data/grid";
+import { serviceKey, serviceState, useGrid } from "../data/grid";
 import { href, useParameter } from "../data/location";
 import { useAnswer } from "../data/polling";
 import type { Check, Instance, Service } from "../data/types";
@@ -12,7 +12,11 @@ import { type Column, Table } from "../parts/table";
 import { Ago, capitalised, Moment, Tags } from "../parts/text";
 
 const isInMaintenance = (one: Instance): boolean => one.checks.some(({ kind }) => kind === "maintenance");
-const stateOf = (one: Instance): string => (isInMaintenance(one) ? "maintenance" : one.idle ? "idle" : one.health);
+function stateOf(one: Instance): string {
+  if (isInMaintenance(one)) return "maintenance";
+  if (one.starting) return "starting";
+  return one.idle ? "idle" : one.health;
+}
 const addressOf = ({ address, port }: Instance): string | null =>
   address && `${address.includes(":") ? `[${address}]` : address}:${port}`;
 /** Two sources, or two nodes of a cluster, may use the same id. */
@@ -148,14 +152,15 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
   );
 }
 
-function KnownService({ service: { name, index, state, tags } }: { service: Service }): ReactElement {
+function KnownService({ service }: { service: Service }): ReactElement {
+  const { name, index, tags } = service;
   const { answer, failure } = useAnswer<{ instances: Instance[] }>(path`services/${name}`, index);
   const [wanted] = useParameter("instance");
   const columns = useMemo(() => columnsOf(name), [name]);
   const instance = answer?.instances.find((one) => keyOf(one) === wanted);
   if (instance) return <InstancePage key={wanted} instance={instance} service={name} />;
   return (
-    <Page title={name} parent={["services"]} state={state} about={<Tags tags={tags.slice(0, 30)} />}>
+    <Page title={name} parent={["services"]} state={serviceState(service)} about={<Tags tags={tags.slice(0, 30)} />}>
       <Problems types={["group", "service"]} subject={name} />
       <Failure sentence={failure ?? (answer && wanted && `The instance ${wanted} is gone.`)} />
       {answer && (

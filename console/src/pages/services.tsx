@@ -1,12 +1,10 @@
 import type { ReactElement } from "react";
-import { useGrid, useValues } from "../data/grid";
+import { serviceState, useGrid, useValues } from "../data/grid";
 import type { Service } from "../data/types";
 import { Card, Empty, Link, Page } from "../parts/layout";
 import { Shares } from "../parts/state";
 import { type Column, Table } from "../parts/table";
 import { Tags } from "../parts/text";
-
-const stateOf = (service: Service): string => service.state;
 
 const columns: Column<Service>[] = [
   { title: "Service", value: ({ name }) => name, cell: ({ name }) => <Link page="services" name={name} /> },
@@ -14,7 +12,9 @@ const columns: Column<Service>[] = [
     title: "Instances",
     width: "28%",
     value: (one) => one.passing + one.warning + one.critical + one.idle,
-    cell: ({ passing, warning, critical, idle }) => <Shares counts={{ passing, warning, critical, idle }} />,
+    cell: ({ passing, warning, critical, idle, starting }) => (
+      <Shares counts={{ passing, warning, critical, starting, idle: idle - starting }} />
+    ),
   },
   { title: "Source", width: "14%", value: ({ sources }) => sources.join(", ") },
   {
@@ -36,7 +36,13 @@ export const Services = (): ReactElement => (
     about="What can be reached where: registered programs, Ice adapters, deployed servers and actors."
   >
     <Card>
-      <Table noun="services" rows={useValues(useGrid().services)} columns={columns} stateOf={stateOf} empty={empty} />
+      <Table
+        noun="services"
+        rows={useValues(useGrid().services)}
+        columns={columns}
+        stateOf={serviceState}
+        empty={empty}
+      />
     </Card>
   </Page>
 );

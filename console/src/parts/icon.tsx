@@ -4,6 +4,7 @@ const outlines = {
   good: "M3.5 8.5l3 3 6-7",
   bad: "M4 4l8 8M12 4l-8 8",
   warn: "M8 3v6M8 12.5v.1",
+  busy: "M13 8a5 5 0 11-1.7-3.8M12 1.5v3.2H8.8",
   idle: "M4.5 8h7",
   overview: "M2 2h5v5H2zM9 2h5v5H9zM2 9h5v5H2zM9 9h5v5H9z",
   services: "M8 1.5l5.5 3.2v6.6L8 14.5l-5.5-3.2V4.7zM2.5 4.7L8 8l5.5-3.3M8 8v6.5",

@@ -3,12 +3,13 @@ import type { ReactElement } from "react";
 import { Icon } from "./icon";
 
 /** From worst to best. */
-export const tones = ["bad", "warn", "idle", "good"] as const;
+export const tones = ["bad", "warn", "busy", "idle", "good"] as const;
 export type Tone = (typeof tones)[number];
 
 export function toneOf(state: string): Tone {
   if (["active", "up", "passing"].includes(state)) return "good";
   if (["inactive", "idle"].includes(state)) return "idle";
+  if (["starting", "restarting", "activating", "deactivating"].includes(state)) return "busy";
   const bad = [
     "failing",
     "critical",

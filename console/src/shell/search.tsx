@@ -1,5 +1,5 @@
 import { type KeyboardEvent, type ReactElement, useEffect, useState } from "react";
-import { useGrid, useServerState } from "../data/grid";
+import { serviceState, useGrid, useServerState } from "../data/grid";
 import { href } from "../data/location";
 import { Dialog } from "../parts/dialog";
 import { Icon } from "../parts/icon";
@@ -16,7 +16,7 @@ function useHits(query: string): Hit[] {
   const { services, servers, nodes, applications } = useGrid();
   const stateOf = useServerState();
   return [
-    ...[...services.values()].map(({ name, state }): Hit => ({ kind: "service", name, state })),
+    ...[...services.values()].map((one): Hit => ({ kind: "service", name: one.name, state: serviceState(one) })),
     ...[...servers.values()].map((server): Hit => ({ kind: "server", name: server.id, state: stateOf(server) })),
     ...[...nodes.values()].map(({ name, state }): Hit => ({ kind: "node", name, state })),
     ...[...applications.keys()].map((name): Hit => ({ kind: "application", name })),

@@ -8,6 +8,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/api/call.hpp"
+#include "muster/grid/services/idle.hpp"
 
 namespace muster::api {
 namespace {
@@ -45,6 +46,7 @@ json::object describe_instance(const services::instance& one) {
           {"port", one.port()},
           {"health", to_string(one.verdict.status)},
           {"idle", one.verdict.is_idle},
+          {"starting", services::is_starting(one)},
           {"reason", text_or_null(one.verdict.reason)},
           {"since", to_time_text(one.history.back().time_ms)},
           {"node", text_or_null(one.node)},
@@ -53,6 +55,13 @@ json::object describe_instance(const services::instance& one) {
           {"meta", json::value_from(one.record->instance.meta)},
           {"checks", std::move(checks)},
           {"history", std::move(history)}};
+}
+
+int count_starting(const services::service& service) {
+  if (service.idle == 0) return 0;
+  int count = 0;
+  for (const auto& one : service.instances) count += services::is_starting(one.value) ? 1 : 0;
+  return count;
 }
 
 json::object prometheus_target(const services::service& service, const services::instance& one) {
@@ -150,6 +159,7 @@ json::object summarise_service(const services::service& service) {
           {"warning", service.count(health::warning)},
           {"critical", critical},
           {"idle", service.idle},
+          {"starting", count_starting(service)},
           {"sources", std::move(sources)},
           {"tags", json::value_from(service.sorted_tags())},
           {"index", service.index}};

@@ -9,6 +9,7 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/descriptor/plan.hpp"
 #include "muster/grid/descriptor/service_properties.hpp"
+#include "muster/grid/services/idle.hpp"
 
 namespace muster::services {
 namespace {
@@ -61,7 +62,7 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   if (is_active) return failing("its server runs without this adapter");
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
-  return can_be_demanded ? idle("its server starts on demand") : failing("its server is stopped");
+  return can_be_demanded ? idle(std::string{on_demand_reason}) : failing("its server is stopped");
 }
 
 service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node) {

@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/grid/services/view.hpp"
+
+namespace muster::services {
+
+/// The reason of an idle instance that does nothing until a client asks for it.
+inline constexpr std::string_view on_demand_reason = "its server starts on demand";
+
+/// Whether the instance is idle only until its server has finished a start or a restart.
+[[nodiscard]] inline bool is_starting(const instance& one) noexcept {
+  return one.verdict.is_idle && one.verdict.reason != on_demand_reason;
+}
+
+}  // namespace muster::services
