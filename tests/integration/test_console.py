@@ -107,6 +107,7 @@ class ConsoleTest(ServiceTest):
         self.agent.wait_health({"web-1": "passing"})
         self.page.confirm("Deregister")
         self.agent.wait_health({})
+        wait_until(lambda: "instance=" not in self.page.current_url, "the console has left the instance's page")
         self.open("events")
         self.page.one("[type=search]").send_keys("ann maintenance")
         self.page.refresh()
