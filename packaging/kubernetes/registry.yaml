@@ -31,6 +31,9 @@ data:
     Muster.Registry.Arbiter=kubernetes
     Muster.Registry.Arbiter.Key=muster
     Muster.Registry.MinActiveSlaves=1
+    Muster.Registry.Http.Tokens=/etc/muster-tokens/tokens
+    # Pods need not have private addresses. The NetworkPolicy says who may ask.
+    Muster.Registry.Dns.Networks=0.0.0.0/0,::/0
 ---
 # Gives each pod its name, also before it is ready.
 apiVersion: v1
@@ -50,6 +53,16 @@ spec:
   selector: {app: muster}
   sessionAffinity: ClientIP  # the index of a blocking query is a replica's own
   ports: [{name: http, port: 9461}]
+---
+# Answers for the domain "consul".
+apiVersion: v1
+kind: Service
+metadata: {name: muster-dns}
+spec:
+  selector: {app: muster}
+  ports:
+    - {name: dns, port: 53, targetPort: dns, protocol: UDP}
+    - {name: dns-tcp, port: 53, targetPort: dns-tcp}
 ---
 apiVersion: apps/v1
 kind: StatefulSet
@@ -81,6 +94,7 @@ spec:
             - {name: POD, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
             - {name: NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - {name: ADDRESS, valueFrom: {fieldRef: {fieldPath: status.podIP}}}
+            - {name: DOMAIN, value: cluster.local}
             - {name: ICE_CONFIG, value: /etc/muster/registry.conf}
           args:
             - registry
@@ -90,13 +104,25 @@ spec:
             - --IceGrid.Registry.Server.Endpoints=tcp -h "$(ADDRESS)" -p 4071
             - --IceGrid.Registry.Server.PublishedEndpoints=tcp -h $(POD).muster.$(NAMESPACE).svc -p 4071
             - --IceGrid.Registry.Internal.Endpoints=tcp -h "$(ADDRESS)" -p 4072
-            - --Muster.Registry.Http.Endpoint=0.0.0.0:9461
-            - --Muster.Registry.Http.Hosts=muster-http,muster-http.$(NAMESPACE),muster-http.$(NAMESPACE).svc
+            # [::] takes IPv4 too, and the loopback address that kubectl port-forward calls.
+            - --Muster.Registry.Dns.Endpoint=[::]:8600
+            - --Muster.Registry.Http.Endpoint=[::]:9461
+            - --Muster.Registry.Http.Hosts=muster-http,muster-http.$(NAMESPACE),muster-http.$(NAMESPACE).svc,
+              muster-http.$(NAMESPACE).svc.$(DOMAIN),muster-http.$(NAMESPACE).svc.$(DOMAIN).,
+              muster,muster.$(NAMESPACE),muster.$(NAMESPACE).svc,
+              muster.$(NAMESPACE).svc.$(DOMAIN),muster.$(NAMESPACE).svc.$(DOMAIN).,
+              $(POD).muster,$(POD).muster.$(NAMESPACE),$(POD).muster.$(NAMESPACE).svc,
+              $(POD).muster.$(NAMESPACE).svc.$(DOMAIN),$(POD).muster.$(NAMESPACE).svc.$(DOMAIN).
           ports:
             - {name: client, containerPort: 4061}
             - {name: server, containerPort: 4071}
             - {name: internal, containerPort: 4072}
             - {name: http, containerPort: 9461}
+            - {name: dns, containerPort: 8600, protocol: UDP}
+            - {name: dns-tcp, containerPort: 8600}
+          lifecycle:
+            # Requests still arrive until every node has learnt that the pod has left its Services.
+            preStop: {exec: {command: [sleep, "5"]}}
           startupProbe: {tcpSocket: {port: 9461}, periodSeconds: 1, failureThreshold: 300}
           readinessProbe: {httpGet: {path: /health, port: 9461}, periodSeconds: 2}
           livenessProbe: {httpGet: {path: /metrics, port: 9461}, timeoutSeconds: 5}
@@ -107,9 +133,11 @@ spec:
             - {name: data, mountPath: /var/lib/muster}
             - {name: configuration, mountPath: /etc/muster}
             - {name: admins, mountPath: /etc/muster-admins}
+            - {name: tokens, mountPath: /etc/muster-tokens}
       volumes:
         - {name: configuration, configMap: {name: muster}}
         - {name: admins, secret: {secretName: muster-admins}}
+        - {name: tokens, secret: {secretName: muster-tokens}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:
@@ -134,6 +162,8 @@ spec:
     matchLabels: {app: muster}
   ingress:
     - ports: [{port: client}, {port: server}, {port: http}]
+    - ports: [{port: dns, protocol: UDP}, {port: dns-tcp}]
+      from: [{namespaceSelector: {}}]
     - ports: [{port: internal}]
       from:
         - podSelector:

@@ -232,17 +232,21 @@ class Etcd(_Arbiter):
 
 
 class Kubernetes(_Arbiter):
-    """An API server with RBAC. `settings` are those of a service account that may get, create and update Leases."""
+    """An API server with RBAC. `settings` are those of a service account that may get, create and update Leases.
+
+    With `addresses` it listens on all interfaces, and its certificate also names these.
+    """
 
     NAMESPACE, ACCOUNT, ANNOTATION = "arbiter", "client", "muster-record"
     LEASES = f"/apis/coordination.k8s.io/v1/namespaces/{NAMESPACE}/leases"
     _ADMIN_TOKEN = "administrator"
 
-    def __init__(self):
+    def __init__(self, addresses=()):
         super().__init__("kubernetes")
         self._programs = os.environ["MUSTER_PEERS"]
         authority = Authority(self.directory, "kubernetes")
-        certificate, key = authority.issue_for_hosts("server", "IP:127.0.0.1", "DNS:localhost")
+        certificate, key = authority.issue_for_hosts("server", "IP:127.0.0.1", "DNS:localhost",
+                                                     *(f"IP:{address}" for address in addresses))
         self.settings.update(
             {"namespace": self.NAMESPACE, "ca-file": authority.path("ca.pem"), "token-file": self.path("token")})
         self.server = Server(self.directory, "apiserver", ssl.create_default_context(cafile=authority.path("ca.pem")))
@@ -251,7 +255,8 @@ class Kubernetes(_Arbiter):
         self._storage = Etcd()
         self.server.command = [
             f"{self._programs}/kube-apiserver", f"--etcd-servers={self._storage.endpoints[0]}",
-            "--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", f"--secure-port={self.server.port}",
+            f"--bind-address={'::' if addresses else '127.0.0.1'}", "--advertise-address=127.0.0.1",
+            f"--secure-port={self.server.port}",
             "--endpoint-reconciler-type=none", "--service-cluster-ip-range=10.96.0.0/24",
             f"--tls-cert-file={certificate}", f"--tls-private-key-file={key}",
             f"--token-auth-file={users}", "--authorization-mode=RBAC", f"--service-account-issuer={self.server.url}",

@@ -1,9 +1,13 @@
 """Stands in for a container engine and a kubelet: an image is a folder, and a pod is a process that has it as its root.
 
-Pods share the network of the test, each with its own address on loopback. All of this needs root.
+Each pod has a network namespace of its own. All of this needs root.
 """
 
+import contextlib
+import ctypes
 import glob
+import http.client
+import itertools
 import json
 import os
 import pathlib
@@ -14,8 +18,8 @@ import signal
 import socket
 import subprocess
 import tempfile
-import urllib.request
 
+from support.grid import PATIENCE_S
 from support.program import Program
 
 PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
@@ -73,10 +77,51 @@ class Image:
         self.entrypoint = json.loads(words)
 
 
+class PodNetwork:
+    """A bridge for pods. Inside the `with` block, the test and all that it starts reach nothing but these pods."""
+
+    # By the version of IP. Like those of many clusters, these addresses are not private.
+    PREFIXES = {4: "100.64.0.", 6: "2001:db8::"}
+    GATEWAYS = {version: prefix + "1" for version, prefix in PREFIXES.items()}
+    _CLONE_NEWNET = 0x40000000
+
+    def __enter__(self):
+        self._numbers, libc = itertools.count(2), ctypes.CDLL(None, use_errno=True)
+        with contextlib.ExitStack() as cleanup:
+            original = cleanup.enter_context(open("/proc/thread-self/ns/net", "rb"))
+            assert libc.unshare(self._CLONE_NEWNET) == 0, os.strerror(ctypes.get_errno())
+            cleanup.callback(libc.setns, original.fileno(), self._CLONE_NEWNET)
+            run("ip", "link", "set", "lo", "up")
+            run("ip", "link", "add", "pods", "up", "address", "02:00:00:00:00:01", "type", "bridge")
+            for address in self.GATEWAYS.values():
+                run("ip", "address", "add", *self._with_mask(address), "dev", "pods")
+            self._cleanup = cleanup.pop_all()
+        return self
+
+    def __exit__(self, *_):
+        self._cleanup.close()
+
+    @staticmethod
+    def _with_mask(address):
+        return [address + "/64", "nodad"] if ":" in address else [address + "/24"]
+
+    def add(self, version):
+        """Returns the name of a new namespace, and its only address beside loopback."""
+        number = next(self._numbers)
+        name, address = f"muster-pod-{os.getpid()}-{number}", f"{self.PREFIXES[version]}{number}"
+        run("ip", "netns", "add", name)
+        self._cleanup.callback(run, "ip", "netns", "delete", name)
+        run("ip", "link", "add", f"pod{number}", "up", "master", "pods", "type", "veth", "peer", "eth0", "netns", name)
+        run("ip", "-n", name, "address", "add", *self._with_mask(address), "dev", "eth0")
+        for interface in ("lo", "eth0"):
+            run("ip", "-n", name, "link", "set", interface, "up")
+        return name, address
+
+
 class Pod(Program):
     """Runs a container of a manifest as process 1, on a read-only root. `mounts` maps its paths to the host's."""
 
-    def __init__(self, image, container, fields, mounts, environment):
+    def __init__(self, image, container, fields, mounts, environment, network_namespace):
         self.address, self._container = fields["status.podIP"], container
         self._environment = {"PATH": PATH, **environment, **{
             variable["name"]: variable.get("value") or fields[variable["valueFrom"]["fieldRef"]["fieldPath"]]
@@ -88,9 +133,10 @@ class Pod(Program):
                 pathlib.Path(f"{image.root}{inside}").mkdir(parents=True, exist_ok=True)
             steps.append(["mount", "--bind", outside, f"{image.root}{inside}"])
         script = " && ".join(shlex.join(map(str, step)) for step in steps)
-        self._enter = ["unshare", "--mount", "--pid", "--fork", "sh", "-c", script + ' && exec "$@"', "sh",
+        self._enter = ["nsenter", f"--net=/run/netns/{network_namespace}",
+                       "unshare", "--mount", "--pid", "--fork", "sh", "-c", script + ' && exec "$@"', "sh",
                        "chroot", f"--userspec={image.user}", str(image.root)]
-        words = [re.sub(r"\$\((\w+)\)", lambda name: self._environment[name[1]], word).replace("0.0.0.0", self.address)
+        words = [re.sub(r"\$\((\w+)\)", lambda name: self._environment[name[1]], word)
                  for word in container.get("command", image.entrypoint) + container["args"]]
         super().__init__(*self._enter, *words, env=self._environment)
 
@@ -109,6 +155,17 @@ class Pod(Program):
     def execute(self, *command):
         return run(*self._enter, *command, env=self._environment)
 
+    def run_stop_hook(self):
+        """What a kubelet does before it sends SIGTERM."""
+        self.execute(*self._container["lifecycle"]["preStop"]["exec"]["command"])
+
+    def request(self, port, method, path, body=None, headers=None):
+        """Returns the status and the body of the response."""
+        with contextlib.closing(http.client.HTTPConnection(self.address, port, timeout=PATIENCE_S)) as connection:
+            connection.request(method, path, body and json.dumps(body), headers or {})
+            response = connection.getresponse()
+            return response.status, response.read().decode()
+
     def passes_probes(self):
         """Raises if one fails."""
         assert self.process.poll() is None, self.errors
@@ -116,6 +173,6 @@ class Pod(Program):
             if "tcpSocket" in probe:
                 socket.create_connection((self.address, probe["tcpSocket"]["port"])).close()
             else:
-                url = "http://{}:{port}{path}".format(self.address, **probe["httpGet"])
-                urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url).close()
+                status, text = self.request(probe["httpGet"]["port"], "GET", probe["httpGet"]["path"])
+                assert status == 200, text
         return True
