@@ -248,10 +248,12 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   host_->internal_adapter()->add(peers_->servant(), peers_->identity());
   peers_->set_own_proxy(host_->internal_adapter()->createDirectProxy(peers_->identity()));
 
+  auto replication = registry::to_replication_options(settings_);
+  if (!settings_.replication.founds_alone) replication.locators = peers_->configured_locators();
   auto service = registry::service::make({.instance_name = settings_.instance_name,
                                           .own_endpoints = host_->endpoints(),
                                           .dynamic_registration = settings_.dynamic_registration,
-                                          .replication = registry::to_replication_options(settings_),
+                                          .replication = std::move(replication),
                                           .sessions = {.sessions_max_per_kind = settings_.sessions.sessions_max},
                                           .nodes = {.logs_nodes = settings_.trace.node > 0,
                                                     .logs_servers = settings_.trace.server > 0,
@@ -367,6 +369,11 @@ result<void> registry_process::start_http() {
     return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
   };
   pages["/health"] = [this] { return os::to_http(health()); };
+  pages["/health?writable"] = [this] {
+    auto answer = os::to_http(health());
+    if (!service_->current()->is_writable()) answer.status = 503;
+    return answer;
+  };
   auto server =
       os::http_server::start({.host = settings_.http->host, .port = settings_.http->port, .certificate = certificate},
                              std::move(pages), std::bind_front(&front_end::http_door::take, &*http_door_));

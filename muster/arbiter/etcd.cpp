@@ -63,7 +63,11 @@ class etcd_back_end final : public back_end {
     http_request outgoing{"POST", target, json::serialize(body), {{"Grpc-Metadata-Hasleader", "true"}}};
     if (!token_.empty()) outgoing.headers["Authorization"] = token_;
     const auto incoming = client_.send(outgoing, deadline);
-    if (!incoming) return fail(incoming.error());
+    if (!incoming) {
+      // After a restore from a backup, etcd does not refuse a token from its future, but holds the call.
+      if (incoming.error().code == errc::outcome_unknown) token_.clear();
+      return fail(incoming.error());
+    }
     json_response response{*incoming};
     if (response.is_success() && !response.text_at("/header/revision").empty()) return response;
     // A token expires, and is void after a restart or a change of permissions. The status differs between these cases.

@@ -27,14 +27,21 @@ void simulated_arbiter::call(const caller& from, arbiter::request request, const
   }
   if (way == fault::unreachable) return;
   clock_.after(there, [=, this, request = std::move(request)] {
-    const auto outcome = apply(from, request);
+    const bool is_refused = way == fault::refuses_writes && request.replacement;
+    const auto outcome = is_refused ? fail(errc::unavailable, "the arbiter is full") : apply(from, request);
     if (is_answered) clock_.after(back, [done, outcome] { done(outcome); });
   });
 }
 
 result<arbiter::record> simulated_arbiter::apply(const caller& from, const arbiter::request& request) {
   if (!request.replacement) {
-    if (defect_ != sabotage::takes_over_unlisted || stored_.version.empty()) return stored_;
+    if (stored_.version.empty()) return stored_;
+    if (defect_ == sabotage::record_lacks_serial) {
+      auto content = *record();
+      content.acknowledged = {};
+      return arbiter::record{stored_.version, to_text(content)};
+    }
+    if (defect_ != sabotage::takes_over_unlisted) return stored_;
     return arbiter::record{stored_.version, with_slaves(stored_.value, {from.listing.name})};
   }
   if (request.replacement->version != stored_.version) return fail(errc::conflict, "the record has changed");

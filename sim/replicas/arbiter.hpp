@@ -17,7 +17,7 @@
 
 namespace muster::sim::replicas {
 
-/// The arbiter of a grid, and the way from each machine to it. It never loses the record.
+/// The arbiter of a grid, and the way from each machine to it.
 class simulated_arbiter {
  public:
   enum class fault : std::uint8_t {
@@ -25,6 +25,7 @@ class simulated_arbiter {
     slow,  ///< a write may arrive long after its caller has given up
     unreachable,
     loses_answers,
+    refuses_writes,
   };
 
   simulated_arbiter(std::size_t nodes, sabotage defect, scheduler& clock, prng& random, trace& log)
@@ -32,6 +33,7 @@ class simulated_arbiter {
 
   void set_fault(node_index index, fault next) { faults_[index] = next; }
   void heal() { std::ranges::fill(faults_, fault::none); }
+  void lose_record() { stored_ = {}; }
 
   /// Only the deliberate defects use more than `index`.
   struct caller {

@@ -1,6 +1,7 @@
 #include "sim/replicas/checker.hpp"
 
 #include <algorithm>
+#include <array>
 #include <optional>
 
 #include "muster/grid/catalog/apply.hpp"
@@ -25,7 +26,8 @@ void checker::on_proposal(node_index index, ticket id, const generated_change& c
                   .change = change.encoded,
                   .unique = change.unique,
                   .last_serial_at_start = nodes_[index]->replica()->history().last.value(),
-                  .start_time = clock_.now()};
+                  .start_time = clock_.now(),
+                  .confirmed_at_start = newest_confirmed_};
 }
 
 void checker::on_barrier(node_index index, ticket id) {
@@ -33,7 +35,8 @@ void checker::on_barrier(node_index index, ticket id) {
                   .change = {},
                   .is_barrier = true,
                   .last_serial_at_start = nodes_[index]->replica()->history().last.value(),
-                  .start_time = clock_.now()};
+                  .start_time = clock_.now(),
+                  .confirmed_at_start = newest_confirmed_};
 }
 
 void checker::on_overwritten(node_index index) {
@@ -217,14 +220,15 @@ bool checker::has_same_prefix(const history& holder, const history& reference, s
 
 void checker::on_effects(node_index index, const replication::ready& effects) {
   if (effects.replicas) views_[index].replicas = *effects.replicas;
-  // `effects` may show that the master confirmed a change and then dropped a slave. `check_success` runs after both, so
-  // it would count fewer active slaves than the master had when it confirmed the change.
-  views_[index].slaves_just_left =
+  // A master may acknowledge a change, drop a slave, and only then answer: in the same effects, or after a roll call
+  // for an earlier caller. `check_success` would then count fewer active slaves than the change has had.
+  const bool drops_slave =
       std::ranges::any_of(effects.events,
                           [](const auto& event) { return event.kind == replication::event_kind::slave_dropped; }) ||
       std::ranges::any_of(effects.messages, [](const auto& message) {
         return std::holds_alternative<replication::closed>(message.content);
       });
+  if (drops_slave) views_[index].acknowledged_before_drop = nodes_[index]->replica()->history().acknowledged;
 }
 
 void checker::on_completion(node_index index, ticket id, const result<serial>& outcome) {
@@ -242,6 +246,9 @@ void checker::on_completion(node_index index, ticket id, const result<serial>& o
               "says that nothing changed ({}), but the change was written", outcome.error().message);
       refused_changes_.insert(digest_of(request.change));
     }
+    constexpr std::array from_catalog{errc::not_found, errc::already_exists, errc::conflict};
+    const bool is_injected = outcome.error().message.starts_with("the simulated state machine");
+    if (std::ranges::count(from_catalog, code) != 0 && !is_injected) check_refusal(index, request);
     return;
   }
   if (request.is_barrier || had_no_effect(index, request, *outcome)) {
@@ -249,9 +256,38 @@ void checker::on_completion(node_index index, ticket id, const result<serial>& o
             "answers a barrier with serial {}, but already held change {} when the call arrived", *outcome,
             request.last_serial_at_start);
     static_cast<void>(check_active_slaves_hold(index, nodes_[index]->replica()->history(), outcome->value()));
+    check_reliance(index, request, outcome->value());
   } else {
     check_success(index, request, *outcome);
   }
+}
+
+void checker::check_refusal(node_index index, const call& request) {
+  const auto change = catalog::decode(request.change);
+  if (!change) return;
+  const history& own = nodes_[index]->replica()->history();
+  for (std::uint64_t number = request.last_serial_at_start; number <= own.acknowledged.value(); ++number) {
+    const auto* record = ledger_.find(ledger::position_of(own, number));
+    catalog::state trial = record != nullptr ? record->state : catalog::state{};
+    std::vector<catalog::row> rows;
+    const bool is_current = number >= request.confirmed_at_start.number || number == own.acknowledged.value();
+    if (is_current && !catalog::apply(trial, *change, number + 1, rows)) return check_reliance(index, request, number);
+  }
+  require(false, index, "refuses a change for a reason that no acknowledged state gives");
+}
+
+void checker::check_reliance(node_index index, const call& request, std::uint64_t number) {
+  const history& own = nodes_[index]->replica()->history();
+  require(number <= own.acknowledged.value(), index, "answers from change {}, which is not acknowledged", number);
+  const auto& needed = request.confirmed_at_start;
+  require(needed.number == 0 || (number >= needed.number && ledger::position_of(own, needed.number) == needed), index,
+          "answers from a state that lacks change {}, which was confirmed before the call", needed.number);
+  if (number != 0) note_confirmed(ledger::position_of(own, number));
+}
+
+void checker::note_confirmed(const ledger::position& change) {
+  if (confirmed_.empty() || confirmed_.back() != change) confirmed_.push_back(change);
+  if (settings_.options.has_arbiter && change.number > newest_confirmed_.number) newest_confirmed_ = change;
 }
 
 bool checker::had_no_effect(node_index index, const call& request, serial number) const {
@@ -288,10 +324,11 @@ void checker::check_success(node_index index, const call& request, serial number
   require(master_history.acknowledged >= number, index, "answers change {} but considers only {} acknowledged", number,
           master_history.acknowledged);
   const std::size_t active_slaves = check_active_slaves_hold(index, master_history, number.value());
-  require(active_slaves >= settings_.options.active_slaves_min || views_[index].slaves_just_left, index,
-          "says that change {} is done with {} active slaves, but at least {} are required", number, active_slaves,
-          settings_.options.active_slaves_min);
-  confirmed_.push_back(ledger::position_of(master_history, number.value()));
+  require(active_slaves >= settings_.options.active_slaves_min || number <= views_[index].acknowledged_before_drop,
+          index, "says that change {} is done with {} active slaves, but at least {} are required", number,
+          active_slaves, settings_.options.active_slaves_min);
+  note_confirmed(ledger::position_of(master_history, number.value()));
+  ++confirmed_count_;
 }
 
 std::size_t checker::check_active_slaves_hold(node_index index, const history& master_history, std::uint64_t number) {

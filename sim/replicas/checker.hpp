@@ -32,6 +32,8 @@ namespace muster::sim::replicas {
 /// 6. Each call is answered once and within a time limit. A successful call returns the serial of its change, and these
 ///    answers come in ascending order. A *barrier* is a call without a change: it is answered only when all active
 ///    slaves hold the earlier changes. A call whose change would have no effect is treated as a barrier.
+///    Such an answer, and a refusal, must follow from changes that are acknowledged; rule 1 then holds for those too.
+///    With an arbiter, they must include every change that any master had confirmed before the call.
 /// 7. The log and the queue of proposed changes stay within their size limits.
 class checker {
  public:
@@ -56,6 +58,8 @@ class checker {
   void on_violation(std::string message);
   /// The operator has replaced the content of the disk.
   void on_overwritten(node_index index);
+  /// The operator has forced a takeover, and so may have given up confirmed changes.
+  void on_forced() { newest_confirmed_ = {}; }
 
   /// Describes the first violation of a rule; empty if there is none.
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
@@ -78,7 +82,7 @@ class checker {
     return views_[index].replicas;
   }
 
-  [[nodiscard]] std::uint64_t confirmed_count() const noexcept { return confirmed_.size(); }
+  [[nodiscard]] std::uint64_t confirmed_count() const noexcept { return confirmed_count_; }
   [[nodiscard]] std::size_t waiting_count() const noexcept { return waiting_.size(); }
 
  private:
@@ -92,9 +96,9 @@ class checker {
     std::uint64_t commits{0};
     /// Set when the replica gets its first database or the operator replaces it. Cleared when the replica is active.
     bool is_overwritten{false};
-    bool slaves_just_left{false};       ///< the latest `on_effects` showed that this master has dropped a slave
-    instant running_since{};            ///< when the process last started, or resumed after a pause
-    replication::replica_set replicas;  ///< the last replica set that the replica reported
+    replication::serial acknowledged_before_drop{};  ///< when this master last dropped a slave
+    instant running_since{};                         ///< when the process last started, or resumed after a pause
+    replication::replica_set replicas;               ///< the last replica set that the replica reported
   };
   struct call {
     node_index node{0};
@@ -103,6 +107,7 @@ class checker {
     bool is_barrier{false};
     std::uint64_t last_serial_at_start{0};
     instant start_time{};
+    ledger::position confirmed_at_start{};
   };
 
   template <typename... Args>
@@ -125,6 +130,11 @@ class checker {
   /// Whether the call had no effect, because the state after change `number` already contained the requested change.
   [[nodiscard]] bool had_no_effect(node_index index, const call& request, replication::serial number) const;
   void check_success(node_index index, const call& request, replication::serial number);
+  /// Checks that an acknowledged state justifies the state machine's refusal.
+  void check_refusal(node_index index, const call& request);
+  /// Checks an answer that has written nothing, and follows from the state after change `number`.
+  void check_reliance(node_index index, const call& request, std::uint64_t number);
+  void note_confirmed(const ledger::position& change);
   /// Checks that each active slave holds the changes up to `number`. Returns the number of active slaves.
   [[nodiscard]] std::size_t check_active_slaves_hold(node_index index, const replication::history& master_history,
                                                      std::uint64_t number);
@@ -139,7 +149,9 @@ class checker {
   ledger ledger_;
   std::vector<view> views_;
   std::map<ticket, call> waiting_;
-  std::vector<ledger::position> confirmed_;
+  std::vector<ledger::position> confirmed_;  ///< the changes on which an answer has rested
+  ledger::position newest_confirmed_;        ///< only with an arbiter, where they form one history
+  std::uint64_t confirmed_count_{0};
   std::set<std::uint64_t> refused_changes_;  ///< digests of the `unique` changes whose calls were refused (see rule 5)
   std::string violation_;
 };

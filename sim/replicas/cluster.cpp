@@ -78,8 +78,34 @@ void cluster::on_event(node_index, const replication::event& event) {
 }
 
 ticket cluster::call(node_index index) {
+  generated_change change = workload_.next();
+  const bool is_repeated =
+      is_calling_ && settings_.repeated_percent != 0 && random_.chance(settings_.repeated_percent, 100);
+  if (is_repeated) change.unique = false;
+  const ticket id = send_call(index, change);
+  if (is_repeated) repeat_unless_done(id, change);
+  return id;
+}
+
+void cluster::repeat_unless_done(ticket id, const generated_change& change) {
+  clock_.after(milliseconds{20 + static_cast<std::int64_t>(random_.below(1000))}, [this, id, change] {
+    const auto masters = targets(/*takes_any=*/false);
+    if (!is_calling_ || succeeded(id) || masters.empty()) return;
+    const ticket again = send_call(masters[random_.below(masters.size())], change);
+    if (random_.chance(1, 2)) repeat_unless_done(again, change);
+  });
+}
+
+std::vector<node_index> cluster::targets(bool takes_any) const {
+  std::vector<node_index> out;
+  for (const auto& node : nodes_) {
+    if (node->is_running() && (takes_any || node->replica()->accepts_changes())) out.push_back(node->index());
+  }
+  return out;
+}
+
+ticket cluster::send_call(node_index index, const generated_change& change) {
   const ticket id{++last_ticket_};
-  const generated_change change = workload_.next();
   log_.line(clock_.now(), nodes_[index]->name(), "call {}: {}", id, change.description);
   checker_.on_proposal(index, id, change);
   nodes_[index]->propose(id, change.encoded);
@@ -96,15 +122,9 @@ void cluster::schedule_calls() {
   clock_.after(duration{static_cast<duration::rep>(mean_interval / 4 + random_.below(mean_interval * 3 / 2))}, [this] {
     if (!is_calling_) return;
     schedule_calls();
-    std::vector<node_index> targets;
-    const bool is_misdirected = random_.chance(settings_.misdirected_percent, 100);
-    for (const auto& node : nodes_) {
-      if (node->is_running() && (is_misdirected || node->replica()->accepts_changes())) {
-        targets.push_back(node->index());
-      }
-    }
-    if (targets.empty()) return;
-    const node_index target = targets[random_.below(targets.size())];
+    const auto candidates = targets(/*takes_any=*/random_.chance(settings_.misdirected_percent, 100));
+    if (candidates.empty()) return;
+    const node_index target = candidates[random_.below(candidates.size())];
     for (std::size_t remaining = 1 + random_.below(settings_.burst_max); remaining > 0 && nodes_[target]->is_running();
          --remaining) {
       if (random_.chance(settings_.barrier_percent, 100)) {

@@ -75,6 +75,11 @@ class cluster final : private network::receiver, private node_observer {
   void on_violation(std::string message) override { checker_.on_violation(std::move(message)); }
 
   void schedule_calls();
+  ticket send_call(node_index index, const generated_change& change);
+  /// Plays a client that gives up on call `id` after a while, and sends the same change to any master.
+  void repeat_unless_done(ticket id, const generated_change& change);
+  /// The running replicas that accept changes, or with `takes_any` all running ones.
+  [[nodiscard]] std::vector<node_index> targets(bool takes_any) const;
 
   scenario settings_;
   prng& random_;

@@ -14,7 +14,7 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 fault_injector::fault_injector(cluster& simulation, sabotage defect)
-    : cluster_{simulation}, defect_{defect}, backups_(simulation.size()) {
+    : cluster_{simulation}, defect_{defect}, backups_(simulation.size()), snapshots_(simulation.size()) {
   cluster_.on_refused_start([this](node_index index) { handle_refused_start(index); });
 }
 
@@ -54,7 +54,7 @@ void fault_injector::inject() {
   const fault_weights& frequencies = cluster_.settings().faults;
   if (frequencies.total() == 0) return;
   const bool is_careful = cluster_.settings().policy == operator_policy::careful;
-  const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 16> choices{{
+  const std::array<std::pair<std::uint32_t, void (*)(fault_injector&)>, 18> choices{{
       {frequencies.kill, [](fault_injector& self) { self.kill_one(); }},
       {frequencies.kill_all, [](fault_injector& self) { self.kill_all(); }},
       {frequencies.stop, [](fault_injector& self) { self.stop_one(); }},
@@ -80,6 +80,8 @@ void fault_injector::inject() {
       {frequencies.restore_backup, [](fault_injector& self) { self.back_up_or_restore(); }},
       {frequencies.empty_disk, [](fault_injector& self) { self.empty_disk(); }},
       {frequencies.arbiter, [](fault_injector& self) { self.disturb_arbiter(); }},
+      {frequencies.lose_record, [](fault_injector& self) { self.lose_record(); }},
+      {frequencies.disk_snapshot, [](fault_injector& self) { self.take_or_restore_snapshot(); }},
   }};
   run_random_action(choices, frequencies.total(), cluster_.random(), *this);
 }
@@ -277,7 +279,7 @@ void fault_injector::empty_disk() {
 }
 
 void fault_injector::disturb_arbiter() {
-  const auto fault = static_cast<simulated_arbiter::fault>(1 + cluster_.random().below(3));
+  const auto fault = static_cast<simulated_arbiter::fault>(1 + cluster_.random().below(4));
   const bool is_for_all = cluster_.random().chance(1, 3);
   for (node_index i = 0; i < cluster_.size(); ++i) {
     if (!is_for_all && cluster_.random().chance(1, 2)) continue;
@@ -287,6 +289,32 @@ void fault_injector::disturb_arbiter() {
   cluster_.clock().after(random_fault_length(), [this] { cluster_.arbiter().heal(); });
   // The hard case is a master that loses its slaves and the arbiter together.
   if (cluster_.random().chance(1, 2)) partition_network();
+}
+
+void fault_injector::lose_record() {
+  cluster_.log().line(cluster_.clock().now(), "arbiter", "** loses the record");
+  cluster_.arbiter().lose_record();
+}
+
+void fault_injector::take_or_restore_snapshot() {
+  const node_index index = random_node();
+  const auto& current = cluster_.checks().durable_history(index);
+  auto& snapshot = snapshots_[index];
+  const auto old = snapshot ? replication::decode_meta(snapshot->meta).value().history : replication::history{};
+  if (!old.has_database() || old.terms.current() != current.terms.current()) {
+    if (current.has_database()) snapshot = cluster_.at(index).storage().durable();
+    return;
+  }
+  const auto record = cluster_.arbiter().record();
+  if (!record || record->term != old.terms.current() || old.last >= record->acknowledged ||
+      record->acknowledged < current.last) {
+    return;
+  }
+  log_fault(index, "returns from a snapshot of its disk");
+  if (cluster_.random().chance(1, 2)) kill_all();
+  cluster_.at(index).kill();
+  cluster_.at(index).storage().overwrite(*std::exchange(snapshot, std::nullopt));
+  cluster_.checks().on_overwritten(index);
 }
 
 void fault_injector::clone_master() {

@@ -43,6 +43,9 @@ class fault_injector {
   void back_up_or_restore();
   void empty_disk();
   void disturb_arbiter();
+  void lose_record();
+  /// Returns only to a snapshot that the record can expose; see the limits in docs/grid/guide-takeover.md.
+  void take_or_restore_snapshot();
   /// Overwrites another replica's disk with the master's, isolates that replica, and restarts it as a second master.
   void clone_master();
 
@@ -56,6 +59,7 @@ class fault_injector {
   sabotage defect_;
   bool is_active_{false};
   std::vector<std::optional<disk_image>> backups_;
+  std::vector<std::optional<disk_image>> snapshots_;
 };
 
 }  // namespace muster::sim::replicas

@@ -149,6 +149,7 @@ void node::start(const start_options& options) {
   }
   replication::options settings = world_.settings.options;
   settings.name = name_;
+  std::erase(settings.locators, name_);
   if (is_hasty_) settings.takeover_timeout /= 2 + static_cast<int>(proc.random.below(10));
   settings.role = options.role;
   settings.force = options.force;
@@ -267,7 +268,14 @@ void node::propose(ticket id, bytes change) {
 }
 
 void node::barrier(ticket id) {
-  post([this, id](process& proc) { proc.replica->handle_barrier(id, local_now()); });
+  post([this, id](process& proc) {
+    const auto& history = proc.replica->history();
+    if (has_defect(sabotage::skips_roll_call) && proc.replica->accepts_changes() &&
+        history.acknowledged == history.last) {
+      return world_.observer.on_completion(index_, id, history.last);
+    }
+    proc.replica->handle_barrier(id, local_now());
+  });
 }
 
 void node::deliver(peer_id from, bytes content) {
@@ -319,10 +327,12 @@ void node::send(peer_id to, const replication::message& message, std::uint8_t ve
 void node::handle_message(peer_id from, replication::message message) {
   if (process_->gone_peers.contains(from)) return;
   world_.log.line(world_.clock.now(), name_, "<- {} {}", world_.net.far_end(from), brief(message));
-  std::optional<std::uint64_t> answered_round;
-  if (const auto* answer = std::get_if<replication::description>(&message)) answered_round = answer->round;
+  std::optional<replication::description> answer;
+  if (const auto* described = std::get_if<replication::description>(&message)) answer = *described;
   process_->replica->handle_message(from, std::move(message), local_now());
-  if (answered_round) handle_discovery_answer(from, *answered_round);
+  if (!answer) return;
+  process_->replica->handle_locator_answer(answer->from.name);
+  handle_discovery_answer(from, answer->round);
 }
 
 void node::peer_gone(peer_id peer) {

@@ -1,6 +1,7 @@
 #include "sim/replicas/recovery.hpp"
 
 #include <algorithm>
+#include <array>
 #include <tuple>
 #include <vector>
 
@@ -47,7 +48,7 @@ bool recovery::run_with_arbiter() {
   cluster_.log().line(cluster_.clock().now(), "sim", "** all faults end");
   const auto has_recovered = [this] { return has_converged_on_holder(); };
   let_pending_work_end();
-  const bool needs_operator = !wait_until(has_recovered, round_timeout) && !has_listed_disk();
+  const bool needs_operator = !wait_until(has_recovered, round_timeout) && !can_recover_alone();
   if (needs_operator) force_takeover();
   if (!wait_until(has_recovered, 3 * round_timeout)) {
     if (!needs_operator && !cluster_.checks().holds_all_confirmed_changes(master_)) {
@@ -55,7 +56,9 @@ bool recovery::run_with_arbiter() {
     }
     cluster_.checks().on_violation(fmt::format("the grid has not recovered: {}", describe_replicas()));
   }
-  if (cluster_.checks().violation().empty()) check_handover();
+  constexpr std::array last_trials{&recovery::check_handover, &recovery::check_arbiter_without_writes,
+                                   &recovery::check_full_disk};
+  if (cluster_.checks().violation().empty()) (this->*last_trials.at(cluster_.random().below(last_trials.size())))();
   if (cluster_.checks().violation().empty()) check_change_succeeds();
   return !needs_operator;
 }
@@ -64,13 +67,19 @@ void recovery::let_pending_work_end() {
   static_cast<void>(wait_until([] { return false; }, change_timeout));
 }
 
-bool recovery::has_listed_disk() {
+bool recovery::can_recover_alone() {
   const auto record = cluster_.arbiter().record();
-  if (!record || record->is_founding) return true;
+  if (record && record->is_founding) return true;
+  bool has_data = false;
   for (node_index i = 0; i < cluster_.size(); ++i) {
-    if (record->lists(cluster_.at(i).listing())) return true;
+    const auto& history = cluster_.checks().durable_history(i);
+    has_data |= history.has_database();
+    if (record ? record->lists(cluster_.at(i).listing()) && history.last >= record->acknowledged
+               : cluster_.at(i).is_running() && cluster_.at(i).replica()->accepts_changes()) {
+      return true;
+    }
   }
-  return false;
+  return !record && !has_data;
 }
 
 bool recovery::has_converged_on_holder() {
@@ -84,11 +93,17 @@ bool recovery::has_converged_on_holder() {
 }
 
 void recovery::force_takeover() {
-  if (describe_replicas().find("promote --force") == std::string::npos) {
+  const auto* advice = cluster_.arbiter().record() ? "promote --force" : "replicas promote NAME";
+  if (describe_replicas().find(advice) == std::string::npos) {
     return cluster_.checks().on_violation(fmt::format("nobody tells the operator what to do: {}", describe_replicas()));
   }
-  node& chosen = cluster_.at(choose_master());
-  chosen.promote(chosen.name(), /*force=*/true);
+  node* chosen = &cluster_.at(choose_master());
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    const auto* replica = cluster_.at(i).replica();
+    if (replica != nullptr && replica->current_phase() == phase::serving) chosen = &cluster_.at(i);
+  }
+  cluster_.checks().on_forced();
+  chosen->promote(chosen->name(), /*force=*/true);
   if (!wait_until([this] { return has_converged_on_holder(); }, round_timeout)) follow_refusal_advice();
 }
 
@@ -110,6 +125,38 @@ void recovery::check_handover() {
   if (!(has_worked && wait_until([this] { return has_converged(); }, round_timeout)) &&
       cluster_.checks().violation().empty()) {
     cluster_.checks().on_violation(fmt::format("a handover has not ended well: {}", describe_replicas()));
+  }
+}
+
+void recovery::check_arbiter_without_writes() {
+  const auto losses = [this] {
+    const auto kind = static_cast<std::size_t>(replication::event_kind::slave_dropped);
+    return kind < cluster_.event_counts().size() ? cluster_.event_counts()[kind] : 0;
+  };
+  const auto losses_before = losses();
+  const duration timeout = cluster_.settings().options.takeover_timeout;
+  for (node_index i = 0; i < cluster_.size(); ++i) {
+    cluster_.arbiter().set_fault(i, simulated_arbiter::fault::refuses_writes);
+  }
+  const duration length = timeout + fault_length(cluster_.random(), 2 * timeout);
+  static_cast<void>(wait_until([] { return false; }, length));
+  check_change_succeeds();
+  cluster_.arbiter().heal();
+  static_cast<void>(wait_until([] { return false; }, 2 * timeout));
+  if (losses() != losses_before) cluster_.checks().on_violation("a slave has left because the arbiter refused writes");
+}
+
+void recovery::check_full_disk() {
+  const node_index full = master_;
+  cluster_.at(full).storage().set_fault(disk::fault::full);
+  const auto has_moved = [&] {
+    if (cluster_.at(full).replica()->accepts_changes()) cluster_.call(full);
+    return cluster_.at(full).replica()->own_role() == role::slave;
+  };
+  const bool has_worked = wait_until(has_moved, round_timeout);
+  cluster_.at(full).storage().set_fault(disk::fault::none);
+  if (!has_worked || !wait_until([&] { return has_converged_on_holder() && master_ != full; }, round_timeout)) {
+    cluster_.checks().on_violation(fmt::format("the role has not left a full disk: {}", describe_replicas()));
   }
 }
 

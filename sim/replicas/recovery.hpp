@@ -18,14 +18,14 @@ class recovery {
   /// Runs until the phase ends or the checker finds a violation.
   void run();
   /// Likewise with an arbiter, where the grid must recover by itself. The operator steps in only if all listed disks
-  /// are lost; it then returns false.
+  /// are lost, or the record is lost and no master can prove its term; it then returns false.
   [[nodiscard]] bool run_with_arbiter();
 
  private:
   void heal();
   /// Waits for handovers, copies and late writes to the arbiter.
   void let_pending_work_end();
-  [[nodiscard]] bool has_listed_disk();
+  [[nodiscard]] bool can_recover_alone();
   /// Also sets `master_`.
   [[nodiscard]] bool has_converged_on_holder();
   void force_takeover();
@@ -46,6 +46,10 @@ class recovery {
   void check_change_succeeds();
   /// Under load, the master hands over to a random replica.
   void check_handover();
+  /// While the arbiter refuses writes, no slave leaves the master, and changes succeed.
+  void check_arbiter_without_writes();
+  /// The role leaves a master whose disk is full.
+  void check_full_disk();
   [[nodiscard]] std::string describe_replicas();
 
   cluster& cluster_;

@@ -83,6 +83,8 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::takes_over_unlisted: return "takes_over_unlisted";
     case sabotage::candidate_acknowledges: return "candidate_acknowledges";
     case sabotage::restore_keeps_disk_id: return "restore_keeps_disk_id";
+    case sabotage::skips_roll_call: return "skips_roll_call";
+    case sabotage::record_lacks_serial: return "record_lacks_serial";
   }
   return "?";
 }
@@ -131,6 +133,12 @@ void scenario::add_arbiter(prng& random) {
   faults.arbiter = 2 * draw_weight(random, 75);
   faults.empty_disk = draw_weight(random, 15);
   faults.restore_backup = draw_weight(random, 25);
+  faults.disk_snapshot = 2 * draw_weight(random, 30);
+  faults.lose_record = draw_weight(random, 25);
+  if (faults.lose_record != 0) faults.promote = 0;  // without the record, a promotion is the operator's word
+  repeated_percent = one_of(random, std::array<std::uint32_t, 3>{0, 20, 80});
+  options.full_disk_handover_interval = seconds{5};
+  for (std::size_t index = 0; index < nodes; ++index) options.locators.push_back(fmt::format("r{}", index));
 }
 
 std::string scenario::describe() const {

@@ -30,10 +30,12 @@ enum class sabotage : std::uint8_t {
   takes_over_unlisted,     ///< each slave reads its own name in the record
   candidate_acknowledges,  ///< a replica that has taken over still acknowledges the old master's changes
   restore_keeps_disk_id,   ///< a restored backup passes for the disk that it has replaced
+  skips_roll_call,         ///< a master answers a barrier at once if all its changes are acknowledged
+  record_lacks_serial,     ///< the record does not say what was acknowledged
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
 inline constexpr std::size_t sabotage_count = 10;  ///< without an arbiter
-inline constexpr std::size_t sabotage_count_with_arbiter = 15;
+inline constexpr std::size_t sabotage_count_with_arbiter = 17;
 
 /// The relative frequency of each kind of fault; a fault with weight 0 never occurs in the run.
 struct fault_weights {
@@ -52,11 +54,14 @@ struct fault_weights {
   std::uint32_t new_endpoints{0};
   std::uint32_t restore_backup{0};  ///< backs a replica up, or restores its backup as `muster db restore` does
   std::uint32_t empty_disk{0};
-  std::uint32_t arbiter{0};  ///< it is slow, unreachable, or loses its answers
+  std::uint32_t arbiter{0};  ///< it is slow, unreachable, refuses writes, or loses its answers
+  std::uint32_t lose_record{0};
+  std::uint32_t disk_snapshot{0};  ///< takes a snapshot of a whole disk, or returns to it
 
   [[nodiscard]] std::uint32_t total() const noexcept {
     return kill + kill_all + stop + pause + partition + reset_connection + promote + disk_full + disk_broken +
-           disk_slow + stage_fails + copy_database + new_endpoints + restore_backup + empty_disk + arbiter;
+           disk_slow + stage_fails + copy_database + new_endpoints + restore_backup + empty_disk + arbiter +
+           lose_record + disk_snapshot;
   }
 };
 
@@ -98,6 +103,7 @@ struct scenario {
   std::uint32_t invalid_percent{5};      ///< the share of changes that are malformed
   std::uint32_t misdirected_percent{5};  ///< the share of calls that go to any replica, not only to a master
   std::uint32_t barrier_percent{5};      ///< the share of calls that only wait for earlier changes
+  std::uint32_t repeated_percent{0};     ///< the share of calls that are made again unless they succeed soon
 
   duration safety_duration{std::chrono::seconds{40}};  ///< the length of the phase with faults
   /// Common to all processes, except that each sets its own name, role, endpoints, force and initdb_from_replica.

@@ -9,8 +9,8 @@ from support.commands import muster
 from support.descriptors import server
 from support.grid import wait_until
 from support.ice_client import IceGrid, communicator
-from support.links import Links
-from support.takeover import HASTY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, TakeoverTest, changes_on, last_takeover
+from support.takeover import (HASTY, ONE_SLAVE, PATIENT, PATIENT_WITH_PEERS, PartitionedTakeoverTest, TakeoverTest,
+                              changes_on, last_takeover)
 
 HUNG_DISK = Path(os.environ["MUSTER_BUILD"], "tests", "libmuster_hung_disk.so")
 
@@ -78,18 +78,7 @@ class LostMasterTest(TakeoverTest):
         self.settle()
 
 
-class PartitionTest(TakeoverTest):
-    def found(self, properties):
-        self.peers, self.arbiter = self.enterContext(Links()), self.enterContext(Links())
-        for number, replica in enumerate(self.add_replicas(properties), 2):
-            replica.host = f"127.0.0.{number}"
-            peer_port = self.peers.add(replica.host, replica.internal_port)
-            arbiter_port = self.arbiter.add(replica.host, self.etcd.members[0].port)
-            replica.properties = {"Ice.Default.SourceAddress": replica.host,
-                                  "IceGrid.Registry.Internal.PublishedEndpoints": replica.endpoint(peer_port),
-                                  "Muster.Registry.Arbiter.Endpoints": f"http://127.0.0.1:{arbiter_port}"}
-        return self.start_all()
-
+class PartitionTest(PartitionedTakeoverTest):
     def test_a_master_that_loses_the_arbiter_or_its_needed_slaves_or_both_under_load_is_replaced(self):
         self.found(HASTY | ONE_SLAVE)
         self.start_load()

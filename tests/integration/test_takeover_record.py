@@ -74,17 +74,17 @@ class WrongRecordTest(TakeoverTest):
                 self.wait_trouble(replica, advice)
             self.assertIn(advice, self.muster("replicas", "promote", "--force", master.name, status=1))
             self.assertEqual(self.etcd.get(KEY), record)
+        slave.kill()
         self.etcd.delete(KEY)
         self.wait_trouble(master, "record is missing")
-        wait_until(lambda: self.try_change(master), "changes go on")
         self.assertIsNone(self.etcd.get(KEY))
         self.command("promote", master.name)
-        self.settle()
+        self.start_all()
         self.wait_problems()
 
     def test_a_slave_that_looks_for_another_record_says_so_while_the_master_runs(self):
         master, slave = self.add_replicas(PATIENT_WITH_PEERS, "ab")
-        master.start()
+        master.start(**{"Muster.Registry.FoundAlone": 1})
         slave.start(**{"Muster.Registry.Arbiter.Key": "mistyped"})
         self.wait_trouble(slave, "record is missing")
 
@@ -106,11 +106,11 @@ class WrongRecordTest(TakeoverTest):
         self.command("promote", master.name)
         self.settle()
 
-    def test_a_grid_that_an_empty_replica_has_founded_by_mistake_destroys_no_data(self):
+    def test_a_grid_that_an_empty_replica_has_founded_alone_by_mistake_destroys_no_data(self):
         [keeper] = self.found(HASTY, "a")
         keeper.kill()
         self.etcd.delete(KEY)
-        founder = self.add_replicas(HASTY, "b")[-1].start()
+        founder = self.add_replicas(HASTY, "b")[-1].start(**{"Muster.Registry.FoundAlone": 1})
         keeper.start(wait=False)
         wait_until(lambda: "database" in keeper.health()["trouble"], "the keeper reports another database")
         founder.stop()

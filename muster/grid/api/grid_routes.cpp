@@ -9,10 +9,10 @@
 namespace muster::api {
 namespace {
 
-std::string_view takeover_of(const std::string& name, const std::optional<replication::grid_record>& record) {
-  if (!record) return "unknown";
-  if (std::ranges::count(record->names(), name) == 0) return "not_in_sync";
-  return record->is_paused ? "paused" : "in_sync";
+std::string_view takeover_of(const std::string& name, const replication::status& status) {
+  if (!status.record) return "unknown";
+  if (std::ranges::count(status.in_sync, name) == 0) return "not_in_sync";
+  return status.record->is_paused ? "paused" : "in_sync";
 }
 
 json::object describe_replica(const call& asked, const problems::replica_view& view,
@@ -29,7 +29,7 @@ json::object describe_replica(const call& asked, const problems::replica_view& v
       {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
       {"term", nullptr},
       {"lag", nullptr},
-      {"takeover", asked.replica.settings.arbiter.kind.empty() ? "manual" : takeover_of(view.name, status.record)},
+      {"takeover", asked.replica.settings.arbiter.kind.empty() ? "manual" : takeover_of(view.name, status)},
       {"version", text_or_null(view.condition.version)},
       {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
       {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};

@@ -16,13 +16,13 @@ void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::
   auto routed = consul::route({request.method, request.target}, replica_.settings.services.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
   const auto needed = routed->right;
-  if (needed == api::right::none) return read(exchange, routed->read);
+  if (needed == api::right::none) return read_consistently(exchange, routed->read);
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
   gatekeeper_.admit(
       sender, needed, [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
         if (!user) return responder_of(exchange)(user.error());
-        if (!known.edit_from) return read(exchange, known.read);
+        if (!known.edit_from) return read_consistently(exchange, known.read);
         // From here on, an edit uses nothing that belongs to the strand.
         exchange->read_body([this, exchange, sender, name = user->name, edit_from = known.edit_from](std::string body) {
           const auto wanted = edit_from(body);
@@ -45,21 +45,40 @@ void consul_door::take_forwarded(const registry::requester& caller, const api::r
        done);
 }
 
+void consul_door::confirm(const api::responder& done) const {
+  replica_.service.barrier([done](const result<replication::serial>& proof) {
+    done(proof ? api::response{} : consul::refusal_of(proof.error()));
+  });
+}
+
+void consul_door::read_consistently(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
+  if (!asked.needs_master) return read(exchange, asked);
+  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of
+  // release 0.2.0, which knows no such request, is a confirmation too.
+  const auto on_answer = [this, exchange, asked](const api::response& answer) {
+    if (answer.status >= 500) return responder_of(exchange)(answer);
+    strand_.post([this, exchange, asked] { read(exchange, asked); });
+  };
+  if (replica_.service.current()->role == replication::role::master) return confirm(on_answer);
+  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, on_answer);
+}
+
 void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
   const auto state = replica_.service.current();
   if (!state->knows_services) {
     strand_.at(strand_.now() + std::chrono::milliseconds{50}, [this, exchange, asked] { read(exchange, asked); });
     return;
   }
-  auto respond = [exchange](const result<consul::query_table::answer>& answer) {
+  auto respond = [exchange, &service = replica_.service](const result<consul::query_table::answer>& answer) {
     if (!answer) return responder_of(exchange)(consul::refusal_of(answer.error()));
+    const auto staleness = std::chrono::duration_cast<std::chrono::milliseconds>(service.staleness());
     // ppconsul needs exactly this spelling.
     exchange->respond({200,
                        "application/json",
                        /*body=*/{},
                        {{"X-Consul-Index", std::to_string(answer->index)},
                         {"X-Consul-Knownleader", answer->knows_master ? "true" : "false"},
-                        {"X-Consul-Lastcontact", "0"}},
+                        {"X-Consul-Lastcontact", std::to_string(staleness.count())}},
                        answer->body});
   };
   consul::query_table::caller from{std::move(respond), [client = exchange.get()] { return client->is_open(); }};
@@ -75,12 +94,17 @@ void consul_door::edit(const registry::requester& caller, const result<catalog::
 void consul_door::forward(const api::credentials& sender, const api::request& asked,
                           const catalog::service_edit& wanted, const api::responder& done) const {
   if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
-  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. An exchange takes only
-  // its first response.
-  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, [done] { done({}); });
-  to_master_(sender, asked, [this, patience, done](const api::response& answer) {
+  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives
+  // would let the check expire. An exchange takes only its first response.
+  const auto answer_alone = [&service = replica_.service, done] {
+    done(service.current()->is_cut_off
+             ? api::to_response({errc::unavailable, "this replica does not reach the master; renew at another one"})
+             : api::response{});
+  };
+  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
+  to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
     strand_.cancel(patience);
-    done(answer.status >= 500 ? api::response{} : answer);
+    answer.status >= 500 ? answer_alone() : done(answer);
   });
 }
 

@@ -22,10 +22,13 @@ class consul_door {
   void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
   /// On a master: an edit of a caller with the right to register, which a slave has passed on.
   void take_forwarded(const registry::requester& caller, const api::request& asked, const api::responder& done) const;
+  /// On a master: a slave asks whether it is still active under a current master, as it does for `?consistent`.
+  void confirm(const api::responder& done) const;
   /// Returns when to call it again at the latest.
   [[nodiscard]] instant turn() { return queries_.handle_turn(replica_.service.current(), strand_.now()); }
 
  private:
+  void read_consistently(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked);
   void read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked);
   void edit(const registry::requester& caller, const result<catalog::service_edit>& wanted,
             const api::responder& done) const;

@@ -130,6 +130,7 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
 
 void http_door::take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done) {
   const bool is_for_consul = asked.target.starts_with(consul::path_prefix);
+  if (is_for_consul && asked.method == "GET") return consul_.confirm(done);
   const auto answer = [=, this](const api::gatekeeper::admission& user) {
     if (user && is_for_consul) return consul_.take_forwarded(requester_of(user->name, sender), asked, done);
     if (user) return api::handle(replica_, requester_of(user->name, sender), user->right, asked, done);

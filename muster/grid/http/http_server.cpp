@@ -197,7 +197,10 @@ class http_server::loop {
   }
 
   void dispatch(http_connection& connection, http_request request) {
-    const auto route = routes_.find(std::string_view{request.target}.substr(0, request.target.find('?')));
+    const std::string_view target = request.target;
+    const auto query = std::min(target.find('?'), target.size());
+    auto route = routes_.find(target.substr(0, target.find_first_of("=&", query)));
+    if (route == routes_.end()) route = routes_.find(target.substr(0, query));
     if (route != routes_.end()) return connection.respond(call_handler(route->second, request));
     if (!service_) return connection.respond(http_error(404, errc::not_found, "there is no such path"));
     service_(std::make_shared<posted_exchange>(inbox_, connection, std::move(request)));

@@ -18,6 +18,7 @@ namespace muster::os {
 /// Makes the response to `GET` for one path. Called on the server's thread for each request, so it must only read data
 /// that any thread may read, and must not block.
 using http_handler = std::function<http_response()>;
+/// A key is a path, or `PATH?NAME` for the requests whose first parameter has that name.
 using http_routes = std::map<std::string, http_handler, std::less<>>;
 /// Takes the requests for all other paths. Called on the server's thread, and must not block.
 using http_service = std::function<void(const std::shared_ptr<http_exchange>&)>;

@@ -99,7 +99,8 @@ void administration::start_update(const requester& caller, admin_answer<std::int
     if (!outcome) return answer(refuse_access(outcome.error()));
     // The session will read, modify and write back applications, so it must first see the changes that other
     // sessions have already proposed. `barrier` waits until those changes are visible.
-    replica.barrier([&replica, answer] { answer(replica.observers().feed().application_serial()); });
+    // On a slave it fails, but there are no proposals to wait for there.
+    replica.barrier([&replica, answer](const auto&) { answer(replica.observers().feed().application_serial()); });
   });
 }
 
@@ -229,8 +230,10 @@ void administration::begin_change(const application_request& request) {
     self->queue_.finish();
   };
   auto change = request.make_change(*ports_.service.current());
-  if (!change) return on_decided(fail(change.error()));
-  propose(request.caller, *std::move(change), std::move(on_decided));
+  if (change) return propose(request.caller, *std::move(change), std::move(on_decided));
+  ports_.service.barrier([on_decided, refusal = change.error()](const result<replication::serial>& proof) {
+    on_decided(fail(proof ? refusal : proof.error()));
+  });
 }
 
 void administration::await_rollout(const std::string& application, update_policy policy, replication::serial serial,

@@ -21,11 +21,29 @@ std::string public_address_of(const requester& caller, const replica_endpoints& 
 
 void instance_registry::edit(const requester& caller, catalog::service_edit wanted, const edit_done& done) {
   const auto posted = ports_.strand.try_post([this, caller, wanted = std::move(wanted), done]() mutable {
-    if (const auto admitted = admit(caller, wanted); !admitted) return done(admitted);
+    if (const auto admitted = admit(caller, wanted); !admitted) {
+      const bool rests_on_state = admitted.error().code == errc::not_found || admitted.error().code == errc::conflict;
+      return rests_on_state ? answer_after_barrier(admitted, done) : done(admitted);
+    }
+    const bool is_unsure = is_unsure_about(wanted);
     auto proposed = monitor_.handle_request(std::move(wanted), ports_.strand.now());
-    proposed ? propose(caller, *std::move(proposed), done) : done({});
+    if (proposed) return propose(caller, *std::move(proposed), done);
+    is_unsure ? answer_after_barrier({}, done) : done({});
   });
   if (!posted) done(posted);
+}
+
+void instance_registry::answer_after_barrier(result<void> answer, const edit_done& done) const {
+  ports_.barrier([answer = std::move(answer), done](const result<replication::serial>& proof) {
+    done(proof ? answer : fail(proof.error()));
+  });
+}
+
+bool instance_registry::is_unsure_about(const catalog::service_edit& edit) const {
+  const auto* report = std::get_if<catalog::report_check>(&edit);
+  if (report == nullptr || unsure_.empty()) return false;
+  const auto state = ports_.publisher.current();
+  return unsure_.contains(state->view.state.services().find_owner_of_check(report->id)->instance.id);
 }
 
 result<void> instance_registry::admit(const requester& caller, catalog::service_edit& wanted) const {
@@ -75,6 +93,8 @@ void instance_registry::propose(const requester& caller, services::proposal prop
   ports_.propose(change, [this, is_news, record = audit_record_of(caller, change), proposed = std::move(proposed),
                           done = std::move(done)](const result<replication::serial>& outcome) {
     monitor_.handle_outcome(proposed, outcome.has_value(), ports_.strand.now());
+    if (outcome) unsure_.clear();  // changes are acknowledged in order
+    if (!outcome && outcome.error().code == errc::outcome_unknown) unsure_.insert(proposed.subject);
     if (is_news) ports_.audit.add(record, outcome);
     if (done) done(outcome ? result<void>{} : fail(outcome.error()));
   });

@@ -3,6 +3,8 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
+#include <string>
 #include <utility>
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
@@ -35,6 +37,7 @@ class instance_registry {
     audit_trail& audit;
     registry::prober* prober;  ///< null: only TTLs work
     std::function<void(const catalog::change&, replication_driver::change_done)> propose;
+    std::function<void(replication_driver::change_done)> barrier;
     std::function<std::int64_t()> wall_clock_ms;
   };
   using edit_done = std::function<void(const result<void>&)>;
@@ -56,11 +59,15 @@ class instance_registry {
   [[nodiscard]] result<void> admit(const requester& caller, catalog::service_edit& wanted) const;
   [[nodiscard]] result<void> admit(const requester& caller, catalog::check_definition& check) const;
   void propose(const requester& caller, services::proposal proposed, edit_done done);
+  /// Gives an answer that rests on the published state, once that has proved acknowledged and current.
+  void answer_after_barrier(result<void> answer, const edit_done& done) const;
+  [[nodiscard]] bool is_unsure_about(const catalog::service_edit& edit) const;
   void perform_effects();
 
   const config::service_settings settings_;
   const ports ports_;
   services::monitor monitor_{settings_};
+  std::set<std::string> unsure_;  ///< the instances with a change that is stored here, but perhaps not acknowledged
 };
 
 }  // namespace muster::registry

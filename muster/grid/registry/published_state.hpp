@@ -44,6 +44,8 @@ struct published_state {
   bool is_serving{false};
   /// This replica is a master and accepts changes.
   bool accepts_changes{false};
+  /// See `replication::replica::is_cut_off`.
+  bool is_cut_off{false};
   /// On a slave, the name of the master that it follows. On a master, its own name. Empty if there is no master.
   std::string master_name;
   /// Equal to `master_name` if that is set. Otherwise the last known master, which is remembered across restarts. Error
@@ -61,6 +63,12 @@ struct published_state {
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
   bool is_stuck{false};                                    ///< see `publisher::show_successor`
+
+  /// Whether a change can be made here now, or be passed on to a master that can make it.
+  [[nodiscard]] bool is_writable() const {
+    const auto* master = replicas->find(master_name);
+    return (accepts_changes || phase == replication::phase::active) && master != nullptr && !master->refuses_changes;
+  }
 
   /// As the argument of a client, `Master` means the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {

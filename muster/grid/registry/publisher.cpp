@@ -43,6 +43,7 @@ void publisher::republish() {
   state->role = replica.own_role();
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
+  state->is_cut_off = replica.is_cut_off();
   if (state->role == replication::role::master) {
     // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
     if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
@@ -74,7 +75,10 @@ void publisher::republish() {
 void publisher::republish_if_trouble_changed() {
   const auto& replica = driver_.replica();
   const auto state = current();
-  if (replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes) republish();
+  if (replica.trouble() != state->trouble || replica.accepts_changes() != state->accepts_changes ||
+      replica.is_cut_off() != state->is_cut_off) {
+    republish();
+  }
 }
 
 void publisher::show_successor(std::shared_ptr<const published_state> seen, const std::string& successor) {

@@ -127,8 +127,7 @@ bool registrar::pass_to_node(const process_registration& registration, registrat
 
 void registrar::register_on_master(adapter_registration registration, registration_done done) {
   if (auto allowed = may_register(driver_.machine().staged(), registration, options_.dynamic_registration); !allowed) {
-    done(std::move(allowed));
-    return;
+    return refuse_after_barrier(std::move(allowed).error(), std::move(done));
   }
   auto request = std::make_shared<const adapter_registration>(std::move(registration));
   catalog::change change;
@@ -151,9 +150,16 @@ void registrar::register_on_master(adapter_registration registration, registrati
 }
 
 void registrar::register_on_master(const process_registration& registration, const registration_done& done) {
-  done(tl::unexpected<registration_refusal>{
-      {registration_failure::server_unknown,
-       fmt::format("no application describes server '{}'", registration.server_id)}});
+  refuse_after_barrier({registration_failure::server_unknown,
+                        fmt::format("no application describes server '{}'", registration.server_id)},
+                       done);
+}
+
+void registrar::refuse_after_barrier(registration_refusal refusal, registration_done done) {
+  driver_.barrier([refusal = std::move(refusal), done = std::move(done)](const result<replication::serial>& proof) {
+    done(tl::unexpected{proof ? refusal
+                              : registration_refusal{registration_failure::unavailable, proof.error().message}});
+  });
 }
 
 void registrar::log_refusal(const adapter_registration& registration, const registration_refusal& refusal) {

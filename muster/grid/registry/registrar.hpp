@@ -53,9 +53,11 @@ class registrar {
   [[nodiscard]] bool pass_to_node(const adapter_registration& registration, registration_done& done);
   [[nodiscard]] bool pass_to_node(const process_registration& registration, registration_done& done);
   void register_on_master(adapter_registration registration, registration_done done);
-  static void register_on_master(const process_registration& registration, const registration_done& done);
+  void register_on_master(const process_registration& registration, const registration_done& done);
   template <typename Registration>
   void register_or_forward(Registration registration, registration_done done);
+  /// For a refusal that rests on this master's copy; see `service::barrier`.
+  void refuse_after_barrier(registration_refusal refusal, registration_done done);
   void log_refusal(const adapter_registration& registration, const registration_refusal& refusal);
 
   options options_;

@@ -31,6 +31,7 @@ bytes encode(const replica_endpoints& endpoints) {
     out.u8(endpoints.pauses_removal ? 1 : 0);
     out.string(endpoints.url);
     for (const auto& user : endpoints.rollout_users) out.string(user);
+    if (endpoints.refuses_changes) out.u8(1);
   }
   return std::move(out).take();
 }
@@ -60,6 +61,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
   while (!in.failed() && !in.at_end() && endpoints.rollout_users.size() < endpoints.driven_rollouts.size()) {
     endpoints.rollout_users.emplace_back(in.string());
   }
+  endpoints.refuses_changes = in.u8() != 0;
   return endpoints;
 }
 

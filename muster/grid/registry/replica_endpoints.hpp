@@ -23,6 +23,7 @@ struct replica_endpoints {
   std::string url{};                             ///< of the HTTP server; likewise
   /// Who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
+  bool refuses_changes{false};  ///< a master that cannot acknowledge any now; release 0.2.0 does not say
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

@@ -120,18 +120,15 @@ void replication_driver::propose(const catalog::change& change, change_done done
   const auto now = strand_.now();
   const auto ticket = add_waiter({.done = std::move(done), .start_time = now});
   if (is_no_op(change)) {
-    // This replica already has the state that the caller asks for, but a slave may still lag. The barrier delays the
-    // answer until all active slaves have that state.
+    // This replica already has the state that the caller asks for, but that state may be unacknowledged or outdated.
     replica_->handle_barrier(ticket, now);
   } else {
     replica_->handle_proposal(ticket, catalog::encode(change), now);
   }
 }
 
-void replication_driver::barrier(std::function<void()> done) {
-  // A barrier waits for all earlier proposals. On a slave it fails, but there are no proposals to wait for there.
-  auto ignore_outcome = [done = std::move(done)](const result<replication::serial>&) { done(); };
-  replica_->handle_barrier(add_waiter({.done = std::move(ignore_outcome), .is_proposal = false}), strand_.now());
+void replication_driver::barrier(change_done done) {
+  replica_->handle_barrier(add_waiter({.done = std::move(done), .is_proposal = false}), strand_.now());
 }
 
 void replication_driver::promote(const std::string& successor, bool force, change_done done) {

@@ -59,8 +59,8 @@ class replication_driver {
   [[nodiscard]] bool is_no_op(const catalog::change& change) const;
   /// `done` gets the change's serial once all active replicas have the change, or an error (see `service::propose`).
   void propose(const catalog::change& change, change_done done);
-  /// Calls `done` once every earlier change is either visible on every active replica or refused.
-  void barrier(std::function<void()> done);
+  /// See `service::barrier`.
+  void barrier(change_done done);
   /// See `replica::handle_promotion`.
   void promote(const std::string& successor, bool force, change_done done);
   void pause_takeover(bool pauses, change_done done);

@@ -29,6 +29,9 @@ replication::options to_replication_options(const config::registry_settings& set
   options.takeover_timeout = configured.takeover_timeout;
   // Founding and promotion wait for the end of a search.
   if (!settings.arbiter.kind.empty()) options.retry_delay_max = std::chrono::seconds{1};
+  const auto& record = settings.arbiter.key;
+  options.record_removal = settings.arbiter.kind == "etcd" ? fmt::format(" with `etcdctl del /muster/{}`", record)
+                                                           : fmt::format(" with `kubectl delete lease {}`", record);
   return options;
 }
 

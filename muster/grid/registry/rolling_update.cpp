@@ -44,6 +44,13 @@ result<void> plan_steps(const published_state& state, catalog::rollout& wanted) 
   return check_nodes(state, wanted);
 }
 
+/// For a refusal that rests on the published state; see `service::barrier`.
+void refuse_after_barrier(service& replica, error cause, const administration::done& answer) {
+  replica.barrier([cause = std::move(cause), answer](const result<replication::serial>& proof) {
+    answer(registry::refuse(proof ? cause : proof.error()));
+  });
+}
+
 }  // namespace
 
 rolling_update::rolling_update(administration& owner, requester caller, const catalog::application& application,
@@ -62,14 +69,18 @@ void rolling_update::begin(administration& owner, const requester& caller, catal
   const auto& name = wanted.target->name;
   const auto* application = state->view.state.find_application(name);
   if (application != nullptr && (application->rollout || owner.rollouts_.contains(application->row_key))) {
-    return answer(
-        refuse({errc::conflict,
-                fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)}));
+    return refuse_after_barrier(
+        owner.ports_.service,
+        {errc::conflict,
+         fmt::format("application '{}' has an unfinished rollout; use `muster app resume` or `undo`", name)},
+        answer);
   }
   if (owner.rollouts_.size() >= driven_rollouts_max) {
     return answer(refuse({errc::limit_exceeded, fmt::format("{} rollouts are running already", driven_rollouts_max)}));
   }
-  if (const auto planned = plan_steps(*state, wanted); !planned) return answer(refuse(planned.error()));
+  if (const auto planned = plan_steps(*state, wanted); !planned) {
+    return refuse_after_barrier(owner.ports_.service, planned.error(), answer);
+  }
   // A sync that changes no server still tells whether they serve.
   auto verdict = wanted.steps.empty() ? owner.with_wait(name, {.waits = true}, answer) : answer;
   const auto update = std::make_shared<rolling_update>(owner, caller, *application, std::move(wanted));
@@ -83,8 +94,9 @@ void rolling_update::resume(administration& owner, const requester& caller, cons
   const auto state = owner.ports_.service.current();
   const auto* application = state->view.state.find_application(name);
   if (application == nullptr || !application->rollout) {
-    return answer(
-        refuse({errc::not_found, fmt::format("there is no unfinished rollout of an application '{}'", name)}));
+    return refuse_after_barrier(
+        owner.ports_.service,
+        {errc::not_found, fmt::format("there is no unfinished rollout of an application '{}'", name)}, answer);
   }
   const auto& stored = *application->rollout;
   if (goal == rollout_goal::complete) {

@@ -17,6 +17,11 @@ std::string format_endpoints(byte_view encoded) {
   return catalog::endpoints_text((published.client.is_null() ? published.internal : published.client).view());
 }
 
+bool is_short_of_room(byte_view encoded) {
+  const auto endpoints = decode_replica_endpoints(encoded);
+  return endpoints && !endpoints->condition.disk_warning.empty();
+}
+
 replica_endpoints with_name(replica_endpoints endpoints, const std::string& name) {
   endpoints.published.name = name;
   return endpoints;
@@ -56,15 +61,17 @@ service::service(const service_options& options, const ports& dependencies, std:
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
           allocations::ports{dependencies.strand, publisher_, sessions_, nodes_, dependencies.metrics}, seed)},
-      instances_{options.services,
-                 {dependencies.strand, publisher_, audit_, dependencies.prober,
-                  std::bind_front(&service::propose_here, this), dependencies.wall_clock_ms}} {}
+      instances_{
+          options.services,
+          {dependencies.strand, publisher_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
+           std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms}} {}
 
 service::~service() = default;
 
 result<std::unique_ptr<service>> service::make(service_options options, const ports& dependencies, std::uint64_t seed) {
   options.replication.endpoints = encode(options.own_endpoints);
   options.replication.format_endpoints = format_endpoints;
+  options.replication.is_short_of_room = is_short_of_room;
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
@@ -118,6 +125,7 @@ void service::turn() {
   instances_.tick(now);
   driver_.perform_effects();
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
+  follow_role(now);
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) publisher_.republish();
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
@@ -135,6 +143,29 @@ void service::turn() {
   strand_.wake_at(
       std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
                 audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline()}));
+}
+
+void service::follow_role(instant now) {
+  const auto& replica = driver_.replica();
+  last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
+  if (awaits_founding_ != replica.awaits_founding()) {
+    awaits_founding_ = !awaits_founding_;
+    listener_.on_awaits_founding(awaits_founding_);
+  }
+  const bool refuses_changes = replica.current_phase() == replication::phase::serving && !replica.can_acknowledge(now);
+  if (refuses_changes != publisher_.own_endpoints().refuses_changes) {
+    auto endpoints = publisher_.own_endpoints();
+    endpoints.refuses_changes = refuses_changes;
+    announce(endpoints);
+    strand_.post([] {});  // the next turn sends it
+  }
+}
+
+duration service::staleness() const {
+  const auto state = current();
+  if (state->role == replication::role::master && !state->master_name.empty()) return {};
+  const instant contact = last_contact_;
+  return contact == instant::min() ? duration::max() : std::max(strand_.now() - contact, duration{});
 }
 
 void service::follow_services() {
@@ -201,8 +232,9 @@ result<void> service::check_all_run(const std::string& needed) const {
   return {};
 }
 
-void service::barrier(std::function<void()> done) {
-  strand_.post([this, done = std::move(done)]() mutable { driver_.barrier(std::move(done)); });
+void service::barrier(change_done done) {
+  const auto posted = strand_.try_post([this, done] { driver_.barrier(done); });
+  if (!posted) done(fail(posted.error()));
 }
 
 // --- Registrations ---
@@ -349,6 +381,10 @@ void service::handle_peer_gone(replication::peer_id peer) {
 
 void service::handle_discovery_complete(std::uint64_t round) {
   strand_.post([this, round] { driver_.replica().handle_discovery_complete(round, strand_.now()); });
+}
+
+void service::handle_locator_answer(std::string locator) {
+  strand_.post([this, locator = std::move(locator)] { driver_.replica().handle_locator_answer(locator); });
 }
 
 void service::forget_replica(replication::replica_info replica) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -48,6 +49,8 @@ class listener {
 
   /// The replica has a database and has completed its start, so the process may open the client endpoints. Called once.
   virtual void on_serving() = 0;
+  /// `replication::replica::awaits_founding` has changed. While it is true, other replicas must find this one.
+  virtual void on_awaits_founding(bool /*awaits*/) {}
   /// The process must end. If the replica was asked to shut down, `reason` is empty. Otherwise the replica cannot serve
   /// correctly any more, and `reason` says why and what to do.
   virtual void on_exit_required(std::string reason) = 0;
@@ -99,8 +102,12 @@ class service {
   /// Errors: those of `catalog::apply`, `not_master` (names the master), `unavailable`, `limit_exceeded`,
   /// `storage_full`, `outcome_unknown`, and `incompatible` if a known replica would not understand the change.
   void propose(catalog::change change, change_done done);
-  /// Calls `done` once every change proposed before this call is either visible on every active replica or refused.
-  void barrier(std::function<void()> done);
+  /// Succeeds once every change proposed before this call is either acknowledged or refused, and this replica has
+  /// proved to be the master since. Only then may a caller be told what an earlier `current()` has shown, such as
+  /// "there is nothing to remove". Fails like `propose`.
+  void barrier(change_done done);
+  /// How old this replica's copy may be: zero on a master, and `duration::max()` if it has not reached one yet.
+  [[nodiscard]] duration staleness() const;
 
   /// Registers a server's adapter or process object. See `registrar`.
   void register_adapter(adapter_registration registration, registration_done done);
@@ -151,6 +158,8 @@ class service {
   void handle_peer_gone(replication::peer_id peer);
   /// Ends a search for other replicas (`transport::discover`): each one has answered or is unreachable.
   void handle_discovery_complete(std::uint64_t round);
+  /// See `replica::handle_locator_answer`.
+  void handle_locator_answer(std::string locator);
   /// A replica of another database has answered at the address of this known replica.
   void forget_replica(replication::replica_info replica);
   /// Handles a registration that a slave has forwarded. Refuses it unless `from` is an active slave of this replica.
@@ -174,6 +183,7 @@ class service {
   [[nodiscard]] change_done after_turn(change_done done);
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
+  void follow_role(instant now);
   void publish_batch();
   void announce(const replica_endpoints& endpoints);
   void handle_event(const replication::event& core_event);
@@ -198,6 +208,8 @@ class service {
   std::uint64_t announced_index_{0};  ///< of the services
 
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called
+  bool awaits_founding_{false};
+  std::atomic<instant> last_contact_{instant::min()};  ///< with a master, which may have been this replica
   bool is_stopped_{false};
 };
 

@@ -4,10 +4,12 @@
 
 namespace muster::replication {
 
-arbitration::arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower, instant now)
+arbitration::arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower,
+                         std::optional<leader>& own_leader, instant now)
     : shared_{shared},
       shipper_{shipper},
       follower_{own_follower},
+      leader_{own_leader},
       // A replica with data that starts at the same time can be found only when it serves.
       founding_not_before_{now + 2 * shared.options.startup_search_timeout} {}
 
@@ -36,11 +38,15 @@ void arbitration::stand_by(instant now, duration restraint) {
 }
 
 grid_record arbitration::own_record() const {
-  return {.database = shared_.history().database,
-          .term = shared_.history().terms.current(),
+  const history& own = shared_.history();
+  // A new master learns only later how much its predecessor has acknowledged.
+  const serial inherited = record() ? std::min(record()->acknowledged, own.last) : serial{};
+  return {.database = own.database,
+          .term = own.terms.current(),
           .holder = {shared_.options.name, shared_.disk},
           .renewal = record() ? record()->renewal : 0,
-          .is_paused = record() && record()->is_paused};
+          .acknowledged = std::max(own.acknowledged, inherited),
+          .is_paused = is_paused_};
 }
 
 void arbitration::call(std::optional<grid_record> replacement, instant now) {
@@ -59,6 +65,13 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   using enum record_watch::news;
   const auto news = watch_.handle_answer(answer, now);
   may_renew_ = news == read || news == written;
+  if (may_renew_) {
+    is_record_missing_ = !record();
+    if (check_record(record(), shared_.history())) is_paused_ = record()->is_paused;
+  }
+  if (news != read) term_check_began_at_.reset();
+  if (news == read && !in_sync_) sighting_.handle_read(record(), watch_.called_at(), follower_.last_contact(), now);
+  if (news == conflict || news == failed) probe_.reset();
   if (news != written && std::exchange(claim_, std::nullopt)) follower_.start(now);
   switch (news) {
     case written: handle_written(); break;
@@ -82,6 +95,7 @@ void arbitration::handle_written() {
 
 void arbitration::proceed(instant now) {
   deadline_ = instant_never;
+  is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
   if (!in_sync_) {
     proceed_as_slave(now);
   } else if (shared_.phase == phase::serving && !successor()) {
@@ -111,14 +125,25 @@ void arbitration::proceed_as_holder(instant now) {
 
 void arbitration::consider_renewal(instant now) {
   const auto usable = check_record(record(), shared_.history());
-  // Without the record, a master cannot know whether it has been replaced. Only an operator can tell it.
-  if (usable || (usable.error().code == errc::conflict && order_ && order_->mandate >= mandate::promotion)) {
+  if (usable || (usable.error().code == errc::conflict && may_write_anew(now))) {
+    term_check_began_at_.reset();
     call_due_ = now;
     return;
   }
   may_renew_ = false;
   obstacle_ = usable.error().message;
   finish_order(usable);
+}
+
+// Without the record, only an operator or the other replicas can tell a master that it has not been replaced.
+bool arbitration::may_write_anew(instant now) {
+  if (order_ && order_->mandate >= mandate::promotion) return true;
+  if (!leader_ || shared_.phase != phase::serving) return false;
+  const duration fresh_for = shared_.options.discovery_timeout + shared_.options.takeover_timeout / 2;
+  if (term_check_began_at_ && now - *term_check_began_at_ <= fresh_for) return leader_->has_passed_term_check(now);
+  term_check_began_at_ = now;
+  leader_->begin_term_check(now);
+  return false;
 }
 
 void arbitration::proceed_as_slave(instant now) {
@@ -146,23 +171,37 @@ void arbitration::consider_claim(instant now) {
   }
   if (!last_search_end_ || follower_.is_writing() || (!order_ && now < claim_not_before_)) return;
   if (shared_.history().terms.current() != term_before_call_) return;
+  const duration timeout = shared_.options.takeover_timeout;
+  const bool is_probe_unanswered = probe_ && record() == probe_ && watch_.is_unchanged_for(timeout * 2 / 5);
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = record(),
                               .others = follower_.replicas_without_master(),
                               .furthest = furthest_before_call_,
                               .mandate = order_ ? order_->mandate : mandate::none,
-                              .is_expired = watch_.is_expired(),
+                              .is_expired = is_probe_unanswered || watch_.is_unchanged_for(timeout),
                               .has_seen_master_end = follower_.has_seen_master_end(),
                               .may_found = *last_search_end_ >= founding_not_before_,
-                              .has_stranded_quorum = has_stranded_quorum(now)},
+                              .has_stranded_quorum = has_stranded_quorum(now),
+                              .awaited_locators = awaited_locators_,
+                              .record_removal = shared_.options.record_removal},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;
   if (!verdict) {
     return finish_order(fail(errc::conflict, "'{}' stays a slave: {}", shared_.options.name, verdict.error().message));
   }
+  if (!*verdict) return;
+  const bool hears_master =
+      follower_.master_peer() && follower_.last_contact() > now - 2 * shared_.options.heartbeat_interval;
+  if (hears_master && !order_ && !is_probe_unanswered) {
+    // The arbiter may refuse all writes. Leaving the master would then stop a healthy grid, and gain nothing. So the
+    // slave first writes the record as it is, and gives the master time to write too.
+    call(record(), now);
+    probe_ = record();
+    ++probe_->renewal;
+    return;
+  }
   claim_ = *std::move(verdict);
-  if (!claim_) return;
   // The old master waits for this slave, so from here on it cannot acknowledge a change that this one lacks.
   follower_.stand_for_master();
   call(claim_->record, now);

@@ -3,8 +3,11 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 #include "muster/grid/replication/follower.hpp"
 #include "muster/grid/replication/in_sync_set.hpp"
+#include "muster/grid/replication/leader.hpp"
+#include "muster/grid/replication/master_sighting.hpp"
 #include "muster/grid/replication/record_watch.hpp"
 #include "muster/grid/replication/takeover_checks.hpp"
 
@@ -14,7 +17,8 @@ namespace muster::replication {
 /// claims it if it may. As the holder it renews it. `succession` changes the role accordingly.
 class arbitration {
  public:
-  arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower, instant now);
+  arbitration(shared_state& shared, const log_shipper& shipper, follower& own_follower,
+              std::optional<leader>& own_leader, instant now);
 
   /// A request from outside. One without content is fulfilled by the holder's next renewal.
   struct order {
@@ -33,18 +37,27 @@ class arbitration {
 
   /// Called with what each other replica says about itself.
   void observe(const history& other);
+  /// The replica at this one of `options::locators` has described itself, or is this one.
+  void handle_locator_answer(const std::string& locator) { std::erase(awaited_locators_, locator); }
   void handle_answer(const result<arbiter::record>& answer, instant now);
   /// Call it after each input.
   void proceed(instant now);
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return watch_.record(); }
   [[nodiscard]] bool is_arbiter_away() const noexcept { return is_arbiter_away_; }
+  /// See `replica::is_cut_off`.
+  [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }
+  /// See `replica::awaits_founding`.
+  [[nodiscard]] bool awaits_founding() const noexcept {
+    return is_record_missing_ && !shared_.history().has_database() && founding_not_before_ != instant_never;
+  }
 
  private:
   void proceed_as_holder(instant now);
   void proceed_as_slave(instant now);
   void consider_renewal(instant now);
   void consider_claim(instant now);
+  [[nodiscard]] bool may_write_anew(instant now);
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void handle_written();
   void call(std::optional<grid_record> replacement, instant now);
@@ -55,12 +68,15 @@ class arbitration {
   shared_state& shared_;
   const log_shipper& shipper_;
   follower& follower_;
+  std::optional<leader>& leader_;
   record_watch watch_{shared_};
   instant call_due_{};
   instant deadline_{};
   bool may_renew_{false};  ///< otherwise the holder reads first
   bool is_arbiter_away_{false};
-  std::string obstacle_;  ///< what is wrong with the record
+  bool is_record_missing_{false};  ///< the arbiter has said so
+  bool is_paused_{false};          ///< by the last record that was usable
+  std::string obstacle_;           ///< what is wrong with the record
 
   std::optional<order> order_;
   bool is_order_sent_{false};  ///< the last call began after `set_order`
@@ -69,6 +85,10 @@ class arbitration {
   // As a slave:
   std::optional<claim> claim_;  ///< it is being written
   std::optional<claim> won_;
+  std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
+  master_sighting sighting_{shared_.options};
+  bool is_cut_off_{false};
+  std::vector<std::string> awaited_locators_{shared_.options.locators};
   instant claim_not_before_{};
   instant founding_not_before_;
   std::optional<instant> last_search_end_;  ///< before the last call
@@ -78,7 +98,9 @@ class arbitration {
   history furthest_before_call_;
   term term_before_call_;
 
-  std::optional<in_sync_set> in_sync_;  ///< as the holder
+  // As the holder:
+  std::optional<in_sync_set> in_sync_;
+  std::optional<instant> term_check_began_at_;  ///< while the record is missing or outdated
 };
 
 }  // namespace muster::replication

@@ -72,6 +72,8 @@ class follower {
     return replicas_without_master_;
   }
   [[nodiscard]] std::optional<instant> search_end() const noexcept { return search_end_; }
+  /// When a master last counted this replica as active; `instant::min()` if none has since the process started.
+  [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
   /// The last session has ended as it does when the master's process ends, and not by silence or a handover.
   [[nodiscard]] bool has_seen_master_end() const noexcept { return has_seen_master_end_; }
   [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
@@ -162,6 +164,7 @@ class follower {
   discovery discovery_;
   std::optional<std::vector<self_description>> replicas_without_master_;
   std::optional<instant> search_end_;
+  instant last_contact_{instant::min()};
   bool has_seen_master_end_{false};
   term announced_term_;            // of the last master that has made this slave search at once
   std::uint64_t last_attempt_{0};  // numbers the `open` messages, so that an answer to an older one is recognized

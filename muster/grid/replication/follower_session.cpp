@@ -103,6 +103,7 @@ void follower::update_from_master(const append& received, instant now) {
       session_->master.endpoints = replicas.front().endpoints;
     }
   }
+  if (received.active) last_contact_ = now;
   if (received.active && shared_.phase != phase::active) {
     shared_.phase = phase::active;
     startup_deadline_ = instant_never;

@@ -13,6 +13,13 @@ bool parse_field(std::string_view text, std::uint64_t& out) {
   return failure == std::errc{} && end == text.end();
 }
 
+bool parse_field(std::string_view text, serial& out) {
+  std::uint64_t number = 0;
+  const bool is_valid = parse_field(text, number);
+  out = serial{number};
+  return is_valid;
+}
+
 bool parse_field(std::string_view text, uuid& out) {
   out = uuid::parse(text).value_or(uuid{});
   return !out.is_none();
@@ -36,6 +43,7 @@ bool parse_record_line(std::string_view line, grid_record& out) {
   if (key == "database") return parse_field(rest, out.database);
   if (key == "term") return parse_fields(rest, out.term.number, out.term.id);
   if (key == "renewal") return parse_field(rest, out.renewal);
+  if (key == "acknowledged") return parse_field(rest, out.acknowledged);
   if (key == "holder" || key == "slave") {
     auto& replica = key == "holder" ? out.holder : out.slaves.emplace_back();
     return parse_fields(rest, replica.name, replica.disk);
@@ -51,6 +59,10 @@ bool grid_record::lists(const listed_replica& replica) const {
   return holder == replica || std::ranges::count(slaves, replica) != 0;
 }
 
+bool grid_record::vouches_for(const self_description& replica) const {
+  return lists({replica.name, replica.disk}) && replica.history.last >= acknowledged;
+}
+
 std::vector<std::string> grid_record::names() const {
   std::vector<std::string> out{holder.name};
   for (const auto& slave : slaves) out.push_back(slave.name);
@@ -61,6 +73,7 @@ std::string to_text(const grid_record& record) {
   auto out = fmt::format("{}database {}\nterm {} {}\nholder {} {}\n", record_heading, record.database,
                          record.term.number, record.term.id, record.holder.name, record.holder.disk);
   for (const auto& slave : record.slaves) out += fmt::format("slave {} {}\n", slave.name, slave.disk);
+  if (record.acknowledged != serial{}) out += fmt::format("acknowledged {}\n", record.acknowledged);
   if (record.is_paused) out += "paused\n";
   if (record.is_founding) out += "founding\n";
   return out + fmt::format("renewal {}\n", record.renewal);

@@ -6,6 +6,7 @@
 #include <vector>
 #include "muster/base/result.hpp"
 #include "muster/base/uuid.hpp"
+#include "muster/grid/replication/messages.hpp"
 #include "muster/grid/replication/position.hpp"
 
 namespace muster::replication {
@@ -26,10 +27,13 @@ struct grid_record {
   listed_replica holder;
   std::vector<listed_replica> slaves{};
   std::uint64_t renewal{0};  ///< rises with each write, because Kubernetes ignores a write that changes nothing
+  serial acknowledged{};  ///< each listed replica had the changes up to here; 0 if release 0.2.0 has written the record
   bool is_paused{false};
   bool is_founding{false};  ///< no change has been acknowledged yet, so any replica may take over
 
   [[nodiscard]] bool lists(const listed_replica& replica) const;
+  /// It is listed, and has not lost changes since, as a disk does that returns from a snapshot.
+  [[nodiscard]] bool vouches_for(const self_description& replica) const;
   /// The holder's name comes first.
   [[nodiscard]] std::vector<std::string> names() const;
 

@@ -10,8 +10,8 @@ in_sync_set::in_sync_set(shared_state& shared, const log_shipper& shipper, const
       shipper_{shipper},
       inherited_{shared.history().last},
       expected_{claimed.slaves},
-      arrival_deadline_{claimed_at + shared.options.join_timeout},
-      confirmed_at_{claimed_at} {
+      arrival_deadline_{claimed_at + shared.options.join_timeout} {
+  shared_.renewed_at = claimed_at;
   if (!expected_.empty()) expected_.pop_back();  // a claim lists the old holder last
   shared_.awaited_slaves = claimed.slaves;
   // Any replica may still take over from a founder. No session matches this entry, so the first write must remove it.
@@ -44,7 +44,7 @@ void in_sync_set::handle_writing(const std::vector<listed_replica>& slaves) {
 
 void in_sync_set::handle_written(const std::vector<listed_replica>& slaves, instant called_at) {
   shared_.awaited_slaves = slaves;
-  confirmed_at_ = called_at;
+  shared_.renewed_at = called_at;
 }
 
 void in_sync_set::update_doubt(instant now) {
@@ -58,7 +58,9 @@ void in_sync_set::update_doubt(instant now) {
 }
 
 // Well before a slave finds the record expired, so that allocations have ended here by then.
-instant in_sync_set::doubt_due() const noexcept { return confirmed_at_ + shared_.options.takeover_timeout * 4 / 5; }
+instant in_sync_set::doubt_due() const noexcept {
+  return shared_.renewed_at + shared_.options.takeover_timeout * 4 / 5;
+}
 
 instant in_sync_set::next_deadline(instant now) const noexcept {
   const auto if_ahead = [now](instant time) { return time > now ? time : instant_never; };

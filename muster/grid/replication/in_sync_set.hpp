@@ -38,7 +38,6 @@ class in_sync_set {
   /// The old master's slaves stay listed until `arrival_deadline_`, so that they have time to find the new one.
   std::vector<listed_replica> expected_;
   const instant arrival_deadline_;
-  instant confirmed_at_;
 };
 
 }  // namespace muster::replication

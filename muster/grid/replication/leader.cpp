@@ -45,12 +45,7 @@ void leader::handle_barrier(ticket id, instant now) {
                               shared_.options.proposals_max));
     return;
   }
-  if (proposals_.has_queued() || shared_.current_step_owner == step_owner::leader) {
-    // Earlier changes are still queued or being committed, so the barrier queues behind them.
-    proposals_.add_barrier(id);
-    return;
-  }
-  proposals_.answer_after(id, /*after=*/shared_.history().last, /*outcome=*/shared_.history().last);
+  proposals_.add_barrier(id);
   advance(now);
 }
 
@@ -58,6 +53,12 @@ void leader::verify_still_master(instant now) {
   if (shared_.phase != phase::serving) return;
   search_for_masters(now);
   is_verifying_ = true;
+}
+
+void leader::begin_term_check(instant now) {
+  search_for_masters(now);
+  term_check_ = roll_.request();
+  roll_.proceed(now);
 }
 
 void leader::search_for_masters(instant now) {
@@ -89,6 +90,7 @@ void leader::begin_batch(instant now) {
       advance(now);
       continue;
     }
+    roll_.proceed(now);
     batch_start_time_ = now;
     durable_meta after = shared_.journal.meta();
     after.history.last = batch.entries.back().number;
@@ -141,18 +143,16 @@ void leader::advance(instant now) {
     constexpr duration search_interval_min = std::chrono::seconds{1};
     search_due_ = std::min(search_due_, std::max(now, last_search_time_ + search_interval_min));
   }
+  roll_.proceed(now);
   if (is_verifying_) return;
   const serial held_by_all_slaves = slaves_.matched_by_all();
   if (shared_.phase == phase::read_only) {
     // A master that was started with --readonly must not mark changes as acknowledged. It may run on the database of a
-    // former slave, whose last changes may never have been acknowledged.
-    answer_callers(now);
+    // former slave, whose last changes may never have been acknowledged. Only barriers wait here.
+    proposals_.release(shared_.history().last);
     return;
   }
-  if (!shared_.doubt.empty()) {
-    return proposals_.release_with_error(shared_.history().last,
-                                         {errc::outcome_unknown, "the change is stored here, but " + shared_.doubt});
-  }
+  if (!shared_.doubt.empty()) return proposals_.fail_waiting(serial{}, shared_.history().last, shared_.doubt);
   if (active_slaves >= shared_.options.active_slaves_min) {
     if (slaves_.lacks_awaited_slave()) return;  // it may take over until the arbiter has unlisted it
     shared_.journal.advance_acknowledged(held_by_all_slaves, now);
@@ -163,11 +163,9 @@ void leader::advance(instant now) {
   }
   // Too few slaves are active, so no further change may be acknowledged.
   answer_callers(now);
-  proposals_.release_with_error(
-      held_by_all_slaves,
-      {errc::outcome_unknown,
-       fmt::format("the change is stored here, but only {} of {} required slaves are active and have it", active_slaves,
-                   shared_.options.active_slaves_min)});
+  proposals_.fail_waiting(next(shared_.history().acknowledged), held_by_all_slaves,
+                          fmt::format("only {} of {} required slaves are active and have it", active_slaves,
+                                      shared_.options.active_slaves_min));
 }
 
 void leader::answer_callers(instant now) {

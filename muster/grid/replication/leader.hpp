@@ -20,12 +20,12 @@ namespace muster::replication {
 /// taken over.
 class leader {
  public:
-  leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves}, proposals_{shared} {}
+  leader(shared_state& shared, log_shipper& slaves) noexcept : shared_{shared}, slaves_{slaves} {}
 
   /// Begins to accept changes. This master's term (its numbered period as master) must already be stored on disk.
   void start(instant now);
   void handle_proposal(ticket id, bytes change);
-  /// A barrier changes nothing. It is answered once all earlier changes are acknowledged.
+  /// A barrier changes nothing. It is answered once all earlier changes are acknowledged, and after a roll call.
   void handle_barrier(ticket id, instant now);
   /// Called when the store has committed the current batch, or has failed to.
   void handle_committed(const result<void>& outcome, instant now);
@@ -33,6 +33,12 @@ class leader {
   /// the other replicas whether that has happened. Until they have answered, or a time limit has passed, the leader
   /// neither commits changes nor answers callers.
   void verify_still_master(instant now);
+  /// Begins a roll call and a search for a higher term. Unlike `verify_still_master`, it holds up no caller.
+  void begin_term_check(instant now);
+  /// Whether both have ended since. A master that has met a higher term has stepped down instead.
+  [[nodiscard]] bool has_passed_term_check(instant now) const noexcept {
+    return roll_.answered() >= term_check_ && search_.is_over(now);
+  }
   void handle_discovery_complete(std::uint64_t round) noexcept { search_.handle_complete(round); }
   /// Answers all callers whose changes the slaves hold. Called after an acknowledgement and after a slave comes or
   /// goes.
@@ -65,7 +71,9 @@ class leader {
 
   shared_state& shared_;
   log_shipper& slaves_;
-  proposals proposals_;
+  roll_call roll_{shared_, slaves_};
+  roll_call::number term_check_{0};
+  proposals proposals_{shared_, roll_};
   /// When to search for other masters again. A search also announces this master to the other replicas. Their answers
   /// arrive in `observe`.
   instant search_due_{instant_never};

@@ -294,9 +294,32 @@ TEST(leader, reports_a_refusal_only_after_the_changes_that_caused_it_are_acknowl
   EXPECT_EQ(grid.answer("M", tickets[2])->error().code, errc::not_found);
 }
 
+TEST(leader, a_repeated_removal_was_refused_as_needless_although_the_first_was_never_acknowledged) {
+  running_cluster grid{{"A"}, /*active_slaves_min=*/1};
+  ASSERT_TRUE(grid.run_until([&, ticket = grid.propose("M", "a=1")] { return grid.is_answered(ticket); }, seconds{1}));
+  grid.cut("M", "A");
+  const auto first = grid.propose("M", "a=");
+  const auto repeated = grid.propose("M", "a=");
+  ASSERT_TRUE(grid.run_until([&] { return grid.is_answered(repeated); }, seconds{5}));
+  EXPECT_EQ(grid.answer("M", first)->error().code, errc::outcome_unknown);
+  EXPECT_EQ(grid.answer("M", repeated)->error().code, errc::unavailable);
+}
+
+TEST(leader, answers_a_call_that_writes_nothing_only_after_each_slave_has_answered_afresh) {
+  running_cluster grid{{"A", "B"}};
+  grid.pause("A");
+  const auto barrier = grid.barrier("M");
+  const auto refusal = grid.propose("M", "a=");
+  grid.run(milliseconds{200});
+  EXPECT_FALSE(grid.is_answered(barrier) || grid.is_answered(refusal));
+  grid.resume("A");
+  ASSERT_TRUE(grid.run_until([&] { return grid.is_answered(refusal); }, milliseconds{20}));
+  EXPECT_TRUE(*grid.answer("M", barrier));
+  EXPECT_EQ(grid.answer("M", refusal)->error().code, errc::not_found);
+}
+
 TEST(leader, completes_a_barrier_when_all_committed_changes_are_acknowledged) {
   running_cluster grid{{"A"}};
-  EXPECT_TRUE(grid.is_answered(grid.barrier("M")));
   grid.pause("A");
   grid.propose("M", "a=1");
   const auto ticket = grid.barrier("M");

@@ -235,6 +235,7 @@ void log_shipper::send_append(slave_session& slave, std::vector<log_entry> entri
   out.active = slave.stage == session_stage::active;
   out.replica_set_version = shared_.replica_set.version;
   if (slave.known_replica_set_version < shared_.replica_set.version) out.replicas = shared_.replica_set;
+  slave.sent_replica_set_version = shared_.replica_set.version;
   slave.last_sent = now;
   shared_.send(slave.peer, std::move(out), slave.version);
 }
@@ -292,6 +293,16 @@ void log_shipper::ping_active(instant now) {
   for (auto& [id, slave] : sessions_) {
     if (slave.stage == session_stage::active && !slave.sent_through) send_append(slave, {}, now);
   }
+}
+
+bool log_shipper::await_echo(std::uint64_t version, instant now) {
+  bool have_all_answered = true;
+  for (auto& [id, slave] : sessions_) {
+    if (slave.stage != session_stage::active || slave.known_replica_set_version >= version) continue;
+    have_all_answered = false;
+    if (!slave.sent_through && slave.sent_replica_set_version < version) send_append(slave, {}, now);
+  }
+  return have_all_answered;
 }
 
 bool log_shipper::has_answered_ping(std::string_view name) const {

@@ -42,6 +42,9 @@ class log_shipper {
   void refresh_replica_set(instant now);
   /// Sends each active slave a heartbeat now.
   void ping_active(instant now);
+  /// Returns whether each active slave has repeated this version of the replica set, or a later one, and sends it to
+  /// those that are idle. Slaves of all releases repeat it, so a new version marks the answers that are fresh.
+  [[nodiscard]] bool await_echo(std::uint64_t version, instant now);
   [[nodiscard]] bool has_answered_ping(std::string_view name) const;
   /// Ends the session of this slave, if it still has one, and makes it the master.
   void appoint(std::string_view successor, const std::string& text);
@@ -62,6 +65,8 @@ class log_shipper {
   [[nodiscard]] bool lacks_awaited_slave() const;
   /// The active slaves that have an arbiter, and all changes up to `needed`.
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
+  /// Whether the last attempt of the slave with this name was refused.
+  [[nodiscard]] bool has_refused(const std::string& name) const { return reported_refusals_.contains(name); }
   /// The connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> peer_of(std::string_view name) const;
 

@@ -6,6 +6,7 @@
 #include <functional>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
@@ -37,6 +38,12 @@ struct options {
   std::size_t active_slaves_min{0};
   /// An arbiter decides who is master. The replica then starts as a slave, whatever its `role`.
   bool has_arbiter{false};
+  /// With an arbiter: an empty replica founds a grid only after an answer from each of these addresses.
+  std::vector<std::string> locators{};
+  /// With an arbiter: follows the advice to delete the record, such as " with `etcdctl del /muster/grid`".
+  std::string record_removal{};
+  /// With an arbiter: whether encoded endpoints tell of a disk that is nearly full. It may be unset.
+  std::function<bool(byte_view endpoints)> is_short_of_room;
   version_range versions{supported_versions};
 
   // Time limits and intervals.
@@ -46,6 +53,8 @@ struct options {
   duration takeover_timeout{std::chrono::seconds{5}};
   /// The limit for each step of a handover: until the successor has all changes, and until it serves.
   duration handover_timeout{std::chrono::seconds{10}};
+  /// A master whose disk is full hands over at most once in this time, because all disks may be full.
+  duration full_disk_handover_interval{std::chrono::minutes{10}};
   /// How long a starting master waits for the answers of other replicas.
   duration startup_check_timeout{std::chrono::seconds{2}};
   /// How long a slave that searches for a master waits for the answers of other replicas.

@@ -1,5 +1,6 @@
 #include "muster/grid/replication/proposals.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "muster/base/invariant.hpp"
@@ -28,8 +29,10 @@ void proposals::add(ticket id, bytes change) {
   queued_.push_back({.id = id, .change = std::move(change)});
 }
 
-void proposals::answer_after(ticket id, serial after, result<serial> outcome) {
-  waiting_.push_back({.id = id, .after = after, .outcome = std::move(outcome)});
+void proposals::add_barrier(ticket id) {
+  if (has_queued() || !staged_.empty()) return queued_.push_back({.id = id, .change = {}, .is_barrier = true});
+  const serial last = shared_.history().last;
+  waiting_.push_back({.id = id, .after = last, .outcome = last, .roll = roll_.request()});
 }
 
 proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t bytes_max) {
@@ -43,16 +46,10 @@ proposals::batch proposals::stage_batch(std::size_t changes_max, std::size_t byt
     queued_.pop_front();
     const std::size_t change_bytes = call.change.size();
     const std::size_t rows_before = out.rows.size();
-    if (call.is_barrier) {
-      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last});
-      continue;
-    }
-    if (auto staged = shared_.machine.stage_proposal(next(last), call.change, out.rows); !staged) {
-      staged_.push_back({call.id, /*after=*/last, fail(std::move(staged).error()), change_bytes});
-      continue;
-    }
+    const auto staged =
+        call.is_barrier ? result<void>{} : shared_.machine.stage_proposal(next(last), call.change, out.rows);
     if (out.rows.size() == rows_before) {  // a change without effect gets no serial
-      staged_.push_back({call.id, /*after=*/last, /*outcome=*/last, change_bytes});
+      staged_.push_back({call.id, /*after=*/last, staged.map([&] { return last; }), change_bytes, roll_.request()});
       continue;
     }
     last = next(last);
@@ -91,35 +88,29 @@ void proposals::finish(answer& call, result<serial> outcome) {
 
 std::size_t proposals::release(serial upto) {
   std::size_t answered_count = 0;
-  for (; !waiting_.empty() && waiting_.front().after <= upto; ++answered_count) {
+  for (; !waiting_.empty() && waiting_.front().after <= upto && waiting_.front().roll <= roll_.answered();
+       ++answered_count) {
     finish(waiting_.front(), std::move(waiting_.front().outcome));
     waiting_.pop_front();
   }
   return answered_count;
 }
 
-void proposals::release_with_error(serial upto, const error& cause) {
-  while (!waiting_.empty() && waiting_.front().after <= upto) {
+void proposals::fail_waiting(serial first, serial last, const std::string& reason) {
+  for (; !waiting_.empty() && first <= waiting_.front().after && waiting_.front().after <= last; waiting_.pop_front()) {
     answer& call = waiting_.front();
-    finish(call, call.outcome ? result<serial>{fail(cause)} : std::move(call.outcome));
-    waiting_.pop_front();
+    finish(call, call.roll == 0 ? fail(errc::outcome_unknown, "the change is stored here, but {}", reason)
+                                : fail(errc::unavailable, "the answer would rest on unconfirmed data: {}", reason));
   }
 }
 
-void proposals::fail_all(const error& uncommitted_error, const error& committed_error) {
-  for (auto& call : queued_) {
-    shared_.complete(call.id, fail(uncommitted_error));
-  }
-  queued_.clear();
-  for (auto& call : staged_) {
-    shared_.complete(call.id, fail(committed_error));
-  }
-  staged_.clear();
-  for (auto& call : waiting_) {
-    // If the state machine has refused a change, its caller gets that refusal instead of `committed_error`.
-    shared_.complete(call.id, call.outcome ? result<serial>{fail(committed_error)} : std::move(call.outcome));
-  }
-  waiting_.clear();
+void proposals::fail_all(const error& unwritten_error, const error& written_error) {
+  for (auto& call : std::exchange(queued_, {})) shared_.complete(call.id, fail(unwritten_error));
+  const auto fail_call = [&](const answer& call) {
+    shared_.complete(call.id, fail(call.roll == 0 ? written_error : unwritten_error));
+  };
+  std::ranges::for_each(std::exchange(staged_, {}), fail_call);
+  std::ranges::for_each(std::exchange(waiting_, {}), fail_call);
   held_bytes_ = 0;
 }
 

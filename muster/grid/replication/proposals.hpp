@@ -2,7 +2,7 @@
 
 #include <cstddef>
 #include <deque>
-#include <optional>
+#include <string>
 #include <vector>
 
 #include "muster/base/bytes.hpp"
@@ -10,6 +10,7 @@
 #include "muster/grid/replication/options.hpp"
 #include "muster/grid/replication/position.hpp"
 #include "muster/grid/replication/ready.hpp"
+#include "muster/grid/replication/roll_call.hpp"
 #include "muster/grid/replication/shared_state.hpp"
 
 namespace muster::replication {
@@ -17,17 +18,17 @@ namespace muster::replication {
 /// A master's unanswered proposals: the changes that callers have asked it to make. A proposal waits in a queue, is
 /// committed as part of a batch, and then waits until the slaves acknowledge it. To *complete* a proposal is to answer
 /// its caller, which happens exactly once.
+///
+/// A barrier, a refused change and a change without effect write nothing, but their answers rest on this replica's
+/// copy. So they wait until all earlier changes are acknowledged, and for a `roll_call`. If that fails, so do they.
 class proposals {
  public:
-  explicit proposals(shared_state& shared) noexcept : shared_{shared} {}
+  proposals(shared_state& shared, roll_call& roll) noexcept : shared_{shared}, roll_{roll} {}
 
   /// Queues a proposal. If a size limit is exceeded, completes it with `limit_exceeded` instead.
   void add(ticket id, bytes change);
-  /// Queues a barrier: a call that changes nothing. It completes once all earlier changes are acknowledged, and its
-  /// result is the serial of the last of them.
-  void add_barrier(ticket id) { queued_.push_back({.id = id, .change = {}, .is_barrier = true}); }
-  /// Completes call `id` with `outcome` once all changes up to `after` are acknowledged.
-  void answer_after(ticket id, serial after, result<serial> outcome);
+  /// Adds a barrier: a call that changes nothing. Its result is the serial of the last change before it.
+  void add_barrier(ticket id);
 
   [[nodiscard]] bool has_queued() const noexcept { return !queued_.empty(); }
   /// The number of proposals that wait for a batch.
@@ -42,21 +43,16 @@ class proposals {
   /// Builds the next batch from the queue: at most `changes_max` changes and about `bytes_max` bytes. The state machine
   /// *stages* each proposal: it validates the change and returns the rows to write. If the batch has no `entries`,
   /// there is nothing to commit.
-  ///
-  /// A refusal can depend on an earlier change that may still be lost: of two proposals that add the same object, the
-  /// state machine refuses the second. So a refused proposal completes only once all earlier changes are acknowledged.
-  /// If their commit fails, it completes with the commit's error instead.
   [[nodiscard]] batch stage_batch(std::size_t changes_max, std::size_t bytes_max);
   void batch_succeeded();
   void batch_failed(const error& cause);
 
-  /// Answers the calls that wait for change `upto` or an earlier one. Returns how many calls it has answered.
+  /// Answers the calls that wait for change `upto` or an earlier one, and for no roll call. Returns their number.
   std::size_t release(serial upto);
-  /// Like `release`, but reports `cause` instead of each success.
-  void release_with_error(serial upto, const error& cause);
-  /// Fails all calls: the queued ones with `uncommitted_error`, the others with `committed_error`. But if the state
-  /// machine has refused a proposal and its batch is already committed, the caller gets that refusal.
-  void fail_all(const error& uncommitted_error, const error& committed_error);
+  /// Fails the oldest calls, as long as they wait for a change from `first` to `last`.
+  void fail_waiting(serial first, serial last, const std::string& reason);
+  /// Fails all calls: those that may have written a change with `written_error`, the others with `unwritten_error`.
+  void fail_all(const error& unwritten_error, const error& written_error);
 
   [[nodiscard]] std::size_t size() const noexcept { return queued_.size() + staged_.size() + waiting_.size(); }
 
@@ -71,11 +67,13 @@ class proposals {
     serial after;  // the answer waits until this change is acknowledged
     result<serial> outcome;
     std::size_t change_bytes{0};
+    roll_call::number roll{0};  // the answer waits for this one too; 0 if the call writes a change
   };
 
   void finish(answer& call, result<serial> outcome);
 
   shared_state& shared_;
+  roll_call& roll_;
   std::deque<proposal> queued_;
   std::vector<answer> staged_;  // in the batch that is being committed
   std::deque<answer> waiting_;  // sorted by `after`

@@ -34,7 +34,7 @@ struct outgoing {
 struct completion {
   ticket id;
   /// The serial (sequence number) of the change; for a barrier, that of the last change before it. Errors:
-  /// - the error of `state_machine::stage_proposal`: nothing has changed;
+  /// - the error of `state_machine::stage_proposal`: nothing has changed, and the reason lies in acknowledged changes;
   /// - `not_master`, `unavailable` (too few active slaves), `limit_exceeded`, `storage_full`: nothing has changed;
   /// - `outcome_unknown`: this master has committed the change, but has stepped down since, or too few slaves have it;
   /// - `io_error`: the storage failed, and the change may or may not be stored. The process ends.

@@ -53,8 +53,8 @@ void record_watch::set_record(std::optional<grid_record> next) {
   record_ = std::move(next);
 }
 
-bool record_watch::is_expired() const noexcept {
-  return unchanged_since_ && called_at_ - *unchanged_since_ >= shared_.options.takeover_timeout;
+bool record_watch::is_unchanged_for(duration time) const noexcept {
+  return unchanged_since_ && called_at_ - *unchanged_since_ >= time;
 }
 
 bool record_watch::keeps_failing(instant now) const noexcept {

@@ -27,8 +27,8 @@ class record_watch {
   [[nodiscard]] instant called_at() const noexcept { return called_at_; }
   /// Nothing if the arbiter has none, or has never answered.
   [[nodiscard]] const std::optional<grid_record>& record() const noexcept { return record_; }
-  /// No replica has written the record for `takeover_timeout`, although the arbiter has answered all that time.
-  [[nodiscard]] bool is_expired() const noexcept;
+  /// No replica has written the record for this long, although the arbiter has answered all that time.
+  [[nodiscard]] bool is_unchanged_for(duration time) const noexcept;
   /// Why the last call has failed.
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// The calls have failed for longer than an election in the arbiter takes.

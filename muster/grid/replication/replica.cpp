@@ -126,6 +126,7 @@ class replica::state {
       shared_.journal.fail(now);
     }
     if (!outcome && (owner == step_owner::leader || owner == step_owner::follower)) {
+      shared_.storage_refused_at = now;
       shared_.storage_trouble =
           fmt::format("'{}' cannot store new changes: {}", shared_.options.name, outcome.error().message);
     }
@@ -157,6 +158,10 @@ class replica::state {
     if (copier_) copier_->handle_discovery_complete(round, now);
     if (follower_) follower_->handle_discovery_complete(round, now);
     tick(now);
+  }
+
+  void handle_locator_answer(const std::string& locator) {
+    if (arbitration_) arbitration_->handle_locator_answer(locator);
   }
 
   void forget_replica(const replica_info& known, instant now) { shared_.journal.forget_replica(known, now); }
@@ -227,6 +232,10 @@ class replica::state {
 
   [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
 
+  [[nodiscard]] const std::optional<arbitration>& dealings() const noexcept { return arbitration_; }
+
+  [[nodiscard]] instant last_contact() const noexcept { return follower_ ? follower_->last_contact() : instant::min(); }
+
   [[nodiscard]] bool has_queued_proposals() const noexcept { return leader_ && leader_->has_queued_proposals(); }
 
   [[nodiscard]] replication::status status() const {
@@ -246,6 +255,11 @@ class replica::state {
     }
     out.trouble = trouble();
     if (arbitration_ && !arbitration_->is_arbiter_away()) out.record = arbitration_->record();
+    if (out.record) out.in_sync = out.record->names();
+    std::erase_if(out.in_sync, [&](const std::string& name) {
+      if (name != shared_.options.name) return shipper_.has_refused(name) && !shipper_.peer_of(name);
+      return shared_.phase == phase::refused || !out.record->vouches_for(shared_.describe_self());
+    });
     return out;
   }
 
@@ -396,7 +410,9 @@ class replica::state {
       } else {
         if (!follower_) follower_.emplace(shared_);
         follower_->start(now);
-        if (shared_.options.has_arbiter && !arbitration_) arbitration_.emplace(shared_, shipper_, *follower_, now);
+        if (shared_.options.has_arbiter && !arbitration_) {
+          arbitration_.emplace(shared_, shipper_, *follower_, leader_, now);
+        }
       }
       succession_.proceed(now);
     }
@@ -491,6 +507,7 @@ void replica::handle_tail_saved(const result<std::string>& outcome, instant now)
 void replica::handle_discovery_complete(std::uint64_t round, instant now) {
   state_->handle_discovery_complete(round, now);
 }
+void replica::handle_locator_answer(const std::string& locator) { state_->handle_locator_answer(locator); }
 void replica::forget_replica(const replica_info& known, instant now) { state_->forget_replica(known, now); }
 void replica::handle_endpoints(bytes endpoints, instant now) { state_->handle_endpoints(std::move(endpoints), now); }
 void replica::handle_tick(instant now) { state_->tick(now); }
@@ -511,6 +528,16 @@ bool replica::is_catching_up_after_start() const noexcept { return state_->is_ca
 bool replica::accepts_changes() const noexcept {
   return current_phase() == phase::serving && state_->shared().doubt.empty();
 }
+bool replica::can_acknowledge(instant now) const {
+  // Only another change shows that there is room again, so callers must be let through now and then.
+  constexpr duration refusal_memory = std::chrono::seconds{10};
+  const auto& shared = state_->shared();
+  return accepts_changes() && state_->shipper().active_count() >= shared.options.active_slaves_min &&
+         (shared.storage_trouble.empty() || shared.storage_refused_at < now - refusal_memory);
+}
+bool replica::is_cut_off() const noexcept { return state_->dealings() && state_->dealings()->is_cut_off(); }
+bool replica::awaits_founding() const noexcept { return state_->dealings() && state_->dealings()->awaits_founding(); }
+instant replica::last_contact() const noexcept { return state_->last_contact(); }
 bool replica::has_queued_proposals() const noexcept { return state_->has_queued_proposals(); }
 std::optional<replica_info> replica::current_master() const { return state_->current_master(); }
 const std::vector<replica_info>& replica::known_replicas() const noexcept {

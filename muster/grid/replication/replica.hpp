@@ -63,9 +63,10 @@ class replica {
   /// Proposes a change. Exactly one completion follows for each call. Successful changes complete in the order of their
   /// calls.
   void handle_proposal(ticket id, bytes change, instant now);
-  /// A *barrier* changes nothing, and completes once every earlier proposal is refused or held by every active slave.
-  /// Wait for one before you answer a client from the published state alone, e.g. with "it exists already". Otherwise
-  /// the answer could depend on a change that only the master has. That change is lost if a slave becomes master.
+  /// A *barrier* changes nothing, and completes once every earlier change is acknowledged and a `roll_call` has shown
+  /// that this replica is still the master. Wait for one before you answer a client from the published state alone,
+  /// e.g. with "it exists already". Otherwise the answer could depend on a change that only the master has. That change
+  /// is lost if a slave becomes master.
   void handle_barrier(ticket id, instant now);
 
   /// Makes `successor` the master, and completes once it serves. A master hands over to that active slave. A slave
@@ -86,6 +87,8 @@ class replica {
   void handle_tail_saved(const result<std::string>& outcome, instant now);
   /// Each replica that was asked has answered or is unreachable. `round` is from the question in `ready::discovery`.
   void handle_discovery_complete(std::uint64_t round, instant now);
+  /// The replica at this one of `options::locators` is this one, or its description has been passed in.
+  void handle_locator_answer(const std::string& locator);
   /// Removes an entry of `known_replicas`, because its address now belongs to another grid.
   void forget_replica(const replica_info& known, instant now);
   /// This replica's endpoints have changed, or have just become known. The replica announces them immediately.
@@ -110,6 +113,14 @@ class replica {
   [[nodiscard]] bool is_catching_up_after_start() const noexcept;
   /// This replica is a master and accepts changes.
   [[nodiscard]] bool accepts_changes() const noexcept;
+  /// It accepts changes, has the slaves that they need, and its store has not refused one just now.
+  [[nodiscard]] bool can_acknowledge(instant now) const;
+  /// The arbiter's record shows a live master that this replica does not reach.
+  [[nodiscard]] bool is_cut_off() const noexcept;
+  /// This replica and the arbiter are empty, and it has met no replica with data. Others must be able to learn that.
+  [[nodiscard]] bool awaits_founding() const noexcept;
+  /// See `follower::last_contact`.
+  [[nodiscard]] instant last_contact() const noexcept;
   /// Whether there are queued proposals, whose effects the published state does not show yet.
   [[nodiscard]] bool has_queued_proposals() const noexcept;
   /// The master that this slave has a session with; nothing on a master, or without a session.

@@ -54,6 +54,7 @@ struct shared_state {
   std::string trouble;
   /// Set while the store refuses changes. The replica still serves the data that it has.
   std::string storage_trouble;
+  instant storage_refused_at{instant::min()};  ///< when it last refused a change
   replication::replica_set replica_set;
   ready effects;
   step_owner current_step_owner{step_owner::none};
@@ -63,7 +64,8 @@ struct shared_state {
   uuid disk;  ///< becomes `durable_meta::disk` before this replica acknowledges anything
   /// A master acknowledges nothing while one of these is not active; see `in_sync_set`.
   std::vector<listed_replica> awaited_slaves;
-  std::string doubt;  ///< set while this master may have been replaced, and refuses changes
+  instant renewed_at{instant::min()};  ///< when this replica began its last successful write as the record's holder
+  std::string doubt;                   ///< set while this master may have been replaced, and refuses changes
   std::string arbiter_trouble;
 
   [[nodiscard]] const replication::history& history() const noexcept { return journal.history(); }

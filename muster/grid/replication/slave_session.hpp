@@ -54,6 +54,7 @@ struct slave_session {
   instant active_since{};
   /// The latest version of the master's list of serving replicas (`replica_set`) that the slave has acknowledged.
   std::uint64_t known_replica_set_version{0};
+  std::uint64_t sent_replica_set_version{0};
   std::unique_ptr<snapshot_sender> snapshot;
 
   /// Whether callers wait for this slave.

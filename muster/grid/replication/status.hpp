@@ -35,6 +35,8 @@ struct status {
   /// changes. Empty while all is well.
   std::string trouble;
   std::optional<grid_record> record{};  ///< what the arbiter has last said, unless it is away
+  std::vector<std::string>
+      in_sync{};  ///< the replicas that `record` lists, unless they are known to be refused or behind
 };
 
 }  // namespace muster::replication

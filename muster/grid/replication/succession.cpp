@@ -1,5 +1,7 @@
 #include "muster/grid/replication/succession.hpp"
 
+#include <algorithm>
+#include <tuple>
 #include <utility>
 
 namespace muster::replication {
@@ -69,6 +71,34 @@ void succession::begin_promotion(mandate source, instant now) {
   stage_ = stage::awaiting_store;
 }
 
+void succession::leave_full_disk(instant now) {
+  if (shared_.storage_refused_at <= ignores_full_disk_until_ || shared_.storage_trouble.empty()) return;
+  if (!own_.arbitration || shared_.phase != phase::serving || own_.arbitration->is_arbiter_away()) return;
+  const auto successor = slave_with_room();
+  if (!successor) return;
+  shared_.report(event_kind::storage_refused, shared_.options.name,
+                 fmt::format("{}; so it hands over to '{}'", shared_.storage_trouble, *successor));
+  ignores_full_disk_until_ = now + shared_.options.takeover_timeout;
+  is_leaving_full_disk_ = true;
+  successor_ = *successor;
+  ask_arbiter({mandate::none}, now);
+}
+
+std::optional<std::string> succession::slave_with_room() const {
+  const auto& record = own_.arbitration->record();
+  if (!record || record->is_paused) return std::nullopt;
+  const auto& options = shared_.options;
+  // The names count in a circle from this master's, so that the role reaches each replica if several are full.
+  std::optional<std::tuple<bool, bool, std::string>> best;
+  for (const auto& replica : shared_.replica_set.replicas) {
+    if (std::ranges::count(record->slaves, replica.name, &listed_replica::name) == 0) continue;
+    const std::tuple rank{options.is_short_of_room && options.is_short_of_room(replica.endpoints),
+                          replica.name < options.name, replica.name};
+    if (replica.name != options.name && (!best || rank < *best)) best = rank;
+  }
+  return best ? std::optional{std::get<std::string>(*best)} : std::nullopt;
+}
+
 void succession::begin_draining(instant now) {
   own_.shipper.ping_active(now);  // an idle master would otherwise resign in favour of a slave that has just died
   stage_ = stage::draining;
@@ -115,7 +145,7 @@ void succession::follow_arbiter(instant now) {
 void succession::proceed(instant now) {
   if (own_.arbitration) follow_arbiter(now);
   switch (stage_) {
-    case stage::idle:
+    case stage::idle: return leave_full_disk(now);
     case stage::resigning: return;
     case stage::asking_arbiter: return await_arbiter(now);
     case stage::draining: return resign_if_drained(now);
@@ -162,7 +192,9 @@ void succession::resign_if_drained(instant now) {
 
 void succession::handle_committed(const result<void>& outcome, instant now) {
   if (stage_ != stage::resigning) return;  // the replica has stopped
-  if (!outcome) return finish(outcome);
+  // With an arbiter each replica starts as a slave, so a full disk need not store the resignation.
+  if (!outcome && !(own_.arbitration && outcome.error().code == errc::storage_full)) return finish(outcome);
+  if (is_leaving_full_disk_) ignores_full_disk_until_ = now + shared_.options.full_disk_handover_interval;
   const auto text = fmt::format("master '{}' has handed over to '{}'", shared_.options.name, successor_);
   own_.shipper.appoint(successor_, text);
   own_.leader->stop(phase::storing_role, refusal::not_master, {errc::not_master, text}, now);
@@ -194,6 +226,7 @@ void succession::finish(const result<void>& outcome) {
   if (own_.arbitration) own_.arbitration->set_order(std::nullopt);
   stage_ = stage::idle;
   deadline_ = instant_never;
+  is_leaving_full_disk_ = false;
   if (const auto id = std::exchange(caller_, std::nullopt)) {
     shared_.complete(*id, outcome.map([this] { return shared_.history().last; }));
   }

@@ -60,6 +60,9 @@ class succession {
   [[nodiscard]] result<void> check_idle() const;
   [[nodiscard]] result<void> check_request(const std::string& successor) const;
   void begin_promotion(mandate source, instant now);
+  /// A master that cannot store changes begins to hand over, if a slave in sync may have room.
+  void leave_full_disk(instant now);
+  [[nodiscard]] std::optional<std::string> slave_with_room() const;
   void begin_draining(instant now);
   void ask_arbiter(arbitration::order order, instant now);
   void follow_arbiter(instant now);
@@ -76,6 +79,8 @@ class succession {
   std::string successor_;
   std::optional<claim> won_;
   instant deadline_{instant_never};
+  instant ignores_full_disk_until_{instant::min()};
+  bool is_leaving_full_disk_{false};
 };
 
 }  // namespace muster::replication

@@ -23,7 +23,7 @@ claim succeed_holder(const candidacy& slave, std::string reason, prng& random) {
 /// A slave with further changes would have to drop them and fetch a snapshot, so it goes first.
 bool is_behind_a_listed_slave(const candidacy& slave) {
   return std::ranges::any_of(*slave.others, [&](const self_description& other) {
-    return slave.record->lists(listing_of(other)) && other.history.last > slave.self.history.last;
+    return slave.record->vouches_for(other) && other.history.last > slave.self.history.last;
   });
 }
 
@@ -73,6 +73,23 @@ bool may_adopt(const candidacy& slave) {
   return !slave.record || slave.record->term == own || slave.record->term.number < own.number;
 }
 
+/// Both the arbiter and this replica are empty. Others may have the data, and just be slower to start.
+claim_verdict check_founding(const candidacy& slave, prng& random) {
+  if (!slave.may_found) return std::nullopt;
+  if (!slave.awaited_locators.empty()) {
+    return fail(
+        errc::unavailable,
+        "'{}' is empty, and founds a grid only when the replicas at `{}` have answered that they are empty too; "
+        "start them, or go ahead without their data by starting this one with Muster.Registry.FoundAlone=1",
+        slave.self.name, fmt::join(slave.awaited_locators, "` and `"));
+  }
+  return claim{{.database = uuid::random(random),
+                .term = {1, uuid::random(random)},
+                .holder = listing_of(slave.self),
+                .is_founding = true},
+               "the grid is new"};
+}
+
 claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& usable, prng& random) {
   const auto& record = slave.record;
   if (slave.self.history.has_database()) {
@@ -81,17 +98,19 @@ claim_verdict check_unlisted_claim(const candidacy& slave, const result<void>& u
     }
     if (may_adopt(slave)) return !record || slave.is_expired ? check_sole_claim(slave, random) : std::nullopt;
   } else if (!record) {
-    if (!slave.may_found) return std::nullopt;
-    return claim{{.database = uuid::random(random),
-                  .term = {1, uuid::random(random)},
-                  .holder = listing_of(slave.self),
-                  .is_founding = true},
-                 "the grid is new"};
+    return check_founding(slave, random);
   }
   if (!usable) return fail(usable.error());
-  const auto is_listed = [&](const self_description& other) { return record->lists(listing_of(other)); };
+  const auto is_listed = [&](const self_description& other) { return record->vouches_for(other); };
   if (slave.mandate == mandate::none && (!slave.is_expired || std::ranges::any_of(*slave.others, is_listed))) {
     return std::nullopt;
+  }
+  const auto has_data = [](const self_description& replica) { return replica.history.has_database(); };
+  if (!has_data(slave.self) && std::ranges::none_of(*slave.others, has_data)) {
+    return fail(errc::conflict,
+                "no replica that answers has data, but the arbiter has the record of a grid; bring back '{}' with its "
+                "data, or give that grid up and delete the record{}",
+                fmt::join(record->names(), "' or '"), slave.record_removal);
   }
   return fail(errc::conflict,
               "only a replica in sync may take over; bring back '{}' with its data, or make sure that it is stopped "
@@ -104,7 +123,7 @@ result<void> check_against_others(const candidacy& slave) {
   if (auto usable = check_record(slave.record, slave.furthest); !usable) return usable;
   const bool lacks_changes = slave.furthest.terms.current() == slave.record->term &&
                              slave.furthest.acknowledged > fork_point(slave.self.history, slave.furthest);
-  if (!lacks_changes || !slave.record->lists(listing_of(slave.self))) return {};
+  if (!lacks_changes || !slave.record->vouches_for(slave.self)) return {};
   return fail(
       errc::conflict,
       "the arbiter lists this replica, but another has acknowledged changes up to {} that it lacks; promote that one",
@@ -132,7 +151,7 @@ result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
   const auto usable =
       check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
   if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());
-  if (usable && (slave.record->lists(listing_of(slave.self)) || slave.record->is_founding)) {
+  if (usable && (slave.record->vouches_for(slave.self) || slave.record->is_founding)) {
     return check_listed_claim(slave, random);
   }
   if (slave.others) return check_unlisted_claim(slave, usable, random);

@@ -2,7 +2,9 @@
 
 #include <cstdint>
 #include <optional>
+#include <span>
 #include <string>
+#include <string_view>
 #include <vector>
 #include "muster/grid/replication/durable_meta.hpp"
 #include "muster/grid/replication/grid_record.hpp"
@@ -30,6 +32,8 @@ struct candidacy {
   /// It has had no master for `takeover_timeout`, and reaches `active_slaves_min` (above 0) slaves that have none
   /// either.
   bool has_stranded_quorum{false};
+  std::span<const std::string> awaited_locators{};  ///< those of `options::locators` that have not answered yet
+  std::string_view record_removal{};                ///< see `options::record_removal`
 };
 
 struct claim {

@@ -48,6 +48,15 @@ TEST_F(a_candidate, with_another_disk_needs_force) {
   EXPECT_EQ(verdict(mandate::forced), "4 b");
 }
 
+TEST_F(a_candidate, from_a_snapshot_of_its_disk_does_not_claim_even_as_the_holder) {
+  record->acknowledged = serial{5};
+  EXPECT_EQ(verdict(), "4 b a");
+  record->acknowledged = serial{6};
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("--force"));
+  std::swap(record->holder, record->slaves.front());
+  EXPECT_THAT(verdict(), ::testing::HasSubstr("--force"));
+}
+
 TEST_F(a_candidate, does_not_outbid_a_master_that_was_promoted_without_the_arbiter) {
   std::swap(record->holder, record->slaves.front());
   furthest.terms.begin({4, uuid::random(random)}, serial{6});
@@ -74,6 +83,7 @@ TEST_F(a_candidate, that_was_master_adopts_an_arbiter_only_if_it_has_had_none) {
 
 TEST_F(a_candidate, reads_a_record_with_later_lines_but_no_damaged_one) {
   record->holder.name = "a name with spaces";
+  record->acknowledged = serial{4};
   const auto written = to_text(*record);
   EXPECT_EQ(parse_grid_record(written + "later line\n"), *record);
   EXPECT_FALSE(parse_grid_record(written + "slave c\n"));

@@ -24,8 +24,9 @@ void claims::count_id(const catalog::registration& deployed, int step) {
 void claims::count_names(const catalog::registration& deployed, int step) {
   const auto name = in_lower_case(deployed.instance.name);
   count_holder(names, name, step);
-  for (const auto& tag : deployed.instance.tags)
+  for (const auto& tag : deployed.instance.tags) {
     count_holder(names, fmt::format("{}.{}", in_lower_case(tag), name), step);
+  }
 }
 
 result<void> claims::check(const catalog::registration& record) const {

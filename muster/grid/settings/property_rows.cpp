@@ -192,6 +192,10 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "With an arbiter: a slave takes over when the master has not renewed the record for this long. Give all replicas "
      "the same value.",
      ""},
+    {"Muster.Registry.FoundAlone", boolean, "0", 0, int_max, supported,
+     "With an arbiter that has no record: an empty replica founds a grid although some endpoints of "
+     "Ice.Default.Locator have not answered. Remove it after that start.",
+     ""},
     {"Muster.Registry.SlavesMax", integer, "64", 1, 1000, supported,
      "Maximum number of slaves that may have a session with this master.", ""},
     {"Muster.Registry.Log.MaxChanges", integer, "10000", 1, 100'000'000, supported,

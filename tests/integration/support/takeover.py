@@ -11,6 +11,7 @@ from support.api import Api
 from support.arbiters import Etcd
 from support.commands import muster
 from support.grid import INSTANCE, wait_until
+from support.links import Links
 from support.node_test import IS_SANITIZED
 from support.services import Agent, ServiceTest
 
@@ -144,3 +145,18 @@ class TakeoverTest(ServiceTest):
         end = time.monotonic() + 2 * TIMEOUT_MS / 1000
         wait_until(lambda: any(map(self.try_change, replicas)) or time.monotonic() > end, "a takeover is overdue")
         self.assertEqual({replica.health()["role"] for replica in replicas}, {"slave"})
+
+
+class PartitionedTakeoverTest(TakeoverTest):
+    """`peers` and `arbiter` can cut a replica's ways to the other replicas and to etcd."""
+
+    def found(self, properties):
+        self.peers, self.arbiter = self.enterContext(Links()), self.enterContext(Links())
+        for number, replica in enumerate(self.add_replicas(properties), 2):
+            replica.host = f"127.0.0.{number}"
+            peer_port = self.peers.add(replica.host, replica.internal_port)
+            arbiter_port = self.arbiter.add(replica.host, self.etcd.members[0].port)
+            replica.properties = {"Ice.Default.SourceAddress": replica.host,
+                                  "IceGrid.Registry.Internal.PublishedEndpoints": replica.endpoint(peer_port),
+                                  "Muster.Registry.Arbiter.Endpoints": f"http://127.0.0.1:{arbiter_port}"}
+        return self.start_all()

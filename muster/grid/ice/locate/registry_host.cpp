@@ -7,6 +7,7 @@
 #include "muster/grid/ice/locate/discovery_servant.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
 #include "muster/grid/ice/locate/finder_servant.hpp"
+#include "muster/grid/ice/locate/founding_servant.hpp"
 #include "muster/grid/ice/locate/locator_registry_servant.hpp"
 #include "muster/grid/ice/locate/locator_servant.hpp"
 #include "muster/grid/ice/locate/query_servant.hpp"
@@ -29,7 +30,7 @@ void deactivate(const Ice::ObjectAdapterPtr& adapter) {
   }
 }
 
-// Destroys an adapter that never took requests.
+// Destroys an adapter that has no slow requests in progress.
 void destroy(const Ice::ObjectAdapterPtr& adapter) {
   if (adapter) adapter->destroy();
 }
@@ -120,6 +121,25 @@ bool registry_host::is_closed() const {
 
 void registry_host::on_serving() {
   background_.post([this] { open(); });
+}
+
+void registry_host::on_awaits_founding(bool awaits) {
+  background_.post([this, awaits] { awaits ? open_for_founding() : destroy(std::exchange(founding_, nullptr)); });
+}
+
+void registry_host::open_for_founding() {
+  auto adapter = make_adapter(adapter_name("Client"), /*is_enabled=*/true);
+  if (!adapter) return on_exit_required(adapter.error().message);
+  founding_ = *std::move(adapter);
+  const auto& settings = options_.settings;
+  try {
+    const auto replica = internal_->createDirectProxy({"MusterReplica", settings.instance_name});
+    founding_->add(std::make_shared<founding_servant>(settings.replica_name, replica),
+                   {"Locator", settings.instance_name});
+    founding_->activate();
+  } catch (const Ice::Exception&) {
+    exit_unless_closed();
+  }
 }
 
 void registry_host::on_exit_required(std::string message) {

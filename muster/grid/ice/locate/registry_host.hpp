@@ -56,7 +56,8 @@ struct servant_context {
 /// The internal adapter binds its port in `make` and takes requests after `start`. The adapters for clients, servers
 /// and session managers are made once the replica has data to answer from, which `registry::service` reports with
 /// `on_serving`. Until then a client's connection is refused, and the client tries the next replica. Making adapters
-/// resolves names and binds ports, so it happens on the background thread.
+/// resolves names and binds ports, so it happens on the background thread. While no replica has data, the client
+/// endpoints have only a `founding_servant`.
 class registry_host final : public registry::listener {
  public:
   /// The host's dependencies (not network ports).
@@ -105,6 +106,7 @@ class registry_host final : public registry::listener {
   [[nodiscard]] bool is_open() const noexcept { return is_open_; }
 
   void on_serving() override;
+  void on_awaits_founding(bool awaits) override;
   void on_exit_required(std::string message) override;
 
  private:
@@ -112,6 +114,7 @@ class registry_host final : public registry::listener {
                 callbacks handlers);
 
   [[nodiscard]] result<void> make_internal_adapter();
+  void open_for_founding();
   void open();
   void activate_adapters();
   /// To be called in a `catch` block. Ends the process, unless the caught exception only results from a shutdown.
@@ -133,6 +136,7 @@ class registry_host final : public registry::listener {
   registry::service* service_{nullptr};
 
   Ice::ObjectAdapterPtr internal_;
+  Ice::ObjectAdapterPtr founding_;  ///< only the background thread uses it
 
   // Guards the adapters, which `close` reads while the background thread makes them. No other lock is taken under it.
   mutable std::mutex mutex_;

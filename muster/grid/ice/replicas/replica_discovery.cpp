@@ -27,6 +27,9 @@ class replica_transport::discovery_round {
       const std::lock_guard lock{transport_->mutex_};
       transport_->logged_failures_ = std::move(failures_);
     }
+    for (const auto& [locator, replica] : configured_) {
+      if (replica.empty() || answered_.contains(replica)) transport_->service_->handle_locator_answer(locator);
+    }
     transport_->service_->handle_discovery_complete(question_.round);
   }
 
@@ -67,8 +70,11 @@ class replica_transport::discovery_round {
                                                                       ->ice_invocationTimeout(self->timeout_ms()));
       find_object(
           endpoint_locator, self->transport_->identity(),
-          [self, origin, is_trusted, way](const std::shared_ptr<Ice::ObjectPrx>& internal) {
-            if (internal) ask_replica(self, is_trusted ? internal : self->apply_tls_requirement(internal, origin), way);
+          [self, endpoint, origin, is_trusted, way](const std::shared_ptr<Ice::ObjectPrx>& internal) {
+            if (!internal) return;
+            const auto replica = is_trusted ? internal : self->apply_tls_requirement(internal, origin);
+            if (origin == source::configured) self->note_configured(endpoint, *replica);
+            ask_replica(self, replica, way);
           },
           [self, endpoint, endpoint_locator](const std::exception_ptr& exception) {
             close_silent_connection(endpoint_locator, exception);
@@ -124,11 +130,12 @@ class replica_transport::discovery_round {
   }
 
   bool dismiss_if_stranger(const std::string& key, const replication::self_description& sender) {
+    const std::lock_guard lock{mutex_};
+    answered_.insert(key);
     const auto& own_history = question_.from.history;
     const bool is_other_grid = sender.history.has_database() ? sender.history.database != own_history.database
                                                              : sender.role == replication::role::master;
     if (!own_history.has_database() || !is_other_grid) return false;
-    const std::lock_guard lock{mutex_};
     const trail& way = trails_[key];
     if (way.is_configured && way.recorded.empty()) return false;
     // A replica without a database has only just started.
@@ -286,13 +293,22 @@ class replica_transport::discovery_round {
     transport_->log_.write(event{severity::warning, "replica_passed_over"}.with("message", text));
   }
 
-  /// False for this replica itself, and for one that this round has already asked.
-  bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal, const trail& way) {
-    const auto endpoints = internal->ice_getEndpoints();
-    if (endpoints.empty()) return false;
+  [[nodiscard]] bool is_this_replica(const Ice::ObjectPrx& internal) const {
     const auto own = own_proxy();
     const auto same = [](const Ice::EndpointPtr& left, const Ice::EndpointPtr& right) { return *left == *right; };
-    if (own && std::ranges::equal(own->ice_getEndpoints(), endpoints, same)) return false;
+    return own && std::ranges::equal(own->ice_getEndpoints(), internal.ice_getEndpoints(), same);
+  }
+
+  void note_configured(const Ice::EndpointPtr& locator, const Ice::ObjectPrx& internal) {
+    if (question_.from.history.has_database() || internal.ice_getEndpoints().empty()) return;
+    auto replica = is_this_replica(internal) ? "" : key_of(internal);
+    const std::lock_guard lock{mutex_};
+    configured_[locator->toString()] = std::move(replica);
+  }
+
+  /// False for this replica itself, and for one that this round has already asked.
+  bool is_new_replica(const std::shared_ptr<Ice::ObjectPrx>& internal, const trail& way) {
+    if (internal->ice_getEndpoints().empty() || is_this_replica(*internal)) return false;
     const auto key = key_of(*internal);
     const std::lock_guard lock{mutex_};
     if (trails_.size() >= asked_max) return false;
@@ -319,8 +335,21 @@ class replica_transport::discovery_round {
   std::set<std::string> asked_;            ///< one key for each locator endpoint that this round asked
   std::map<std::string, trail> trails_;    ///< for each replica that it asked
   std::map<std::string, uuid> strangers_;  ///< those of them that have another database
-  std::set<std::string> failures_;         ///< all failures of this round, including those that were not logged again
+  std::set<std::string> answered_;         ///< those of them that have described themselves
+  /// The key of the replica at each configured locator, or an empty one for this replica. Only an empty replica needs
+  /// it.
+  std::map<std::string, std::string> configured_;
+  std::set<std::string> failures_;  ///< all failures of this round, including those that were not logged again
 };
+
+std::vector<std::string> replica_transport::configured_locators() const {
+  std::vector<std::string> out;
+  if (const auto locator = communicator_->getDefaultLocator(); locator && !options_.locator_is_discovered) {
+    for (const auto& endpoint : locator->ice_getEndpoints()) out.push_back(endpoint->toString());
+  }
+  if (out.size() == 1) out.clear();
+  return out;
+}
 
 void replica_transport::discover(replication::discover request) {
   const auto round = std::make_shared<discovery_round>(shared_from_this(), request.question);

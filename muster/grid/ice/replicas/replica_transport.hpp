@@ -58,6 +58,9 @@ class replica_transport final : public registry::transport, public std::enable_s
   /// The servant of `<instance>/MusterReplica`. The caller adds it to the replica's internal object adapter.
   [[nodiscard]] std::shared_ptr<Ice::Object> servant();
   [[nodiscard]] Ice::Identity identity() const { return {"MusterReplica", options_.instance_name}; }
+  /// The endpoints of the default locator, as `registry::service::handle_locator_answer` names them. A single one may
+  /// stand for any number of replicas, as that of a load balancer does, so the result is then empty.
+  [[nodiscard]] std::vector<std::string> configured_locators() const;
   /// Closes all connections and drops all later messages.
   void close();
 

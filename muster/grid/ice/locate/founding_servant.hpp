@@ -1,0 +1,40 @@
+#pragma once
+
+#include <exception>
+#include <functional>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include <Ice/Ice.h>
+
+namespace muster::ice {
+
+/// The locator of an empty replica that waits to found a grid. It leads other replicas to this one's internal
+/// endpoints, so that they learn that it is empty. It has no data, so it refuses all other requests with one sentence.
+class founding_servant final : public Ice::Locator {
+ public:
+  /// `replica` is `<instance>/MusterReplica` at the internal endpoints.
+  founding_servant(std::string replica_name, std::shared_ptr<Ice::ObjectPrx> replica)
+      : replica_name_{std::move(replica_name)}, replica_{std::move(replica)} {}
+
+  using proxy_reply = std::function<void(const std::shared_ptr<Ice::ObjectPrx>&)>;
+  using failure_reply = std::function<void(std::exception_ptr)>;
+
+  void findObjectByIdAsync(Ice::Identity id, proxy_reply response, failure_reply, const Ice::Current&) const override {
+    id == replica_->ice_getIdentity() ? response(replica_) : refuse();
+  }
+  void findAdapterByIdAsync(std::string, proxy_reply, failure_reply, const Ice::Current&) const override { refuse(); }
+  [[nodiscard]] std::shared_ptr<Ice::LocatorRegistryPrx> getRegistry(const Ice::Current&) const override { refuse(); }
+
+ private:
+  [[noreturn]] void refuse() const {
+    throw Ice::UnknownException{__FILE__, __LINE__,
+                                "replica '" + replica_name_ + "' has no data yet, and waits for the other replicas"};
+  }
+
+  const std::string replica_name_;
+  const std::shared_ptr<Ice::ObjectPrx> replica_;
+};
+
+}  // namespace muster::ice
