@@ -31,6 +31,7 @@ data:
     Muster.Registry.Arbiter=kubernetes
     Muster.Registry.Arbiter.Key=muster
     Muster.Registry.MinActiveSlaves=1
+    Muster.Registry.Services.Exclusive=1
     Muster.Registry.Http.Tokens=/etc/muster-tokens/tokens
     # Pods need not have private addresses. The NetworkPolicy says who may ask.
     Muster.Registry.Dns.Networks=0.0.0.0/0,::/0
