@@ -133,6 +133,7 @@ void recovery::check_arbiter_without_writes() {
     const auto kind = static_cast<std::size_t>(replication::event_kind::slave_dropped);
     return kind < cluster_.event_counts().size() ? cluster_.event_counts()[kind] : 0;
   };
+  check_change_succeeds();  // uses up a fault that waits for the next change
   const auto losses_before = losses();
   const duration timeout = cluster_.settings().options.takeover_timeout;
   for (node_index i = 0; i < cluster_.size(); ++i) {

@@ -67,6 +67,7 @@ void arbitration::handle_answer(const result<arbiter::record>& answer, instant n
   may_renew_ = news == read || news == written;
   if (may_renew_) {
     is_record_missing_ = !record();
+    if (record()) locator_answered_at_.clear();
     if (check_record(record(), shared_.history())) is_paused_ = record()->is_paused;
   }
   if (news != read) term_check_began_at_.reset();
@@ -155,6 +156,17 @@ void arbitration::proceed_as_slave(instant now) {
   call(std::nullopt, now);
 }
 
+// A replica that was empty a while ago, or before a record was seen, may have data now.
+std::vector<std::string> arbitration::awaited_locators(instant now) const {
+  const duration fresh_for = 2 * (shared_.options.discovery_timeout + shared_.options.retry_delay_max);
+  auto out = shared_.options.locators;
+  std::erase_if(out, [&](const std::string& locator) {
+    const auto found = locator_answered_at_.find(locator);
+    return found != locator_answered_at_.end() && now - found->second <= fresh_for;
+  });
+  return out;
+}
+
 bool arbitration::has_stranded_quorum(instant now) const {
   const auto& others = follower_.replicas_without_master();
   const auto needed = shared_.options.active_slaves_min;
@@ -173,6 +185,7 @@ void arbitration::consider_claim(instant now) {
   if (shared_.history().terms.current() != term_before_call_) return;
   const duration timeout = shared_.options.takeover_timeout;
   const bool is_probe_unanswered = probe_ && record() == probe_ && watch_.is_unchanged_for(timeout * 2 / 5);
+  const auto awaited = awaited_locators(now);
   auto verdict = check_claim({.self = shared_.describe_self(),
                               .meta = shared_.journal.meta(),
                               .record = record(),
@@ -183,7 +196,7 @@ void arbitration::consider_claim(instant now) {
                               .has_seen_master_end = follower_.has_seen_master_end(),
                               .may_found = *last_search_end_ >= founding_not_before_,
                               .has_stranded_quorum = has_stranded_quorum(now),
-                              .awaited_locators = awaited_locators_,
+                              .awaited_locators = awaited,
                               .record_removal = shared_.options.record_removal},
                              shared_.random);
   if (!order_) obstacle_ = verdict ? "" : verdict.error().message;

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -38,7 +39,7 @@ class arbitration {
   /// Called with what each other replica says about itself.
   void observe(const history& other);
   /// The replica at this one of `options::locators` has described itself, or is this one.
-  void handle_locator_answer(const std::string& locator) { std::erase(awaited_locators_, locator); }
+  void handle_locator_answer(const std::string& locator, instant now) { locator_answered_at_[locator] = now; }
   void handle_answer(const result<arbiter::record>& answer, instant now);
   /// Call it after each input.
   void proceed(instant now);
@@ -58,6 +59,7 @@ class arbitration {
   void consider_renewal(instant now);
   void consider_claim(instant now);
   [[nodiscard]] bool may_write_anew(instant now);
+  [[nodiscard]] std::vector<std::string> awaited_locators(instant now) const;
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void handle_written();
   void call(std::optional<grid_record> replacement, instant now);
@@ -88,7 +90,7 @@ class arbitration {
   std::optional<grid_record> probe_;  ///< what it has last written to try the arbiter; see `consider_claim`
   master_sighting sighting_{shared_.options};
   bool is_cut_off_{false};
-  std::vector<std::string> awaited_locators_{shared_.options.locators};
+  std::map<std::string, instant> locator_answered_at_;
   instant claim_not_before_{};
   instant founding_not_before_;
   std::optional<instant> last_search_end_;  ///< before the last call

@@ -161,7 +161,7 @@ class replica::state {
   }
 
   void handle_locator_answer(const std::string& locator) {
-    if (arbitration_) arbitration_->handle_locator_answer(locator);
+    if (arbitration_) arbitration_->handle_locator_answer(locator, last_input_time_);
   }
 
   void forget_replica(const replica_info& known, instant now) { shared_.journal.forget_replica(known, now); }
