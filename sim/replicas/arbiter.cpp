@@ -36,7 +36,7 @@ void simulated_arbiter::call(const caller& from, arbiter::request request, const
 result<arbiter::record> simulated_arbiter::apply(const caller& from, const arbiter::request& request) {
   if (!request.replacement) {
     if (stored_.version.empty()) return stored_;
-    if (defect_ == sabotage::record_lacks_serial) {
+    if (defect_ == sabotage::record_lacks_serial || defect_ == sabotage::restore_keeps_disk_id) {
       auto content = *record();
       content.acknowledged = {};
       return arbiter::record{stored_.version, to_text(content)};

@@ -297,6 +297,7 @@ void fault_injector::lose_record() {
 }
 
 void fault_injector::take_or_restore_snapshot() {
+  if (defect_ == sabotage::restore_keeps_disk_id) return;  // only the backup is to cause the loss
   const node_index index = random_node();
   const auto& current = cluster_.checks().durable_history(index);
   auto& snapshot = snapshots_[index];

@@ -269,10 +269,8 @@ void node::propose(ticket id, bytes change) {
 
 void node::barrier(ticket id) {
   post([this, id](process& proc) {
-    const auto& history = proc.replica->history();
-    if (has_defect(sabotage::skips_roll_call) && proc.replica->accepts_changes() &&
-        history.acknowledged == history.last) {
-      return world_.observer.on_completion(index_, id, history.last);
+    if (has_defect(sabotage::answers_from_own_copy) && proc.replica->accepts_changes()) {
+      return world_.observer.on_completion(index_, id, proc.replica->history().last);
     }
     proc.replica->handle_barrier(id, local_now());
   });

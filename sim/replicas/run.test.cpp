@@ -60,7 +60,7 @@ TEST_P(sabotaged_simulation, is_detected) {
   ASSERT_FALSE(out.failures.empty()) << out.seeds_run << " seeds ran and none found it";
   if (GetParam() >= sabotage::stops_waiting_early) {
     EXPECT_THAT(out.failures.front().violation,
-                ::testing::ContainsRegex("has lost|does not hold it|were acknowledged|lacks change"));
+                ::testing::ContainsRegex("has lost|does not hold it|were acknowledged|not acknowledged|lacks change"));
   }
   RecordProperty("seeds", static_cast<int>(out.seeds_run));
   RecordProperty("found", out.failures.front().violation);
@@ -74,7 +74,7 @@ INSTANTIATE_TEST_SUITE_P(every_kind, sabotaged_simulation,
                                          sabotage::loses_completions, sabotage::stops_waiting_early,
                                          sabotage::lists_early, sabotage::takes_over_unlisted,
                                          sabotage::candidate_acknowledges, sabotage::restore_keeps_disk_id,
-                                         sabotage::skips_roll_call, sabotage::record_lacks_serial),
+                                         sabotage::answers_from_own_copy, sabotage::record_lacks_serial),
                          [](const auto& info) { return std::string{to_string(info.param)}; });
 
 }  // namespace

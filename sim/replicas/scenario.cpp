@@ -83,7 +83,7 @@ std::string_view to_string(sabotage defect) noexcept {
     case sabotage::takes_over_unlisted: return "takes_over_unlisted";
     case sabotage::candidate_acknowledges: return "candidate_acknowledges";
     case sabotage::restore_keeps_disk_id: return "restore_keeps_disk_id";
-    case sabotage::skips_roll_call: return "skips_roll_call";
+    case sabotage::answers_from_own_copy: return "answers_from_own_copy";
     case sabotage::record_lacks_serial: return "record_lacks_serial";
   }
   return "?";

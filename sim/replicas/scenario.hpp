@@ -29,8 +29,8 @@ enum class sabotage : std::uint8_t {
   lists_early,             ///< the record also lists slaves that are still catching up
   takes_over_unlisted,     ///< each slave reads its own name in the record
   candidate_acknowledges,  ///< a replica that has taken over still acknowledges the old master's changes
-  restore_keeps_disk_id,   ///< a restored backup passes for the disk that it has replaced
-  skips_roll_call,         ///< a master answers a barrier at once if all its changes are acknowledged
+  restore_keeps_disk_id,   ///< a restored backup passes for the disk that it has replaced, and the record has no serial
+  answers_from_own_copy,   ///< a master answers a barrier at once
   record_lacks_serial,     ///< the record does not say what was acknowledged
 };
 [[nodiscard]] std::string_view to_string(sabotage defect) noexcept;
