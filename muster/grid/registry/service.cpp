@@ -233,8 +233,9 @@ result<void> service::check_all_run(const std::string& needed) const {
 }
 
 void service::barrier(change_done done) {
-  const auto posted = strand_.try_post([this, done] { driver_.barrier(done); });
-  if (!posted) done(fail(posted.error()));
+  auto shared_done = std::make_shared<change_done>(std::move(done));
+  const auto posted = strand_.try_post([this, shared_done] { driver_.barrier(std::move(*shared_done)); });
+  if (!posted) (*shared_done)(fail(posted.error()));
 }
 
 // --- Registrations ---
