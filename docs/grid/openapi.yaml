@@ -202,6 +202,8 @@ paths:
       operationId: listApplications
       summary: The applications, with the progress of their rollouts
       x-right: read
+      parameters:
+        - $ref: "#/components/parameters/consistent"
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/applications/validate:
     post:
@@ -441,6 +443,9 @@ components:
     tag:
       {name: tag, in: query, schema: {type: array, items: {type: string}},
        description: "Tags that an instance has, all of them"}
+    consistent:
+      {name: consistent, in: query, schema: {type: boolean},
+       description: "Fail unless this replica is the master, and all that it shows is acknowledged"}
     passing:
       {name: passing, in: query, schema: {type: boolean},
        description: "Only passing instances"}

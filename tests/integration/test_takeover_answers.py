@@ -6,7 +6,7 @@ import unittest
 
 from support.grid import wait_until
 from support.services import ttl
-from support.takeover import HASTY, ONE_SLAVE, PATIENT, PartitionedTakeoverTest
+from support.takeover import HASTY, ONE_SLAVE, PATIENT, PartitionedTakeoverTest, TakeoverTest
 
 
 def get(replica, target):
@@ -72,9 +72,9 @@ class CutOffSlaveTest(PartitionedTakeoverTest):
         self.found(HASTY)
         self.command("pause")
         master, slave, _ = self.settle()
-        slave.agent.register("web-1", Check=ttl())
+        wait_until(lambda: [slave.agent.register("web-1", Check=ttl())], "the slave passes a change on")
         renewal = "agent/check/pass/service:web-1"
-        self.assertEqual(get(slave, "/health?writable").status, 200)
+        wait_until(lambda: get(slave, "/health?writable").status == 200, "the slave is writable")
         self.peers.cut(master.host)
         wait_until(lambda: status_of(slave, "PUT", renewal) == 503, "the slave refuses renewals")
         wait_until(lambda: get(slave, "/health?writable").status == 503, "the slave is not writable")
@@ -83,9 +83,39 @@ class CutOffSlaveTest(PartitionedTakeoverTest):
         wait_until(lambda: status_of(slave, "PUT", renewal) == 200, "renewals succeed without a master")
 
 
-class WritableTest(PartitionedTakeoverTest):
+class TooFewSlavesTest(TakeoverTest):
+    NEEDS_BOTH = PATIENT | {"Muster.Registry.MinActiveSlaves": 2}
+
+    def lose_slave_during(self, slave, begin_change, is_stored):
+        """Leaves a change unacknowledged."""
+        slave.suspend()
+        pending = begin_change()
+        wait_until(is_stored, "the change is stored")
+        slave.kill()
+        return pending
+
+    def test_a_slave_confirmed_a_repeated_report_that_was_not_acknowledged(self):
+        master, slave, lost = self.found(self.NEEDS_BOTH)
+        master.agent.register("web-1", Check=ttl())
+        report = "agent/check/fail/service:web-1"
+        first = self.lose_slave_during(lost, lambda: master.agent.send("PUT", report),
+                                       lambda: slave.agent.health() == {"web-1": "critical"})
+        self.assertEqual(master.agent.receive(first)[0], 504)
+        self.assertEqual(status_of(master, "PUT", report), 503)
+        wait_until(lambda: status_of(slave, "PUT", report) == 503, "the slave passes the master's answer on")
+
+    def test_a_repeated_removal_of_an_application_was_refused_as_needless(self):
+        master, _, lost = self.found(self.NEEDS_BOTH)
+        self.deploy()
+        admin = self.admin
+        self.assertNotIn("try again", self.muster("app", "remove", "other", status=1))
+        first = self.lose_slave_during(lost, lambda: admin.removeApplicationAsync("app"),
+                                       lambda: not admin.getAllApplicationNames())
+        self.assertIsNotNone(first.exception())
+        self.assertIn("try again", self.muster("app", "remove", "app", status=1))
+
     def test_no_replica_is_writable_while_the_master_lacks_a_slave_that_it_needs(self):
-        *others, last = self.found(PATIENT | {"Muster.Registry.MinActiveSlaves": 2})
+        *others, last = self.found(self.NEEDS_BOTH)
 
         def wait_all(status):
             wait_until(lambda: all(get(one, "/health?writable=1").status == status for one in others), f"all {status}")

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include <fmt/ranges.h>
+#include <boost/json/parse.hpp>
 
 #include "apps/commands/app/commands.hpp"
 #include "apps/commands/app/outline.hpp"
@@ -108,6 +109,15 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
     if (accepted) accepted = catalog::apply(catalog_copy, to_catalog_change(change), ++last_serial, unused_rows);
     if (!accepted) report_refusal(change, accepted.error(), out);
   }
+}
+
+/// The copy may show a change that is not acknowledged, such as an earlier attempt at the same command.
+void report_if_unconfirmed(const ice::admin_client& client, report& out) {
+  const auto answer = client.call({"GET", "/api/v1/applications?consistent=true"});
+  if (!answer || answer->status < 500) return;  // IceGrid and older releases cannot tell
+  json::error_code damage;
+  out.add_error({errc::unavailable,
+                 "that may be wrong, so try again: " + operate::field(json::parse(answer->body, damage), "error")});
 }
 
 result<void> send_change(const config::app_command_line& line, const planned_change& change,
@@ -230,6 +240,7 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (!changes) return out.add_error(changes.error());
   check_on_copy(line, *changes, *stored, *access.client(), out);
   if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, *access.client(), out);
+  if (out.has_errors() && !line.is_dry_run) report_if_unconfirmed(*access.client(), out);
   if (out.has_errors()) return;
   warn_of_unseen_nodes(files, *access.client(), out);
   for (planned_change& change : *changes) {

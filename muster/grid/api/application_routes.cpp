@@ -122,7 +122,14 @@ json::array rollouts_of(const call& asked) {
   return out;
 }
 
-void list_applications(const call& asked) { asked.answer(applications_of(asked)); }
+void list_applications(const call& asked) {
+  const auto is_consistent = asked.flag("consistent");
+  if (!is_consistent) return asked.refuse(is_consistent.error());
+  if (!*is_consistent) return asked.answer(applications_of(asked));
+  asked.replica.service.barrier([asked, list = applications_of(asked)](const result<replication::serial>& proof) {
+    proof ? asked.answer(list) : asked.refuse(proof.error());
+  });
+}
 
 void describe_application(const call& asked) {
   const auto* application = asked.state->view.state.find_application(asked.name);

@@ -53,7 +53,7 @@ constexpr auto routes = std::to_array<route>({
     {"POST", "/api/v1/servers/*/enable", for_admins, enable_server},
     {"POST", "/api/v1/servers/*/disable", for_admins, disable_server},
     {"POST", "/api/v1/servers/*/signal", for_admins, signal_server, {"signal"}},
-    {"GET", "/api/v1/applications", for_readers, list_applications},
+    {"GET", "/api/v1/applications", for_readers, list_applications, {"consistent"}},
     {"POST", "/api/v1/applications/validate", for_admins, validate_application},
     {"POST", "/api/v1/applications/diff", for_admins, diff_application},
     {"POST",

@@ -56,7 +56,7 @@ void consul_door::read_consistently(const std::shared_ptr<os::http_exchange>& ex
   // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of
   // release 0.2.0, which knows no such request, is a confirmation too.
   const auto on_answer = [this, exchange, asked](const api::response& answer) {
-    if (answer.status >= 500) return responder_of(exchange)(answer);
+    if (answer.status != 200 && answer.status != 400 && answer.status != 403) return responder_of(exchange)(answer);
     strand_.post([this, exchange, asked] { read(exchange, asked); });
   };
   if (replica_.service.current()->role == replication::role::master) return confirm(on_answer);
@@ -104,7 +104,10 @@ void consul_door::forward(const api::credentials& sender, const api::request& as
   const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
   to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
     strand_.cancel(patience);
-    answer.status >= 500 ? answer_alone() : done(answer);
+    // A master that cannot acknowledge changes still confirms renewals, unless the status is such a change.
+    const auto state = replica_.service.current();
+    const bool is_masters_word = state->phase == replication::phase::active && !state->is_writable();
+    answer.status < 500 || is_masters_word ? done(answer) : answer_alone();
   });
 }
 

@@ -55,9 +55,12 @@ void arbitration::call(std::optional<grid_record> replacement, instant now) {
   replacement ? watch_.write(*std::move(replacement), now) : watch_.read(now);
 }
 
-void arbitration::observe(const history& other) {
+void arbitration::observe(const history& other, instant now) {
   const auto progress = [](const history& of) { return std::pair{of.terms.current().number, of.acknowledged}; };
-  if (other.has_database()) founding_not_before_ = instant_never;
+  // That replica may be emptied too. But only a list of locators can make sure that it is not just down.
+  if (other.has_database()) {
+    knows_data_until_ = shared_.options.locators.empty() ? instant_never : now + 2 * answer_lifetime();
+  }
   if (other.database == shared_.history().database && progress(other) >= progress(furthest_)) furthest_ = other;
 }
 
@@ -96,6 +99,7 @@ void arbitration::handle_written() {
 
 void arbitration::proceed(instant now) {
   deadline_ = instant_never;
+  awaits_founding_ = is_record_missing_ && !shared_.history().has_database() && now >= knows_data_until_;
   is_cut_off_ = !in_sync_ && sighting_.is_out_of_reach(follower_.last_contact(), now);
   if (!in_sync_) {
     proceed_as_slave(now);
@@ -156,13 +160,16 @@ void arbitration::proceed_as_slave(instant now) {
   call(std::nullopt, now);
 }
 
+duration arbitration::answer_lifetime() const {
+  return 2 * (shared_.options.discovery_timeout + shared_.options.retry_delay_max);
+}
+
 // A replica that was empty a while ago, or before a record was seen, may have data now.
 std::vector<std::string> arbitration::awaited_locators(instant now) const {
-  const duration fresh_for = 2 * (shared_.options.discovery_timeout + shared_.options.retry_delay_max);
   auto out = shared_.options.locators;
   std::erase_if(out, [&](const std::string& locator) {
     const auto found = locator_answered_at_.find(locator);
-    return found != locator_answered_at_.end() && now - found->second <= fresh_for;
+    return found != locator_answered_at_.end() && now - found->second <= answer_lifetime();
   });
   return out;
 }
@@ -194,7 +201,7 @@ void arbitration::consider_claim(instant now) {
                               .mandate = order_ ? order_->mandate : mandate::none,
                               .is_expired = is_probe_unanswered || watch_.is_unchanged_for(timeout),
                               .has_seen_master_end = follower_.has_seen_master_end(),
-                              .may_found = *last_search_end_ >= founding_not_before_,
+                              .may_found = *last_search_end_ >= founding_not_before_ && now >= knows_data_until_,
                               .has_stranded_quorum = has_stranded_quorum(now),
                               .awaited_locators = awaited,
                               .record_removal = shared_.options.record_removal},
@@ -221,10 +228,10 @@ void arbitration::consider_claim(instant now) {
 }
 
 void arbitration::update_trouble(instant now) {
-  is_arbiter_away_ = watch_.keeps_failing(now);
+  const bool was_away = std::exchange(is_arbiter_away_, watch_.keeps_failing(now));
   const auto text = is_arbiter_away_ ? "takeover is not possible: " + watch_.failure() : obstacle_;
   // One line for each spell of trouble, because the arbiter's errors may vary from call to call.
-  if (std::exchange(shared_.arbiter_trouble, text).empty() && !text.empty()) {
+  if ((std::exchange(shared_.arbiter_trouble, text).empty() || was_away != is_arbiter_away_) && !text.empty()) {
     shared_.report(event_kind::takeover_trouble, shared_.options.name, text);
   }
 }

@@ -37,7 +37,7 @@ class arbitration {
   void stand_by(instant now, duration restraint);
 
   /// Called with what each other replica says about itself.
-  void observe(const history& other);
+  void observe(const history& other, instant now);
   /// The replica at this one of `options::locators` has described itself, or is this one.
   void handle_locator_answer(const std::string& locator, instant now) { locator_answered_at_[locator] = now; }
   void handle_answer(const result<arbiter::record>& answer, instant now);
@@ -49,9 +49,7 @@ class arbitration {
   /// See `replica::is_cut_off`.
   [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }
   /// See `replica::awaits_founding`.
-  [[nodiscard]] bool awaits_founding() const noexcept {
-    return is_record_missing_ && !shared_.history().has_database() && founding_not_before_ != instant_never;
-  }
+  [[nodiscard]] bool awaits_founding() const noexcept { return awaits_founding_; }
 
  private:
   void proceed_as_holder(instant now);
@@ -59,6 +57,7 @@ class arbitration {
   void consider_renewal(instant now);
   void consider_claim(instant now);
   [[nodiscard]] bool may_write_anew(instant now);
+  [[nodiscard]] duration answer_lifetime() const;
   [[nodiscard]] std::vector<std::string> awaited_locators(instant now) const;
   [[nodiscard]] bool has_stranded_quorum(instant now) const;
   void handle_written();
@@ -92,7 +91,9 @@ class arbitration {
   bool is_cut_off_{false};
   std::map<std::string, instant> locator_answered_at_;
   instant claim_not_before_{};
-  instant founding_not_before_;
+  const instant founding_not_before_;
+  instant knows_data_until_{instant::min()};  ///< another replica has shown a database
+  bool awaits_founding_{false};
   std::optional<instant> last_search_end_;  ///< before the last call
   history furthest_;
   instant last_followed_at_{};

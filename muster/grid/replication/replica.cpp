@@ -383,7 +383,7 @@ class replica::state {
   /// Lets the leader or follower react to what a replica says about itself, e.g. that it is master in a higher term.
   void observe(const self_description& other, instant now) {
     if (other.incarnation == shared_.incarnation) return;  // the message came from this process itself
-    if (arbitration_) arbitration_->observe(other.history);
+    if (arbitration_) arbitration_->observe(other.history, now);
     if (leader_) leader_->observe(other, now);
     if (follower_) follower_->observe(other, now);
   }
