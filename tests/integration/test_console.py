@@ -266,7 +266,7 @@ class ConsoleTest(ServiceTest):
         etcd = self.enterContext(Etcd())
         first, self.master = self.grid.add("first"), self.grid.add("second")
         self.grid.properties = PATIENT | arbiter_properties(etcd)
-        first.start()
+        first.start(**{"Muster.Registry.FoundAlone": 1})
         self.master.start()
         self.open("replicas")
         self.page.click("Log in")

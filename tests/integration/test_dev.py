@@ -219,7 +219,7 @@ class SelectionTest(DevTest):
 
     def test_only_the_programs_of_matching_tests_are_built(self):
         self.assertEqual(self.targets(r"^catalog\."), ["catalog_test"])
-        self.assertEqual(self.targets("never_give_the_same_number_to_two_threads"), ["locator_test"])
+        self.assertEqual(self.targets("never_gives_the_same_turn_to_two_threads"), ["locator_test"])
         self.assertEqual(self.targets(r"\.nodes/cluster_of\."), ["cluster_test"])
         self.assertEqual(self.targets("seeds_of_nodes|fuzz.hocon"), ["muster-sim", "replay"])
         self.assertEqual(self.targets("^no such test$"), [])

@@ -57,7 +57,7 @@ class Image:
             run("unshare", "--mount", "env", *([f"http_proxy={proxy}"] if proxy.startswith("http") else []),
                 "debootstrap", "--variant=minbase", suite, unfinished)
             pathlib.Path(unfinished).rename(self._cache).chmod(0o755)
-        run("cp", "-a", self._cache, self.root)
+        run("cp", "-a", self._cache.resolve(), self.root)
         write_files(self.root / "etc/apt/apt.conf.d", {"host": run("apt-config", "dump", "Acquire::http")})
         for name in ("hosts", "resolv.conf"):
             shutil.copy(f"/etc/{name}", self.root / "etc")
