@@ -28,6 +28,7 @@ class MixedReplicasTest(TakeoverTest):
         master, slave = self.start_all()
         self.start_load()
         for _ in range(2):
+            self.assertTrue(slave.agent.get("health/service/changes?consistent"))
             master.kill()
             self.assertEqual(self.settle(), [slave])
             self.wait_progress()
@@ -44,7 +45,7 @@ class ReleasedMembersTest(TakeoverTest):
     def test_a_released_slave_without_arbiter_and_a_node_follow_each_new_master_and_the_slave_is_never_listed(self):
         *current, old = self.add_replicas(PATIENT, ("a", "b", "c", "old"))
         for replica in current:
-            replica.start(wait=False)
+            replica.start(wait=False, **{"Muster.Registry.FoundAlone": 1})
         old.program = RELEASED
         old.start(**{name: None for name in self.grid.properties if name.startswith("Muster.")})
         node = self.grid.add_node("node1")
