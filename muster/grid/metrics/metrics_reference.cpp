@@ -45,11 +45,12 @@ std::string metrics_reference() {
   std::string out =
       R"(# Metrics of a replica
 
-`Muster.Registry.Http.Endpoint` starts an HTTP server with two open pages, such as `http://127.0.0.1:9461/health`:
+`Muster.Registry.Http.Endpoint` starts an HTTP server with open pages, such as `http://127.0.0.1:9461/health`:
 
 | page | answer |
 | --- | --- |
 | `GET /health` | status 200 while the replica serves clients, otherwise 503; the body is a JSON object |
+| `GET /health?writable` | the same, but also 503 unless this replica can make a change now, or pass it on to a master that can |
 | `GET /metrics` | the metrics below, in the text format of Prometheus |
 
 The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
