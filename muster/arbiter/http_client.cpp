@@ -1,215 +1,254 @@
 #include "muster/arbiter/http_client.hpp"
 
-#include <poll.h>
+#include <openssl/err.h>
+#include <openssl/ssl.h>
 
+#include <algorithm>
+#include <atomic>
+#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
-#include <boost/asio/executor_work_guard.hpp>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/ip/tcp.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/ssl.hpp>
-#include <boost/asio/write.hpp>
-#include <boost/beast/core/flat_buffer.hpp>
-#include <boost/beast/http/parser.hpp>
-#include <boost/beast/http/read.hpp>
-#include <boost/beast/http/string_body.hpp>
-
+#include "muster/base/ascii.hpp"
+#include "muster/base/trim.hpp"
+#include "muster/base/url.hpp"
+#include "muster/curl/transfer.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::arbiter {
 namespace {
 
-namespace asio = boost::asio;
-namespace http = boost::beast::http;
-using boost::system::error_code;
-using tcp = asio::ip::tcp;
-
-constexpr std::size_t response_bytes_max = 1024 * 1024;
-
-result<asio::ssl::context> make_tls_context(const endpoint& server, const options& settings) {
-  asio::ssl::context context{asio::ssl::context::tls_client};
-  if (!server.has_tls) return context;
-  SSL_CTX_set_min_proto_version(context.native_handle(), TLS1_2_VERSION);
-  context.set_verify_mode(asio::ssl::verify_peer);
-  auto* expected = SSL_CTX_get0_param(context.native_handle());
-  if (X509_VERIFY_PARAM_set1_ip_asc(expected, server.host.c_str()) != 1 &&
-      X509_VERIFY_PARAM_set1_host(expected, server.host.c_str(), server.host.size()) != 1) {
-    return fail(errc::invalid_argument, "the arbiter's host '{}' cannot be compared with a certificate", server.host);
-  }
+/// `owner` begins the message of a failure, as in "the arbiter's".
+result<void> load_tls_files(SSL_CTX* context, const http_tls_files& files, std::string_view owner) {
   // Otherwise OpenSSL would ask at the terminal for the password of an encrypted key.
-  SSL_CTX_set_default_passwd_cb(context.native_handle(), [](char*, int, int, void*) { return 0; });
-
-  const auto unusable = [](const std::string& file, std::string_view content) {
-    return fail(errc::invalid_argument, "the arbiter's file '{}' must be readable and have {} as PEM", file, content);
+  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
+  const auto unusable = [&](const std::string& file, std::string_view content) {
+    ERR_clear_error();
+    return fail(errc::invalid_argument, "{} file '{}' must be readable and have {} as PEM", owner, file, content);
   };
-  error_code failure;
-  if (settings.ca_file.empty()) {
-    context.set_default_verify_paths(failure);
-  } else {
-    context.load_verify_file(settings.ca_file, failure);
+  const int has_authorities = files.ca_file.empty() ? SSL_CTX_set_default_verify_paths(context)
+                                                    : SSL_CTX_load_verify_file(context, files.ca_file.c_str());
+  if (has_authorities != 1) return unusable(files.ca_file, "an authority's certificate");
+  if (files.cert_file.empty()) return {};
+  if (SSL_CTX_use_certificate_chain_file(context, files.cert_file.c_str()) != 1) {
+    return unusable(files.cert_file, "a certificate");
   }
-  if (failure) return unusable(settings.ca_file, "an authority's certificate");
-  if (settings.cert_file.empty()) return context;
-  context.use_certificate_chain_file(settings.cert_file, failure);
-  if (failure) return unusable(settings.cert_file, "a certificate");
-  context.use_private_key_file(settings.key_file, asio::ssl::context::pem, failure);
-  if (failure || SSL_CTX_check_private_key(context.native_handle()) != 1) {
-    return unusable(settings.key_file, "the certificate's unencrypted key");
+  if (SSL_CTX_use_PrivateKey_file(context, files.key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context) != 1) {
+    return unusable(files.key_file, "the certificate's unencrypted key");
   }
-  return context;
+  return {};
 }
 
-std::string to_text(const http_request& outgoing, const endpoint& server) {
-  auto text = fmt::format(
-      "{} {} HTTP/1.1\r\nHost: {}\r\nUser-Agent: muster\r\nContent-Type: application/json\r\nContent-Length: {}\r\n",
-      outgoing.method, outgoing.target, server.authority, outgoing.body.size());
-  for (const auto& [name, value] : outgoing.headers) text += fmt::format("{}: {}\r\n", name, value);
-  return text + "\r\n" + outgoing.body;
-}
+struct client_settings {
+  endpoint server;
+  http_tls_files tls;
+  std::string_view owner;  ///< see `load_tls_files`
+  std::size_t response_bytes_max;
+};
 
-/// Asio's blocking operations have no deadline. So this class starts one asynchronous operation at a time, and runs the
-/// event loop until it has ended.
-class beast_client final : public http_client {
+/// One request and what libcurl's callbacks learn about it.
+struct http_attempt {
+  const client_settings& settings;
+  http_response response{};
+  bool has_sent{false};
+  std::string failure{};  ///< why a callback has ended the request
+
+  static CURLcode prepare_tls(CURL* /*easy*/, void* context, void* self) {
+    auto& attempt = *static_cast<http_attempt*>(self);
+    const auto loaded = load_tls_files(static_cast<SSL_CTX*>(context), attempt.settings.tls, attempt.settings.owner);
+    if (!loaded) attempt.failure = loaded.error().message;
+    return loaded ? CURLE_OK : CURLE_SSL_CERTPROBLEM;
+  }
+
+  /// If a reused connection closes without an answer, libcurl opens another to repeat the request. The server may
+  /// have executed the first, so this refuses.
+  static curl_socket_t open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
+    auto& attempt = *static_cast<http_attempt*>(self);
+    return attempt.has_sent ? CURL_SOCKET_BAD : curl::open_socket(*address);
+  }
+
+  static int begin_sending(void* self, char* /*remote*/, char* /*local*/, int /*remote_port*/, int /*local_port*/) {
+    const bool is_repeated = std::exchange(static_cast<http_attempt*>(self)->has_sent, true);
+    return is_repeated ? CURL_PREREQFUNC_ABORT : CURL_PREREQFUNC_OK;
+  }
+
+  static std::size_t take_header(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
+    const std::string_view line{bytes, size};
+    if (const auto colon = line.find(':'); colon != std::string_view::npos) {
+      static_cast<http_attempt*>(self)->response.headers.emplace(in_lower_case(line.substr(0, colon)),
+                                                                 trim(line.substr(colon + 1), " \t\r\n"));
+    }
+    return size;
+  }
+
+  static std::size_t take_body(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
+    auto& attempt = *static_cast<http_attempt*>(self);
+    attempt.response.body.append(bytes, size);
+    return attempt.response.body.size() <= attempt.settings.response_bytes_max ? size : 0;
+  }
+
+  [[nodiscard]] std::string explain(const curl::transfer& transfer, CURLcode code) const {
+    if (!failure.empty()) return failure;
+    if (code == CURLE_FILESIZE_EXCEEDED || code == CURLE_WRITE_ERROR) return "body limit exceeded";
+    const bool is_repeat_refused = has_sent && (code == CURLE_COULDNT_CONNECT || code == CURLE_COULDNT_RESOLVE_HOST ||
+                                                code == CURLE_ABORTED_BY_CALLBACK);
+    return transfer.describe(is_repeat_refused ? CURLE_GOT_NOTHING : code);
+  }
+};
+
+class curl_client final : public http_client {
  public:
-  beast_client(endpoint server, options settings) : server_{std::move(server)}, settings_{std::move(settings)} {}
+  explicit curl_client(client_settings settings) : settings_{std::move(settings)} {}
 
   result<http_response> send(const http_request& outgoing, instant deadline) override {
-    deadline_ = deadline;
-    loop_->poll();
     if (is_interrupted_) return fail(errc::unavailable, "the client has stopped");
-    if (!is_reusable()) {
-      if (auto opened = open(); !opened) {
-        stream_.reset();
-        return fail(errc::unavailable, "{}", opened.error().message);
-      }
+    for (const auto& [name, value] : outgoing.headers) {
+      if ((name + value).find_first_of("\r\n") == std::string::npos) continue;
+      return fail(errc::unavailable, "a header of the request contains a line break");
     }
-    const auto text = to_text(outgoing, server_);
-    http::response_parser<http::string_body> parser;
-    parser.body_limit(response_bytes_max);
-    const auto failure = server_.has_tls ? exchange(*stream_, text, parser) : exchange(socket(), text, parser);
-    if (failure || !parser.keep_alive()) stream_.reset();
-    if (failure) return fail(errc::outcome_unknown, "{}", describe(failure));
-    return http_response{parser.get().result_int(), std::move(parser.get().body())};
+    // An open connection needs no name server, so the first try is without addresses.
+    if (auto outcome = try_request(outgoing, {}, deadline)) return *std::move(outcome);
+    const auto addresses = resolve(deadline);
+    if (!addresses) return fail(errc::unavailable, "{}", addresses.error().message);
+    return try_request(outgoing, *addresses, deadline).value_or(fail(errc::unavailable, "the host has no address"));
   }
 
   void interrupt() override {
-    asio::post(*loop_, [this] { is_interrupted_ = true; });
+    is_interrupted_ = true;
+    curl_multi_wakeup(shared_->multi.get());
   }
 
  private:
-  struct completion {
-    std::optional<error_code>* outcome;
-    void operator()(error_code failure, std::size_t /*bytes*/ = 0) const { *outcome = failure; }
+  /// The resolver's callback uses this, and may outlive the client.
+  struct shared_state {
+    const curl::multi_handle multi{curl::make_multi_handle()};  ///< keeps the open connection
+    std::mutex mutex;
+    std::optional<result<std::vector<std::string>>> resolved;  ///< guarded by `mutex`
   };
 
-  tcp::socket& socket() { return stream_->next_layer(); }
-
-  /// A server sends nothing between requests, unless it closes the connection.
-  bool is_reusable() {
-    if (!stream_) return false;
-    pollfd idle{.fd = socket().native_handle(), .events = POLLIN, .revents = 0};
-    return ::poll(&idle, 1, 0) == 0;
+  /// Waits for a socket or a wake-up. Returns false if the time is up.
+  bool wait(instant deadline) {
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - os::now()).count();
+    if (is_interrupted_ || left <= 0) return false;
+    const auto wait_ms = static_cast<int>(std::min<std::int64_t>(left, 60'000));
+    return curl_multi_poll(shared_->multi.get(), nullptr, 0, wait_ms, nullptr) == CURLM_OK;
   }
 
-  /// How a closed connection shows depends on timing, so all forms get one text.
-  static std::string describe(error_code failure) {
-    const bool is_closed = failure == http::error::end_of_stream || failure == asio::error::eof ||
-                           failure == asio::error::connection_reset || failure == asio::error::broken_pipe ||
-                           failure == asio::ssl::error::stream_truncated;
-    return is_closed ? "the server has closed the connection" : failure.message();
-  }
-
-  /// Returns false if the time is up.
-  bool run_one_handler() { return !is_interrupted_ && loop_->run_one_until(os::to_steady(deadline_)) > 0; }
-
-  template <typename Start>
-  error_code await(Start start) {
-    std::optional<error_code> outcome;
-    start(completion{&outcome});
-    while (!outcome && run_one_handler()) {
+  CURLcode await_end(instant deadline) {
+    for (int count = 0; curl_multi_perform(shared_->multi.get(), &count) == CURLM_OK;) {
+      if (const auto* message = curl_multi_info_read(shared_->multi.get(), &count)) return message->data.result;
+      if (!wait(deadline)) break;
     }
-    if (outcome) return *outcome;
-    // The operation refers to the caller's buffers, so it must end before this function returns.
-    error_code ignored;
-    socket().close(ignored);
-    while (!outcome) loop_->run_one();
-    return asio::error::timed_out;
+    return CURLE_OPERATION_TIMEDOUT;
   }
 
-  template <typename Stream>
-  error_code exchange(Stream& stream, const std::string& text, http::response_parser<http::string_body>& parser) {
-    auto failure = await([&](completion done) { asio::async_write(stream, asio::buffer(text), done); });
-    boost::beast::flat_buffer buffer{response_bytes_max};
-    while (!failure && !parser.is_done()) {
-      failure = await([&](completion done) { http::async_read_some(stream, buffer, parser, done); });
+  void connect_callbacks(curl::transfer& transfer, http_attempt& attempt) const {
+    // Only the authorities that `prepare_tls` loads are trusted.
+    transfer.set(CURLOPT_CAINFO, nullptr);
+    transfer.set(CURLOPT_CAPATH, nullptr);
+    transfer.set(CURLOPT_SSL_CTX_FUNCTION, &http_attempt::prepare_tls);
+    transfer.set(CURLOPT_OPENSOCKETFUNCTION, &http_attempt::open_socket);
+    transfer.set(CURLOPT_PREREQFUNCTION, &http_attempt::begin_sending);
+    transfer.set(CURLOPT_HEADERFUNCTION, &http_attempt::take_header);
+    transfer.set(CURLOPT_WRITEFUNCTION, &http_attempt::take_body);
+    for (const auto option :
+         {CURLOPT_SSL_CTX_DATA, CURLOPT_OPENSOCKETDATA, CURLOPT_PREREQDATA, CURLOPT_HEADERDATA, CURLOPT_WRITEDATA}) {
+      transfer.set(option, &attempt);
     }
-    return failure;
+    transfer.set(CURLOPT_SSLVERSION, long{CURL_SSLVERSION_TLSv1_2});
+    transfer.set(CURLOPT_MAXFILESIZE_LARGE, static_cast<curl_off_t>(settings_.response_bytes_max));
+  }
+
+  /// Returns nothing if it has sent nothing because it lacks the host's addresses.
+  std::optional<result<http_response>> try_request(const http_request& outgoing,
+                                                   const std::vector<std::string>& addresses, instant deadline) {
+    const auto& server = settings_.server;
+    const auto url = fmt::format("{}://{}{}", server.has_tls ? "https" : "http", server.authority, outgoing.target);
+    http_attempt attempt{settings_};
+    curl::transfer transfer{shared_->multi.get(), url, server.host, server.port};
+    connect_callbacks(transfer, attempt);
+    transfer.set_addresses(addresses);
+    transfer.set_request(outgoing.method, outgoing.body);
+    for (const auto& [name, value] : outgoing.headers) transfer.add_header(name, value);
+    const auto is_type = [](const auto& header) { return in_lower_case(header.first) == "content-type"; };
+    if (std::ranges::none_of(outgoing.headers, is_type)) transfer.add_header("Content-Type", "application/json");
+    transfer.start(deadline - os::now());
+
+    const auto code = await_end(deadline);
+    if (code == CURLE_COULDNT_RESOLVE_HOST && !attempt.has_sent) return std::nullopt;
+    if (code != CURLE_OK) {
+      return fail(attempt.has_sent ? errc::outcome_unknown : errc::unavailable, "{}", attempt.explain(transfer, code));
+    }
+    attempt.response.status = static_cast<unsigned>(transfer.get<long>(CURLINFO_RESPONSE_CODE));
+    return std::move(attempt.response);
+  }
+
+  std::optional<result<std::vector<std::string>>> take_resolved() {
+    const std::lock_guard lock{shared_->mutex};
+    return std::exchange(shared_->resolved, std::nullopt);
   }
 
   /// A lookup that misses the deadline goes on, and serves the next request.
-  result<std::vector<std::string>> resolve() {
-    if (os::is_numeric_host(server_.host)) return std::vector{server_.host};
+  result<std::vector<std::string>> resolve(instant deadline) {
     if (!resolver_) {
-      // The callback may outlive this object. It then posts to a loop that never runs again.
-      resolver_.emplace().look_up(server_.host, [this, loop = loop_](result<std::vector<std::string>> addresses) {
-        asio::post(*loop, [this, found = std::move(addresses)] { resolved_ = found; });
+      resolver_.emplace().look_up(settings_.server.host, [shared = shared_](result<std::vector<std::string>> found) {
+        const std::lock_guard lock{shared->mutex};
+        shared->resolved = std::move(found);
+        curl_multi_wakeup(shared->multi.get());
       });
     }
-    while (!resolved_) {
-      if (!run_one_handler()) return fail(errc::unavailable, "the name servers do not answer");
+    auto resolved = take_resolved();
+    for (; !resolved; resolved = take_resolved()) {
+      if (!wait(deadline)) return fail(errc::unavailable, "the name servers do not answer");
     }
     resolver_.reset();
-    return *std::exchange(resolved_, std::nullopt);
-  }
-
-  result<void> open() {
-    auto context = make_tls_context(server_, settings_);
-    if (!context) return fail(context.error());
-    const auto addresses = resolve();
-    if (!addresses) return fail(addresses.error());
-    error_code failure = asio::error::host_not_found;
-    for (std::size_t tried = 0; tried < addresses->size() && failure && failure != asio::error::timed_out; ++tried) {
-      const auto address = asio::ip::make_address((*addresses)[connect_count_++ % addresses->size()], failure);
-      if (failure) continue;
-      stream_.emplace(*loop_, *context);  // OpenSSL keeps the context alive
-      failure = await([&](completion done) { socket().async_connect({address, server_.port}, done); });
+    if (auto& addresses = *resolved; addresses && !addresses->empty()) {
+      std::ranges::rotate(*addresses, addresses->begin() + lookup_count_++ % std::ssize(*addresses));
     }
-    if (!failure) socket().set_option(tcp::no_delay{true}, failure);
-    if (failure) return fail(errc::unavailable, "{}", describe(failure));
-    return server_.has_tls ? shake_hands() : result<void>{};
+    return *std::move(resolved);
   }
 
-  result<void> shake_hands() {
-    if (!os::is_numeric_host(server_.host)) SSL_set_tlsext_host_name(stream_->native_handle(), server_.host.c_str());
-    const auto failure =
-        await([&](completion done) { stream_->async_handshake(asio::ssl::stream_base::client, done); });
-    if (!failure) return {};
-    const auto verdict = SSL_get_verify_result(stream_->native_handle());
-    if (verdict == X509_V_OK) return fail(errc::unavailable, "{}", describe(failure));
-    return fail(errc::unavailable, "its certificate is refused: {}", X509_verify_cert_error_string(verdict));
-  }
-
-  const endpoint server_;
-  const options settings_;
-  const std::shared_ptr<asio::io_context> loop_{std::make_shared<asio::io_context>()};
-  const asio::executor_work_guard<asio::io_context::executor_type> keeps_running_{loop_->get_executor()};
-  std::optional<asio::ssl::stream<tcp::socket>> stream_;  ///< plain HTTP uses only its socket
-  std::optional<os::name_resolver> resolver_;             ///< exists during a lookup
-  std::optional<result<std::vector<std::string>>> resolved_;
-  std::size_t connect_count_{0};  ///< rotates the host's addresses, so that a silent one does not hide the others
-  instant deadline_;
-  bool is_interrupted_{false};
+  const client_settings settings_;
+  const std::shared_ptr<shared_state> shared_{std::make_shared<shared_state>()};
+  std::optional<os::name_resolver> resolver_;  ///< exists during a lookup
+  std::ptrdiff_t lookup_count_{0};  ///< rotates the host's addresses, so that a silent one does not hide the others
+  std::atomic<bool> is_interrupted_{false};
 };
+
+result<std::unique_ptr<http_client>> make_curl_client(client_settings settings) {
+  if (settings.server.has_tls) {
+    const std::unique_ptr<SSL_CTX, decltype(&SSL_CTX_free)> context{SSL_CTX_new(TLS_client_method()), &SSL_CTX_free};
+    if (!context) return fail(errc::unavailable, "OpenSSL cannot be initialized");
+    if (auto loaded = load_tls_files(context.get(), settings.tls, settings.owner); !loaded) return fail(loaded.error());
+  }
+  return std::make_unique<curl_client>(std::move(settings));
+}
 
 }  // namespace
 
 result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings) {
-  if (const auto context = make_tls_context(server, settings); !context) return fail(context.error());
-  return std::make_unique<beast_client>(std::move(server), settings);
+  constexpr std::size_t response_bytes_max = 1024 * 1024;
+  return make_curl_client({.server = std::move(server),
+                           .tls = {settings.ca_file, settings.cert_file, settings.key_file},
+                           .owner = "the arbiter's",
+                           .response_bytes_max = response_bytes_max});
+}
+
+result<http_response> call_url(const http_call& call) {
+  // The message does not repeat the URL, which may contain a password.
+  auto malformed = fail(errc::invalid_argument, "a URL must be http://host:port/path or https://host:port/path");
+  const auto url = split_url(call.url);
+  if (!url) return malformed;
+  auto origin = fmt::format("{}://{}", url->has_tls ? "https" : "http", url->authority);
+  if (!split_authority(url->authority).port) origin += url->has_tls ? ":443" : ":80";
+  auto server = parse_endpoint(origin);
+  if (!server) return malformed;
+  const auto client = make_curl_client({*std::move(server), call.tls, "the", call.response_bytes_max});
+  if (!client) return fail(client.error());
+  return (*client)->send({call.method, std::string{url->target}, call.body, call.headers}, os::now() + call.timeout);
 }
 
 }  // namespace muster::arbiter

@@ -1,5 +1,7 @@
 #pragma once
 
+#include <chrono>
+#include <cstddef>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +22,7 @@ struct http_request {
 struct http_response {
   unsigned status{};
   std::string body;
+  std::map<std::string, std::string> headers{};  ///< the first value of each name, which is in lower case
 };
 
 /// A blocking client of one HTTP server, for one thread. It keeps its connection open between requests.
@@ -35,5 +38,27 @@ class http_client {
 
 /// Fails with `invalid_argument` if it cannot use a TLS file of `settings`. Each new connection reads the files again.
 [[nodiscard]] result<std::unique_ptr<http_client>> make_http_client(endpoint server, const options& settings);
+
+/// Paths of PEM files.
+struct http_tls_files {
+  std::string ca_file{};    ///< if empty, the system's authorities are trusted
+  std::string cert_file{};  ///< if empty, the client shows no certificate
+  std::string key_file{};
+};
+
+struct http_call {
+  std::string method{"GET"};
+  std::string url{};  ///< `http://` or `https://`, without a login
+  std::map<std::string, std::string> headers{};
+  std::string body{};  ///< JSON, unless `headers` has a `Content-Type`
+  duration timeout{std::chrono::seconds{10}};
+  http_tls_files tls{};
+  std::size_t response_bytes_max{256 * 1024 * 1024};
+};
+
+/// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and
+/// follows no redirect. Fails with `invalid_argument` for a malformed URL or an unusable file, or else like
+/// `http_client::send`. The message of a failure does not name the server.
+[[nodiscard]] result<http_response> call_url(const http_call& call);
 
 }  // namespace muster::arbiter

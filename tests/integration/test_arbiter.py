@@ -56,10 +56,24 @@ class ThreeMembers(PortTests, unittest.TestCase):
         self.assertEqual(port.replace(MISSING, "written")["error"], "outcome_unknown")
         self.assertEqual(port.read()["value"], "written")
 
+    def test_a_request_is_not_repeated_when_its_reused_connection_closes(self):
+        listener, url = self.listen()
+        port = self.port(endpoints=[url], timeout="1h")
+        port.write_line("{}")
+        with listener.accept()[0] as connection:
+            connection.recv(65536)
+            connection.sendall(b"HTTP/1.1 500 No\r\nContent-Length: 0\r\n\r\n")
+            port.wait_line("status 500")
+            port.write_line("{}")
+            connection.recv(65536)
+        port.wait_line("the server has closed the connection")
+        listener.setblocking(False)
+        self.assertRaises(BlockingIOError, listener.accept)
+
     def test_another_kind_of_server_is_not_taken_for_an_empty_arbiter(self):
         for response, reason in ((b"HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n{}", "no answer from etcd"),
                                  (b"HTTP/1.1 200 OK\r\nContent-Length: 2000000\r\n\r\n{}", "body limit exceeded"),
-                                 (b"SSH-2.0-server\r\n\r\n", "bad version")):
+                                 (b"SSH-2.0-server\r\n\r\n", "the answer is not HTTP")):
             self.assertIn(reason, self.port(endpoints=[self.serve_once(lambda _: response)]).read()["message"])
 
     def test_the_same_fault_gives_the_same_message(self):

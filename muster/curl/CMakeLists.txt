@@ -1,0 +1,7 @@
+# libcurl is optional for a parent project, which then gets no muster::arbiter. It must be a build with OpenSSL.
+find_package(CURL 7.85 QUIET)
+if(NOT TARGET CURL::libcurl)
+  return()
+endif()
+
+muster_folder(COLD DEPENDS os LIBRARIES CURL::libcurl OpenSSL::SSL)

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <curl/curl.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::curl {
+
+using multi_handle = std::unique_ptr<CURLM, decltype(&curl_multi_cleanup)>;
+
+/// Initializes libcurl if this is its first use.
+[[nodiscard]] multi_handle make_multi_handle();
+
+/// Opens a socket that started programs do not inherit, for `CURLOPT_OPENSOCKETFUNCTION`.
+[[nodiscard]] curl_socket_t open_socket(const curl_sockaddr& address);
+
+/// One request: an easy handle, and the lists that it refers to. It speaks only HTTP and HTTPS, takes no proxy from the
+/// environment, uses no signals, resumes no TLS session and follows no redirect.
+///
+/// It looks up no names, because libcurl would wait for a slow name server even after the timeout. If it needs a
+/// connection to a name and has no addresses for it, it ends with `CURLE_COULDNT_RESOLVE_HOST`.
+class transfer {
+ public:
+  /// `multi` must outlive this object. `host` and `port` are those of `url`, without the brackets of an IPv6 address.
+  transfer(CURLM* multi, const std::string& url, std::string_view host, std::uint16_t port);
+  transfer(const transfer&) = delete;
+  transfer& operator=(const transfer&) = delete;
+  /// Ends the request if it is running.
+  ~transfer();
+
+  template <typename Value>
+  CURLcode set(CURLoption option, Value value) {
+    return curl_easy_setopt(easy_, option, value);
+  }
+
+  template <typename Value>
+  [[nodiscard]] Value get(CURLINFO subject) const {
+    Value value{};
+    curl_easy_getinfo(easy_, subject, &value);
+    return value;
+  }
+
+  /// An empty method means GET. The body is copied.
+  void set_request(const std::string& method, std::string_view body);
+  /// Replaces libcurl's own header of that name. Neither part may contain a line break.
+  void add_header(std::string_view name, std::string_view value);
+  /// Sets the host's numeric addresses, in the order in which to try them.
+  void set_addresses(const std::vector<std::string>& addresses);
+  /// Adds the request to the multi handle, which then runs it.
+  void start(duration timeout);
+
+  /// The first value of a header or a trailer of the response, or "".
+  [[nodiscard]] std::string header(const char* name) const;
+  /// Says why the request has failed. The text contains nothing of the request, and is the same for the same fault.
+  [[nodiscard]] std::string describe(CURLcode failure) const;
+
+ private:
+  CURLM* const multi_;
+  CURL* const easy_;
+  const std::string authority_;
+  const bool has_name_;  ///< false if the host is an address
+  curl_slist* headers_{nullptr};
+  curl_slist* addresses_{nullptr};
+  bool has_content_type_{false};
+};
+
+}  // namespace muster::curl
