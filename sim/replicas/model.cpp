@@ -74,6 +74,8 @@ void model::apply(const catalog::change& change) {
           [](const catalog::set_rollout&) {},  // The workload has no rollouts.
           [](const catalog::remove_rollout&) {},
           [](const catalog::change_services&) {},  // Services have a world of their own.
+          [](const catalog::put_token&) {},        // The workload has no tokens.
+          [](const catalog::remove_token&) {},
       },
       change);
 }

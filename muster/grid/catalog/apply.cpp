@@ -132,6 +132,9 @@ class applier {
     return apply_services(current_, proposed, origin_, serial_, rows_);
   }
 
+  result<void> operator()(const put_token& proposed) { return apply_token(editor_.tokens(), proposed, serial_, rows_); }
+  result<void> operator()(const remove_token& proposed) { return apply_token(editor_.tokens(), proposed, rows_); }
+
  private:
   [[nodiscard]] bool has_rollout(std::string_view name) const noexcept {
     const auto* found = current_.find_application(name);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <memory>
 #include <utility>
+#include "muster/grid/catalog/apply_external.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
@@ -12,6 +13,9 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::size_t instances_max = 1'000'000;
+constexpr std::size_t agent_instances_max = 10'000;
+
+enum class keeper : std::uint8_t { database, agent };
 
 /// The machine on which an instance runs. Two machines may both give `localhost` as their address.
 std::string_view machine_of(const registration& record) {
@@ -55,12 +59,15 @@ struct service_applier {
   change_origin origin;
   std::uint64_t serial;
   std::vector<row>& rows;
+  keeper kept_by{keeper::database};
   service_tables& stored{state_editor{current}.services()};
 
   result<void> operator()(const register_instance& edit) const {
+    if (edit.wanted.instance.id.empty()) return check_rules(edit.wanted);
     const auto* existing = stored.find_instance(edit.wanted.instance.id);
     if (existing == nullptr) return store(edit.wanted);
-    if (machine_of(*existing) == machine_of(edit.wanted)) return store(merged(*existing, edit));
+    if (kept_by == keeper::agent || machine_of(*existing) == machine_of(edit.wanted))
+      return store(merged(*existing, edit));
     if (has_failed(*existing)) return store(edit.wanted);
     return fail(errc::conflict,
                 "the id '{}' belongs to a live instance at {}; give each instance its own id, or deregister that one",
@@ -76,7 +83,7 @@ struct service_applier {
   }
 
   result<void> operator()(const put_check& edit) const {
-    const auto* existing = stored.find_instance(edit.instance);
+    const auto* existing = owner_named(edit.instance);
     if (existing == nullptr) return refuse_instance(edit.instance);
     register_instance addition{*existing};
     addition.wanted.checks = {edit.check};
@@ -102,12 +109,13 @@ struct service_applier {
   }
 
   result<void> operator()(const set_maintenance& edit) const {
-    const auto* existing = stored.find_instance(edit.instance);
+    const auto* existing = owner_named(edit.instance);
     if (existing == nullptr) return refuse_instance(edit.instance);
     auto record = *existing;
-    const auto id = std::string{maintenance_prefix} + edit.instance;
+    const auto id = maintenance_id_of(edit.instance);
+    const auto* name = edit.instance.empty() ? "Node Maintenance Mode" : "Service Maintenance Mode";
     drop_check(record, id);
-    if (edit.reason) record.checks.push_back({{id, "Service Maintenance Mode", *edit.reason, check_kind::maintenance}});
+    if (edit.reason) record.checks.push_back({{id, name, *edit.reason, check_kind::maintenance}});
     return store(std::move(record));
   }
 
@@ -130,7 +138,21 @@ struct service_applier {
     return {};
   }
 
+  result<void> operator()(const register_external& edit) const {
+    return apply_external(stored, edit, {time_ms, origin, serial}, rows);
+  }
+  result<void> operator()(const deregister_external& edit) const { return apply_external(stored, edit, rows); }
+
+  [[nodiscard]] const registration* owner_named(std::string_view id) const {
+    static const registration host_without_checks;
+    const auto* found = stored.find_instance(id);
+    return found == nullptr && id.empty() && kept_by == keeper::agent ? &host_without_checks : found;
+  }
+
   static result<void> refuse_instance(std::string_view id) {
+    if (id.empty()) {
+      return fail(errc::invalid_argument, "ServiceID must be given, because only an agent has checks of a whole node");
+    }
     return fail(errc::not_found, "no instance is registered with the id '{}'", id);
   }
   static result<void> refuse_check(std::string_view id) {
@@ -140,9 +162,15 @@ struct service_applier {
   [[nodiscard]] result<void> store(registration record) const {
     const auto* existing = stored.instances.get(record.instance.id);
     if (origin == change_origin::proposal) {
-      if (auto valid = check_rules(record); !valid) return valid;
-      if (existing == nullptr && stored.instances.size() >= instances_max) {
-        return fail(errc::limit_exceeded, "a grid holds at most {} registered instances", instances_max);
+      const bool is_of_host = record.instance.id.empty();
+      if (auto valid = is_of_host ? check_rules(record.checks, /*instance_id=*/{}) : check_rules(record); !valid) {
+        return valid;
+      }
+      const bool is_at_agent = kept_by == keeper::agent;
+      const auto limit = is_at_agent ? agent_instances_max : instances_max;
+      if (existing == nullptr && stored.instances.size() >= limit) {
+        return fail(errc::limit_exceeded, "{} holds at most {} registered instances",
+                    is_at_agent ? "an agent" : "a grid", limit);
       }
     }
     for (const auto& check : record.checks) {
@@ -169,7 +197,14 @@ result<void> apply_services(state& current, const change_services& change, chang
   return std::visit(service_applier{current, change.time_ms, origin, serial, rows}, change.edit);
 }
 
+result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
+                            std::vector<row>& rows) {
+  return std::visit(service_applier{current, change.time_ms, change_origin::proposal, serial, rows, keeper::agent},
+                    change.edit);
+}
+
 bool repeats(const service_tables& stored, const service_edit& edit) {
+  if (const auto* external = std::get_if<register_external>(&edit)) return repeats_external(stored, *external);
   if (const auto* report = std::get_if<report_check>(&edit)) {
     const auto* owner = stored.find_owner_of_check(report->id);
     const auto* last = owner != nullptr ? &owner->find_check(report->id)->last : nullptr;

@@ -14,6 +14,11 @@ namespace muster::catalog {
 [[nodiscard]] result<void> apply_services(state& current, const change_services& change, change_origin origin,
                                           std::uint64_t serial, std::vector<row>& rows);
 
+/// The same for the registrations that an agent keeps. All ids there are the agent's own, so a registration replaces
+/// any other with its id. The checks of the host belong to a record with an empty id.
+[[nodiscard]] result<void> apply_at_agent(state& current, const change_services& change, std::uint64_t serial,
+                                          std::vector<row>& rows);
+
 /// Whether the edit repeats what is stored, as when a program registers again at intervals.
 [[nodiscard]] bool repeats(const service_tables& stored, const service_edit& edit);
 

@@ -12,6 +12,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/rollout.hpp"
+#include "muster/grid/catalog/tokens.hpp"
 #include "muster/grid/descriptor/slice_types.hpp"
 
 namespace muster::catalog {
@@ -96,7 +97,7 @@ struct remove_rollout {
 /// A change of the catalog (the registry's data). Its `shared_ptr` members are never null.
 using change = std::variant<add_object, update_object, remove_object, set_adapter, unset_adapter, remove_adapter,
                             add_application, sync_application, update_application, remove_application, set_rollout,
-                            remove_rollout, change_services>;
+                            remove_rollout, change_services, put_token, remove_token>;
 
 /// The first version of Muster that understands such a change, as "MAJOR.MINOR". Empty if all do, or if the
 /// change can succeed only after one that needed such a version.

@@ -29,6 +29,8 @@ enum class kind : std::uint8_t {
   set_rollout = 11,
   remove_rollout = 12,
   change_services = 13,
+  put_token = 14,
+  remove_token = 15,
 };
 
 class change_writer {
@@ -94,6 +96,16 @@ class change_writer {
   void operator()(const change_services& proposed) {
     begin(kind::change_services);
     out_.blob(encode_edit(proposed));
+  }
+  void operator()(const put_token& proposed) {
+    begin(kind::put_token);
+    out_.string(proposed.token.name);
+    out_.string(proposed.token.right);
+    out_.string(proposed.token.hash);
+  }
+  void operator()(const remove_token& proposed) {
+    begin(kind::remove_token);
+    out_.string(proposed.name);
   }
 
  private:
@@ -164,6 +176,8 @@ class change_reader {
     case kind::set_rollout: return set_rollout{in.rolling()};
     case kind::remove_rollout: return remove_rollout{in.string()};
     case kind::change_services: return in.services();
+    case kind::put_token: return put_token{{in.string(), in.string(), in.string()}};
+    case kind::remove_token: return remove_token{in.string()};
   }
   return std::nullopt;
 }
@@ -194,7 +208,9 @@ result<change> decode(byte_view input) {
 }
 
 std::string_view version_needed_for(const change& proposed) {
+  if (std::holds_alternative<put_token>(proposed)) return "0.3";
   if (const auto* services = std::get_if<change_services>(&proposed)) {
+    if (needs_second_format(services->edit)) return "0.3";
     // Health and removals go on even if an old replica turns up. It can join once the last instance is gone.
     const auto* judged = std::get_if<judge_adapter>(&services->edit);
     const bool withdraws = judged != nullptr && judged->verdict == adapter_verdict::dead;

@@ -59,6 +59,10 @@ struct describer {
     const auto [action, subject, detail] = summary_of(proposed.edit);
     return fmt::format("{} `{}'{}{}", action, subject, detail.empty() ? "" : ": ", detail);
   }
+  std::string operator()(const put_token& proposed) const {
+    return fmt::format("add token `{}' with the right {}", proposed.token.name, proposed.token.right);
+  }
+  std::string operator()(const remove_token& proposed) const { return fmt::format("remove token `{}'", proposed.name); }
 };
 
 }  // namespace

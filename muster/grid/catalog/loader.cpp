@@ -56,6 +56,14 @@ result<void> loader::add_to(table target, std::uint64_t key, byte_view value) {
     case table::instances: return add_instance_row(services, key, value);
     case table::withdrawals:
       return decode_withdrawal(value).map([&](const auto& found) { services.withdrawals.put(found.adapter, found); });
+    case table::external_hosts:
+      return decode_host(value).map([&](const auto& found) {
+        services.external_hosts.put(found.host.name, {hosted_of(found), key});
+      });
+    case table::tokens:
+      return decode_token(value).map([&](const auto& found) {
+        state_editor{state_}.tokens().put(found.hash, {found, key});
+      });
   }
   return fail(errc::incompatible, "this program does not know the table");
 }

@@ -29,6 +29,12 @@ struct edit_summariser {
     constexpr std::array<std::string_view, 3> actions{"restore_adapter", "withdraw_adapter", "expire_adapter"};
     return {actions.at(static_cast<std::size_t>(edit.verdict)), edit.id, edit.reason};
   }
+  edit_summary operator()(const register_external& edit) const {
+    return {"register_external", edit.host.name, edit.instance ? edit.instance->instance.id : ""};
+  }
+  edit_summary operator()(const deregister_external& edit) const {
+    return {"deregister_external", edit.host, edit.instance.empty() ? edit.check : edit.instance};
+  }
 };
 
 }  // namespace
@@ -43,7 +49,7 @@ const service_check* registration::find_check(std::string_view id) const noexcep
   return found != checks.end() ? &*found : nullptr;
 }
 
-const service_check* registration::worst_check() const noexcept {
+const service_check* worst_of(const std::vector<service_check>& checks) noexcept {
   const auto found = std::ranges::max_element(checks, {}, [](const service_check& check) {
     return std::pair{check.last.status, check.definition.kind == check_kind::maintenance};
   });

@@ -3,6 +3,7 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,23 +24,25 @@ inline constexpr auto health_names = std::to_array<std::string_view>({"passing",
 }
 [[nodiscard]] std::optional<health> parse_health(std::string_view name);
 
-/// A check of the kind `maintenance` is always critical.
-enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance };
-inline constexpr auto check_kind_names = std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance"});
+/// A check of the kind `maintenance` is always critical. Nobody runs or times an `external` one: its status is what was
+/// last written to the catalog.
+enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external };
+inline constexpr auto check_kind_names =
+    std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external"});
 [[nodiscard]] constexpr std::string_view to_string(check_kind value) {
   return check_kind_names.at(static_cast<std::size_t>(value));
 }
 
 /// From where a check was registered. That decides which addresses the master calls for it.
 struct check_origin {
-  std::string address{};  ///< empty if a proxy hides it
-  std::string machine{};  ///< the master's host name, if the caller ran on that machine
+  std::string address{};  ///< empty if a proxy hides it; `replica NAME` for a check that this replica runs
+  std::string machine{};  ///< the host name of the replica or agent that took it, if the caller ran on that machine
 
   friend bool operator==(const check_origin&, const check_origin&) = default;
 };
 
 struct check_definition {
-  std::string id{};  ///< unique in the grid
+  std::string id{};  ///< unique in the database, or at its agent
   std::string name{};
   std::string notes{};
   check_kind kind{check_kind::ttl};
@@ -47,7 +50,7 @@ struct check_definition {
   std::int64_t remove_after_ms{0};  ///< 0: a critical instance stays
 
   // For the checks that the master runs.
-  std::string target{};        ///< a URL, or `HOST:PORT`
+  std::string target{};        ///< a URL, `HOST:PORT`, or `grpc:HOST:PORT/SERVICE`
   std::int64_t timeout_ms{0};  ///< 0: the default
   std::uint16_t successes_before_passing{0};
   std::uint16_t failures_before_warning{0};
@@ -77,24 +80,61 @@ struct service_check {
   friend bool operator==(const service_check&, const service_check&) = default;
 };
 
+/// The check with the worst status. Null if there is none.
+[[nodiscard]] const service_check* worst_of(const std::vector<service_check>& checks) noexcept;
+
+struct tagged_address {
+  std::string address{};
+  std::uint16_t port{0};
+
+  friend bool operator==(const tagged_address&, const tagged_address&) = default;
+};
+
 struct registration {
-  service_instance instance{};  ///< its id is unique in the grid; an empty address means `caller`
+  service_instance instance{};  ///< its id is unique in the database, or on its host; an empty address means `caller`
   std::string caller{};
   std::uint16_t passing_weight{1};
   std::uint16_t warning_weight{1};
   bool allows_tag_override{false};  ///< Consul's clients read it back; it has no effect
   std::vector<service_check> checks{};
   std::int64_t since_ms{0};  ///< when the health last changed
+  std::map<std::string, tagged_address> tagged_addresses{};
 
   [[nodiscard]] const std::string& address() const noexcept {
     return instance.address.empty() ? caller : instance.address;
   }
   [[nodiscard]] const service_check* find_check(std::string_view id) const noexcept;
   /// Null if there is no check.
-  [[nodiscard]] const service_check* worst_check() const noexcept;
+  [[nodiscard]] const service_check* worst_check() const noexcept { return worst_of(checks); }
   [[nodiscard]] health status() const noexcept { return checks.empty() ? health::passing : worst_check()->last.status; }
 
   friend bool operator==(const registration&, const registration&) = default;
+};
+
+/// An `external` host was written to the catalog. The others run an agent, and a `server` also runs a replica.
+enum class host_role : std::uint8_t { external, agent, server };
+inline constexpr auto host_role_names = std::to_array<std::string_view>({"external", "agent", "server"});
+[[nodiscard]] constexpr std::string_view to_string(host_role value) {
+  return host_role_names.at(static_cast<std::size_t>(value));
+}
+
+/// A machine that owns instances. Consul calls it a node.
+struct host {
+  std::string name{};
+  std::string address{};
+  std::string id{};
+  std::map<std::string, std::string> meta{};
+  std::map<std::string, std::string> tagged_addresses{};
+  std::vector<service_check> checks{};  ///< they count for each of its instances
+  host_role role{host_role::external};
+
+  friend bool operator==(const host&, const host&) = default;
+};
+
+/// A host with all its instances, as it is stored and exported.
+struct host_listing {
+  catalog::host host{};
+  std::vector<registration> instances{};
 };
 
 // --- Edits ---
@@ -109,7 +149,7 @@ struct deregister_instance {
   std::string reason{};
 };
 struct put_check {
-  std::string instance{};
+  std::string instance{};  ///< empty for a check of the host
   service_check check{};
 };
 struct remove_check {
@@ -121,7 +161,7 @@ struct report_check {
   std::string output{};
 };
 struct set_maintenance {
-  std::string instance{};
+  std::string instance{};               ///< empty for the host
   std::optional<std::string> reason{};  ///< without one, the maintenance ends
 };
 
@@ -135,8 +175,26 @@ struct judge_adapter {
   std::string reason{};
 };
 
+/// Writes an external host, and at most one of its instances. Checks that it does not name stay.
+struct register_external {
+  catalog::host host{};
+  bool keeps_host{false};  ///< a host that exists stays as it is
+  std::optional<registration> instance{};
+  std::vector<put_check> checks{};
+};
+/// Removes the instance, or else the check, or else the whole host.
+struct deregister_external {
+  std::string host{};
+  std::string instance{};
+  std::string check{};
+};
+
 using service_edit = std::variant<register_instance, deregister_instance, put_check, remove_check, report_check,
-                                  set_maintenance, judge_adapter>;
+                                  set_maintenance, judge_adapter, register_external, deregister_external>;
+
+[[nodiscard]] inline bool is_external(const service_edit& edit) noexcept {
+  return std::holds_alternative<register_external>(edit) || std::holds_alternative<deregister_external>(edit);
+}
 
 struct change_services {
   std::int64_t time_ms{0};

@@ -1,13 +1,17 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 
 #include <chrono>
+#include <set>
+#include <utility>
 #include "muster/base/ascii.hpp"
 #include "muster/base/utf8.hpp"
 
 namespace muster::catalog {
 namespace {
 
+constexpr std::string_view maintenance_prefix = "_service_maintenance:";
 constexpr std::size_t checks_max = 16;
+constexpr std::size_t tagged_addresses_max = 16;
 constexpr std::size_t check_name_bytes_max = 512;
 constexpr std::int64_t interval_ms_min = 100;
 constexpr std::int64_t time_ms_max = std::chrono::milliseconds{std::chrono::days{3650}}.count();
@@ -15,8 +19,9 @@ constexpr std::int64_t time_ms_max = std::chrono::milliseconds{std::chrono::days
 result<void> check_request(const check_definition& check) {
   constexpr std::size_t request_bytes_max = 8192;
   if (!target_of(check)) {
-    return fail(errc::invalid_argument,
-                "a check of HTTP needs a URL such as http://10.0.0.1:8080/health, and one of TCP needs HOST:PORT");
+    return fail(
+        errc::invalid_argument,
+        "a check of HTTP needs a URL such as http://10.0.0.1:8080/health, and one of TCP or gRPC needs HOST:PORT");
   }
   if (!is_word_with("", check.method)) return fail(errc::invalid_argument, "a check's method must be one word");
   std::size_t total = check.method.size() + check.body.size();
@@ -28,11 +33,11 @@ result<void> check_request(const check_definition& check) {
   return fail(errc::invalid_argument, "a check's headers and body may have at most {} bytes", request_bytes_max);
 }
 
-result<void> check_one(const service_check& whole, const std::string& instance_id) {
+result<void> check_one(const service_check& whole, std::string_view instance_id) {
   const auto& check = whole.definition;
   const bool is_maintenance = check.kind == check_kind::maintenance;
-  if (is_maintenance ? check.id != std::string{maintenance_prefix} + instance_id
-                     : check.id.empty() || check.id.starts_with(maintenance_prefix)) {
+  const bool is_reserved = check.id.starts_with(maintenance_prefix) || check.id == maintenance_id_of(instance_id);
+  if (is_maintenance ? check.id != maintenance_id_of(instance_id) : check.id.empty() || is_reserved) {
     return fail(errc::invalid_argument, "a check needs an id, and {}ID is for maintenance", maintenance_prefix);
   }
   if (auto valid = check_line("a check's id", check.id, check_name_bytes_max); !valid) return valid;
@@ -41,7 +46,7 @@ result<void> check_one(const service_check& whole, const std::string& instance_i
     return fail(errc::invalid_argument, "notes, reasons and output may have at most {} bytes of UTF-8",
                 check_output_bytes_max);
   }
-  if (is_maintenance) return {};
+  if (is_maintenance || check.kind == check_kind::external) return {};
   const auto [least, most] = std::minmax({check.interval_ms, check.timeout_ms, check.remove_after_ms});
   if (check.interval_ms < interval_ms_min || least < 0 || most > time_ms_max) {
     return fail(errc::invalid_argument,
@@ -52,6 +57,14 @@ result<void> check_one(const service_check& whole, const std::string& instance_i
   return fail(errc::invalid_argument, "a check with a TTL sends no request");
 }
 
+result<void> check_tagged_address(const std::string& tag, const std::string& address, std::size_t count) {
+  if (count > tagged_addresses_max) {
+    return fail(errc::invalid_argument, "there may be at most {} tagged addresses", tagged_addresses_max);
+  }
+  if (auto valid = check_line("the tag of an address", tag, service_name_bytes_max); !valid) return valid;
+  return check_line("a tagged address", address, service_name_bytes_max);
+}
+
 }  // namespace
 
 result<void> check_rules(const registration& wanted) {
@@ -60,17 +73,57 @@ result<void> check_rules(const registration& wanted) {
     return fail(errc::invalid_argument, "an instance needs an id and an address");
   }
   if (wanted.passing_weight == 0) return fail(errc::invalid_argument, "the passing weight must be at least 1");
+  for (const auto& [tag, tagged] : wanted.tagged_addresses) {
+    if (auto valid = check_tagged_address(tag, tagged.address, wanted.tagged_addresses.size()); !valid) return valid;
+  }
+  return check_rules(wanted.checks, wanted.instance.id);
+}
+
+result<void> check_rules(const host& wanted) {
+  if (wanted.name.empty() || wanted.address.empty()) {
+    return fail(errc::invalid_argument, "a node needs a name and an address");
+  }
+  if (auto valid = check_line("a node's name", wanted.name, service_name_bytes_max); !valid) return valid;
+  // The other members have the limits of an instance's.
+  if (auto valid = check_limits({.name = "node", .address = wanted.address, .id = wanted.id, .meta = wanted.meta});
+      !valid) {
+    return valid;
+  }
+  for (const auto& [tag, address] : wanted.tagged_addresses) {
+    if (auto valid = check_tagged_address(tag, address, wanted.tagged_addresses.size()); !valid) return valid;
+  }
+  return check_rules(wanted.checks, /*instance_id=*/{});
+}
+
+result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id) {
+  std::set<std::string_view> ids;
   std::size_t count = 0;
-  for (const auto& check : wanted.checks) {
+  for (const auto& check : checks) {
     if (check.definition.kind != check_kind::maintenance && ++count > checks_max) {
-      return fail(errc::invalid_argument, "an instance may have at most {} checks", checks_max);
+      return fail(errc::invalid_argument, "{} may have at most {} checks",
+                  instance_id.empty() ? "a node" : "an instance", checks_max);
     }
-    if (auto valid = check_one(check, wanted.instance.id); !valid) return valid;
-    if (wanted.find_check(check.definition.id) != &check) {
+    if (auto valid = check_one(check, instance_id); !valid) return valid;
+    if (!ids.insert(check.definition.id).second) {
       return fail(errc::invalid_argument, "two checks have the id '{}'", check.definition.id);
     }
   }
   return {};
+}
+
+std::string maintenance_id_of(std::string_view instance_id) {
+  return instance_id.empty() ? "_node_maintenance" : fmt::format("{}{}", maintenance_prefix, instance_id);
+}
+
+service_check without_request(const service_check& check) {
+  const auto& whole = check.definition;
+  check_definition shown{whole.id, whole.name, whole.notes, whole.kind, whole.interval_ms, whole.remove_after_ms};
+  // A URL may hold a password, and its query a token.
+  if (const auto target = target_of(whole)) {
+    const auto* scheme = whole.kind == check_kind::http ? "http://" : whole.kind == check_kind::grpc ? "grpc:" : "";
+    shown.target = scheme + authority_of(target->host, target->port);
+  }
+  return {std::move(shown), check.last};
 }
 
 std::string to_check_output(std::string_view text) {
@@ -83,7 +136,8 @@ std::optional<descriptor::health_check> target_of(const check_definition& check)
   if (check.kind == check_kind::tcp) {
     return descriptor::parse_check_target((check.target.starts_with(':') ? "tcp:localhost" : "tcp:") + check.target);
   }
-  if (check.kind != check_kind::http || !check.target.starts_with("http")) return std::nullopt;
+  const bool has_scheme = check.kind == check_kind::http || check.kind == check_kind::grpc;
+  if (!has_scheme || !check.target.starts_with(to_string(check.kind))) return std::nullopt;
   return descriptor::parse_check_target(check.target);
 }
 

@@ -10,16 +10,24 @@
 /// What a registration may contain (docs/grid/guide-services.md).
 namespace muster::catalog {
 
-inline constexpr std::string_view maintenance_prefix = "_service_maintenance:";
 inline constexpr std::size_t check_output_bytes_max = 4096;
 
-/// Fails with `invalid_argument`.
+/// These fail with `invalid_argument`.
 [[nodiscard]] result<void> check_rules(const registration& wanted);
+[[nodiscard]] result<void> check_rules(const host& wanted);
+/// `instance_id` is empty for the checks of a host.
+[[nodiscard]] result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id);
+
+/// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
+[[nodiscard]] std::string maintenance_id_of(std::string_view instance_id);
+
+/// The check as other machines may see it: without the request, which may hold secrets.
+[[nodiscard]] service_check without_request(const service_check& check);
 
 /// Makes any bytes a check's output: UTF-8, within the limit.
 [[nodiscard]] std::string to_check_output(std::string_view text);
 
-/// What the master calls for a check of HTTP or TCP. Nothing for another kind, or a malformed target.
+/// What is called for a check of HTTP, TCP or gRPC. Nothing for another kind, or a malformed target.
 [[nodiscard]] std::optional<descriptor::health_check> target_of(const check_definition& check);
 
 }  // namespace muster::catalog

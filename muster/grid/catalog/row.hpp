@@ -15,12 +15,14 @@ enum class table : std::uint8_t {
   applications = 3,
   rollouts = 4,
   instances = 5,
-  withdrawals = 6
+  withdrawals = 6,
+  external_hosts = 7,
+  tokens = 8
 };
 /// Code that must cover all stored data loops over this list and switches without a default. So the compiler shows
 /// each place that a new table needs.
-inline constexpr std::array tables{table::objects,  table::adapters,  table::applications,
-                                   table::rollouts, table::instances, table::withdrawals};
+inline constexpr std::array tables{table::objects,   table::adapters,    table::applications,   table::rollouts,
+                                   table::instances, table::withdrawals, table::external_hosts, table::tokens};
 
 /// A write to the database. It stores `value` under `key`, or erases the record if there is no value.
 ///

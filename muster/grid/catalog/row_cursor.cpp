@@ -48,6 +48,12 @@ std::optional<row> row_cursor::next_in(table source) {
     case table::withdrawals:
       for (; searches(withdrawal_); ++withdrawal_) found = row_of(withdrawal_->value);
       break;
+    case table::external_hosts:
+      for (; searches(host_); ++host_) found = row_of(host_->value);
+      break;
+    case table::tokens:
+      for (; searches(token_); ++token_) found = row_of(token_->value);
+      break;
   }
   return found;
 }

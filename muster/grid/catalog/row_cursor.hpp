@@ -32,6 +32,8 @@ class row_cursor {
   application_map::iterator rollout_;
   named_map<stored_registration>::iterator instance_{state_.services().instances.begin()};
   named_map<withdrawal>::iterator withdrawal_{state_.services().withdrawals.begin()};
+  named_map<stored_host>::iterator host_{state_.services().external_hosts.begin()};
+  token_map::iterator token_{state_.tokens().begin()};
 };
 
 }  // namespace muster::catalog

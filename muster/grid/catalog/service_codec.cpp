@@ -1,28 +1,55 @@
 #include "muster/grid/catalog/service_codec.hpp"
 
+#include <algorithm>
 #include <utility>
 #include "muster/base/record_codec.hpp"
 
 namespace muster::catalog {
 namespace {
 
-constexpr std::uint8_t services_version = 1;
+/// The second format adds tagged addresses, checks of gRPC, and external hosts.
+enum class service_format : std::uint8_t { first = 1, second = 2 };
 
-struct service_writer : record_writer<service_writer> {};
+using tagged_addresses = std::map<std::string, tagged_address>;
+
+struct service_writer : record_writer<service_writer> {
+  using record_writer::put;
+
+  void put(const tagged_addresses& addresses) {
+    if (chosen == service_format::second) record_writer::put(addresses);
+  }
+
+  service_format chosen{};
+};
 
 struct service_reader : record_reader<service_reader> {
   using record_reader::get;
   using record_reader::record_reader;
 
   void get(health& status) { status = get_enum(in_, health::critical); }
-  void get(check_kind& kind) { kind = get_enum(in_, check_kind::maintenance); }
+  void get(check_kind& kind) { kind = get_enum(in_, check_kind::external); }
   void get(adapter_verdict& verdict) { verdict = get_enum(in_, adapter_verdict::gone); }
+  void get(host_role& role) { role = get_enum(in_, host_role::server); }
+  void get(tagged_addresses& addresses) {
+    if (found == service_format::second) record_reader::get(addresses);
+  }
+
+  service_format found{};
 };
 
+bool is_new_check(const service_check& check) { return check.definition.kind > check_kind::maintenance; }
+
+bool is_new_record(const registration& record) {
+  return !record.tagged_addresses.empty() || std::ranges::any_of(record.checks, is_new_check);
+}
+
+service_format second_if(bool is_needed) { return is_needed ? service_format::second : service_format::first; }
+
 template <typename Record>
-bytes encode_versioned(const Record& record) {
+bytes encode_versioned(const Record& record, service_format format) {
   service_writer out;
-  out.put(services_version);
+  out.chosen = format;
+  out.put(format);
   out.put(record);
   return std::move(out).take();
 }
@@ -30,11 +57,11 @@ bytes encode_versioned(const Record& record) {
 template <typename Record>
 result<Record> decode_versioned(std::string_view subject, byte_view input) {
   if (input.empty()) return fail(errc::corrupt, "{} is empty", subject);
-  if (input.front() != services_version) {
-    return fail(errc::incompatible, "{} has format {}, but this program knows only {}", subject, input.front(),
-                services_version);
-  }
   service_reader in{input.subspan(1)};
+  in.found = static_cast<service_format>(input.front());
+  if (in.found != service_format::first && in.found != service_format::second) {
+    return fail(errc::incompatible, "{} has format {}, but this program knows only 1 and 2", subject, input.front());
+  }
   Record record;
   in.get(record);
   if (const auto finished = in.finish(subject); !finished) return fail(finished.error());
@@ -44,14 +71,48 @@ result<Record> decode_versioned(std::string_view subject, byte_view input) {
 }  // namespace
 
 row row_of(const stored_registration& record) {
-  return {static_cast<std::uint8_t>(table::instances), record.row_key, encode_versioned(*record.content)};
+  return {static_cast<std::uint8_t>(table::instances), record.row_key,
+          encode_versioned(*record.content, second_if(is_new_record(*record.content)))};
 }
 
 row row_of(const withdrawal& record) {
-  return {static_cast<std::uint8_t>(table::withdrawals), record.row_key, encode_versioned(record)};
+  return {static_cast<std::uint8_t>(table::withdrawals), record.row_key,
+          encode_versioned(record, service_format::first)};
 }
 
-bytes encode_edit(const change_services& change) { return encode_versioned(change); }
+row row_of(const stored_host& record) {
+  return {static_cast<std::uint8_t>(table::external_hosts), record.row_key,
+          encode_versioned(listing_of(record.content), service_format::second)};
+}
+
+bytes encode_edit(const change_services& change) {
+  return encode_versioned(change, second_if(needs_second_format(change.edit)));
+}
+
+bool needs_second_format(const service_edit& edit) {
+  if (const auto* added = std::get_if<register_instance>(&edit)) return is_new_record(added->wanted);
+  if (const auto* added = std::get_if<put_check>(&edit)) return is_new_check(added->check);
+  return is_external(edit);
+}
+
+host_listing listing_of(const hosted& content) {
+  host_listing out{*content.host};
+  for (const auto& stored : content.instances) out.instances.push_back(*stored.value.content);
+  std::ranges::sort(
+      out.instances, {}, [](const registration& record) -> const auto& { return record.instance.id; });
+  return out;
+}
+
+hosted hosted_of(host_listing listing) {
+  hosted out{std::make_shared<const host>(std::move(listing.host))};
+  for (auto& record : listing.instances) {
+    const auto content = std::make_shared<const registration>(std::move(record));
+    out.instances.put(content->instance.id, {content});
+  }
+  return out;
+}
+
+result<host_listing> decode_host(byte_view input) { return decode_versioned<host_listing>("an external node", input); }
 
 result<registration> decode_registration(byte_view input) {
   return decode_versioned<registration>("an instance of a service", input);

@@ -9,10 +9,18 @@ namespace muster::catalog {
 
 [[nodiscard]] row row_of(const stored_registration& record);
 [[nodiscard]] row row_of(const withdrawal& record);
+[[nodiscard]] row row_of(const stored_host& record);
 [[nodiscard]] bytes encode_edit(const change_services& change);
+/// Whether the edit uses what Muster 0.2 does not know. Everything else is written in the format that 0.2 reads.
+[[nodiscard]] bool needs_second_format(const service_edit& edit);
+
+/// Its instances are sorted by id.
+[[nodiscard]] host_listing listing_of(const hosted& content);
+[[nodiscard]] hosted hosted_of(host_listing listing);
 
 [[nodiscard]] result<registration> decode_registration(byte_view input);
 [[nodiscard]] result<withdrawal> decode_withdrawal(byte_view input);
+[[nodiscard]] result<host_listing> decode_host(byte_view input);
 [[nodiscard]] result<change_services> decode_edit(byte_view input);
 
 }  // namespace muster::catalog

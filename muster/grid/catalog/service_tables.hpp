@@ -8,10 +8,23 @@
 
 namespace muster::catalog {
 
+struct host;
 struct registration;
 
 struct stored_registration {
   std::shared_ptr<const registration> content;
+  std::uint64_t row_key{0};
+};
+
+/// A host with its instances, by their ids. Copies are cheap.
+struct hosted {
+  std::shared_ptr<const catalog::host> host{};
+  named_map<stored_registration> instances{};
+};
+
+/// An external host and its instances share one row.
+struct stored_host {
+  hosted content;
   std::uint64_t row_key{0};
 };
 
@@ -27,6 +40,7 @@ struct service_tables {
   named_map<stored_registration> instances;
   named_map<std::string> instance_of_check;
   named_map<withdrawal> withdrawals;  ///< each of an existing adapter
+  named_map<stored_host> external_hosts;
 
   /// These return null if there is none.
   [[nodiscard]] const registration* find_instance(std::string_view id) const noexcept;

@@ -72,7 +72,8 @@ bool operator==(const state& left, const state& right) {
          same(left.deployed_adapters_, right.deployed_adapters_) && same(left.groups_, right.groups_) &&
          same(left.applications_, right.applications_) && same(left.servers_, right.servers_) &&
          same(left.services_.instances, right.services_.instances) &&
-         same(left.services_.withdrawals, right.services_.withdrawals);
+         same(left.services_.withdrawals, right.services_.withdrawals) &&
+         same(left.services_.external_hosts, right.services_.external_hosts) && same(left.tokens_, right.tokens_);
 }
 
 }  // namespace muster::catalog

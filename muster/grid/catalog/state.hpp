@@ -12,6 +12,7 @@
 #include "muster/grid/catalog/persistent_map.hpp"
 #include "muster/grid/catalog/replica_group.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
+#include "muster/grid/catalog/tokens.hpp"
 
 namespace muster::catalog {
 
@@ -87,6 +88,7 @@ class state {
   [[nodiscard]] const server_map& servers() const noexcept { return servers_; }
 
   [[nodiscard]] const service_tables& services() const noexcept { return services_; }
+  [[nodiscard]] const token_map& tokens() const noexcept { return tokens_; }
 
   /// Null if no name is disputed. This version of Muster refuses a change that would cause a dispute. But an earlier
   /// version did not check the ids in templates, so the applications that it stored may clash.
@@ -107,6 +109,7 @@ class state {
   application_map applications_;
   server_map servers_;
   service_tables services_;
+  token_map tokens_;
   std::shared_ptr<const disputed_names> disputed_;
 };
 

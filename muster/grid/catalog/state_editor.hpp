@@ -36,6 +36,7 @@ class state_editor {
   void put_applications(std::vector<ref<application>> applications);
 
   [[nodiscard]] service_tables& services() const noexcept { return state_.services_; }
+  [[nodiscard]] token_map& tokens() const noexcept { return state_.tokens_; }
 
  private:
   void drop_from_type(const object& record);

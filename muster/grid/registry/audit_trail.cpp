@@ -60,6 +60,12 @@ struct change_recorder {
     auto [action, subject, detail] = summary_of(change.edit);
     return {.action = action, .subject = std::move(subject), .detail = std::move(detail)};
   }
+  audit_record operator()(const catalog::put_token& change) const {
+    return {.action = "add_token", .subject = change.token.name, .detail = change.token.right};
+  }
+  audit_record operator()(const catalog::remove_token& change) const {
+    return {.action = "remove_token", .subject = change.name};
+  }
 };
 
 }  // namespace

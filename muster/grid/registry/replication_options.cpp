@@ -9,6 +9,7 @@ replication::options to_replication_options(const config::registry_settings& set
   options.name = settings.replica_name;
   options.role = settings.is_master() ? replication::role::master : replication::role::slave;
   options.master_name = config::master_replica_name;
+  options.keeps_role = !settings.first_role.empty();
   options.force = settings.start.force;
   options.initdb_from_replica = settings.start.initialise_from_replica;
   options.read_only = settings.start.read_only;

@@ -100,8 +100,9 @@ result<bytes> mark_restored(byte_view meta) {
 role role_at_start(const options& configured, const durable_meta& meta) {
   if (configured.has_arbiter) return role::slave;
   // --force and --readonly are for masters, so they say what the operator wants.
-  if (!meta.appointed || meta.appointed->name != configured.name || configured.force || configured.read_only) {
-    return configured.role;
+  if (configured.force || configured.read_only) return configured.role;
+  if (!meta.appointed || meta.appointed->name != configured.name) {
+    return configured.keeps_role ? meta.last_role.value_or(configured.role) : configured.role;
   }
   return configured.initdb_from_replica || meta.last_role == role::slave ? role::slave : meta.appointed->role;
 }

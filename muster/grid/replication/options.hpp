@@ -31,6 +31,8 @@ struct options {
   /// The name that gives a replica the `role` of a master, if there is such a name. In `initdb_from_replica` it means
   /// the current master. A replica with this name starts as a slave if one with another name has succeeded it.
   std::string master_name{};
+  /// `role` is only for an empty database. Afterwards the replica starts in the role that it had last.
+  bool keeps_role{false};
   /// --readonly: a master that accepts no changes and no slaves. Other replicas may still copy its database. Starting
   /// in this mode begins no term. If the replica last ran as a slave, its database stays marked as a slave's.
   bool read_only{false};

@@ -44,7 +44,7 @@ struct shared_state {
   shared_state& operator=(const shared_state&) = delete;
 
   replication::options options;  ///< its `role` is the current one
-  const role configured_role{options.role};
+  const role configured_role{options.keeps_role ? role::slave : options.role};
   state_machine& machine;
   prng& random;
   uuid incarnation;  ///< a random id of this process
@@ -85,7 +85,8 @@ struct shared_state {
 
   /// What the database must hold so that the next start is in this role.
   [[nodiscard]] std::optional<appointment> appointment_as(role wanted) const {
-    return wanted != configured_role ? std::optional{appointment{options.name, wanted}} : std::nullopt;
+    const bool is_needed = options.keeps_role || wanted != configured_role;
+    return is_needed ? std::optional{appointment{options.name, wanted}} : std::nullopt;
   }
 
   /// Text to append to a message about another replica, such as " ('Master' is at tcp -h host -p 4061)".

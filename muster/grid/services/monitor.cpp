@@ -248,8 +248,10 @@ void monitor::handle_tick(instant now) {
     if (one->due_at <= now) one->has_ttl() ? expire(*one) : start_probe(*one);
   }
   // All silences of this moment count before anything is removed.
-  of_ttls_.judge(now);
-  of_probes_.judge(now);
+  if (settings_.pauses_removal) {
+    of_ttls_.judge(now);
+    of_probes_.judge(now);
+  }
   for (auto* one : due) {
     remove_if_due(*one);
     arm(*one);

@@ -9,6 +9,7 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/descriptor/plan.hpp"
 #include "muster/grid/descriptor/service_properties.hpp"
+#include "muster/grid/observation/map_difference.hpp"
 #include "muster/grid/services/idle.hpp"
 
 namespace muster::services {
@@ -74,23 +75,57 @@ service_instance declared_by(const descriptor::server_entry& server, const deplo
   return out;
 }
 
-}  // namespace
-
-instance instance_of(const std::shared_ptr<const catalog::registration>& record) {
-  instance out{source::registered, record, {record->status()}};
-  if (out.verdict.status == health::passing) return out;
-  const auto& [check, last] = *record->worst_check();
+/// `subject` is `it` or `its node`.
+verdict judge_by(const catalog::service_check& worst, std::string_view subject) {
+  const auto& [check, last] = worst;
   constexpr std::size_t excerpt_bytes = 200;
   const bool is_maintenance = check.kind == catalog::check_kind::maintenance;
   auto excerpt = std::string_view{is_maintenance ? check.notes : last.output}.substr(0, excerpt_bytes);
   excerpt = excerpt.substr(0, std::min(utf8_prefix_length(excerpt), excerpt.find_first_of("\r\n")));
-  const auto cause = is_maintenance ? "it is in maintenance"
+  const auto cause = is_maintenance ? fmt::format("{} is in maintenance", subject)
                                     : fmt::format("check '{}' {}", check.id,
                                                   last.is_initial                  ? "has not passed yet"
                                                   : last.status == health::warning ? "warns"
                                                                                    : "fails");
-  out.verdict.reason = fmt::format("{}{}{}", cause, excerpt.empty() ? "" : ": ", excerpt);
-  return out;
+  return {last.status, fmt::format("{}{}{}", cause, excerpt.empty() ? "" : ": ", excerpt)};
+}
+
+}  // namespace
+
+instance instance_of(const std::shared_ptr<const catalog::registration>& record) {
+  return {source::registered, record,
+          record->status() == health::passing ? verdict{} : judge_by(*record->worst_check(), "it")};
+}
+
+instance instance_of_replica(const std::string& name, const service_instance& described) {
+  return {source::replicas, record_of(described), verdict{}, escape_invalid_utf8(name)};
+}
+
+instance on_host(instance one, const std::shared_ptr<const catalog::host>& host) {
+  if (!host) return one;
+  one.host = host;
+  one.node = host->name;
+  const auto* worst = catalog::worst_of(host->checks);
+  if (worst != nullptr && worst->last.status > one.verdict.status) one.verdict = judge_by(*worst, "its node");
+  return one;
+}
+
+void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted* after,
+                            const std::function<void(std::optional<instance>, std::optional<instance>)>& visit) {
+  const catalog::hosted none;
+  const auto& old_side = before != nullptr ? *before : none;
+  const auto& new_side = after != nullptr ? *after : none;
+  const auto in = [](const catalog::hosted& side, std::string_view id) -> std::optional<instance> {
+    const auto* found = side.instances.get(id);
+    if (found == nullptr) return std::nullopt;
+    return on_host(instance_of(found->content), side.host);
+  };
+  const auto visit_id = [&](std::string_view id, const auto*) { visit(in(old_side, id), in(new_side, id)); };
+  observation::for_each_changed(old_side.instances, new_side.instances, visit_id);
+  if (old_side.host == new_side.host) return;
+  for (const auto& entry : new_side.instances) {
+    if (old_side.instances.find(entry.name) == &entry) visit_id(entry.name, &entry);
+  }
 }
 
 instance instance_of(const actor_offer& offer) {

@@ -1,6 +1,8 @@
 #pragma once
 
+#include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -16,6 +18,16 @@ namespace muster::services {
 [[nodiscard]] instance instance_of(const actor_offer& offer);
 /// `withdrawn` may be null.
 [[nodiscard]] instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal* withdrawn);
+
+/// An instance of the service `consul`.
+[[nodiscard]] instance instance_of_replica(const std::string& name, const service_instance& described);
+
+/// Places the instance on a host, whose checks then count for it. `host` may be null.
+[[nodiscard]] instance on_host(instance one, const std::shared_ptr<const catalog::host>& host);
+
+/// Passes each instance of a host that differs, as it was and as it is. Either pointer may be null.
+void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted* after,
+                            const std::function<void(std::optional<instance>, std::optional<instance>)>& visit);
 
 /// One for each of the server's adapters, and one if it sets `Muster.Service.Name`.
 [[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,

@@ -1,6 +1,7 @@
 #include "muster/grid/services/view.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include "muster/base/ascii.hpp"
 
 namespace muster::services {
@@ -21,7 +22,7 @@ std::vector<std::string_view> service::sorted_tags() const {
 std::vector<const instance*> service::sorted() const {
   std::vector<const instance*> out;
   for (const auto& entry : instances) out.push_back(&entry.value);
-  std::ranges::sort(out, {}, &instance::id);
+  std::ranges::sort(out, {}, [](const instance* one) { return std::tie(one->id(), one->host_name()); });
   return out;
 }
 
@@ -32,6 +33,15 @@ std::vector<const instance*> service::callable(health worst) const {
 }
 
 const service* view::find(std::string_view name) const { return by_name.get(in_lower_case(name)); }
+
+const catalog::host* view::find_host(std::string_view name) const {
+  const auto* found = hosts.get(in_lower_case(name));
+  return found != nullptr ? found->get() : nullptr;
+}
+
+bool view::has(std::string_view name) const {
+  return find(name) != nullptr || outlines.get(in_lower_case(name)) != nullptr;
+}
 
 std::uint64_t view::index_of(std::string_view name) const {
   const auto* found = find(name);

@@ -16,8 +16,9 @@ namespace muster::services {
 
 using catalog::health;
 
-enum class source : std::uint8_t { registered, ice, deployed, actors };
-inline constexpr auto source_names = std::to_array<std::string_view>({"registered", "ice", "deployed", "actors"});
+enum class source : std::uint8_t { registered, ice, deployed, actors, replicas };
+inline constexpr auto source_names =
+    std::to_array<std::string_view>({"registered", "ice", "deployed", "actors", "replicas"});
 [[nodiscard]] constexpr std::string_view to_string(source value) {
   return source_names.at(static_cast<std::size_t>(value));
 }
@@ -46,10 +47,13 @@ struct instance {
   std::string server{};
   bool may_fail{false};  ///< its service is no problem: it starts on demand, or its replica group is the problem
   std::vector<transition> history{};  ///< the last changes of status that this replica has seen; never empty in a view
+  std::shared_ptr<const catalog::host> host{};  ///< null unless it runs beside an agent, or on an external host
 
   [[nodiscard]] const std::string& id() const noexcept { return record->instance.id; }
   [[nodiscard]] const std::string& address() const noexcept { return record->address(); }
   [[nodiscard]] std::uint16_t port() const noexcept { return record->instance.port; }
+  /// The name of its node for Consul's clients. An address without a host counts as a node.
+  [[nodiscard]] const std::string& host_name() const noexcept { return host ? host->name : address(); }
   /// Ignores case.
   [[nodiscard]] bool has_tags(std::span<const std::string> tags) const;
 };
@@ -68,10 +72,19 @@ struct service {
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
   [[nodiscard]] std::vector<std::string_view> sorted_tags() const;
-  /// By id.
+  /// By id, and then by host.
   [[nodiscard]] std::vector<const instance*> sorted() const;
   /// Those of `sorted` that have an address, and whose status is no worse than `worst`.
   [[nodiscard]] std::vector<const instance*> callable(health worst) const;
+};
+
+/// What an agent knows of every service, also of those whose instances it does not follow.
+struct outline {
+  std::string name{};
+  std::vector<std::string> tags{};  ///< sorted
+  bool is_claimed{false};           ///< a deployment holds the name
+
+  friend bool operator==(const outline&, const outline&) = default;
 };
 
 /// The services of all sources at one moment. Copies are cheap, and any thread may read one.
@@ -80,12 +93,17 @@ struct service {
 struct view {
   catalog::named_map<service> by_name{};  ///< in lower case
   std::uint64_t index{1};
-  std::uint64_t catalog_index{1};  ///< covers all but health
-  std::uint64_t absence_index{1};  ///< that of each service that does not exist
-  services::claims claims{};       ///< no instance in `by_name` violates them
+  std::uint64_t catalog_index{1};                                    ///< covers all but health
+  std::uint64_t absence_index{1};                                    ///< that of each service that does not exist
+  services::claims claims{};                                         ///< no instance in `by_name` violates them
+  catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
+  catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica
 
   /// Ignores case. Null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;
+  [[nodiscard]] const catalog::host* find_host(std::string_view name) const;
+  /// Whether the service exists, even if only its outline is known.
+  [[nodiscard]] bool has(std::string_view name) const;
   [[nodiscard]] std::uint64_t index_of(std::string_view name) const;
   [[nodiscard]] std::vector<const service*> sorted() const;
 };

@@ -1,7 +1,6 @@
 #include "muster/grid/services/view_builder.hpp"
 
 #include <vector>
-#include "muster/base/ascii.hpp"
 #include "muster/grid/observation/map_difference.hpp"
 
 namespace muster::services {
@@ -10,31 +9,16 @@ namespace {
 using observation::for_each_changed;
 using observation::for_each_difference;
 
-constexpr std::size_t transitions_max = 10;
-
-/// `step` is 1 for an instance that comes, and -1 for one that goes.
-void tally(service& whole, const instance& one, int step) {
-  whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
-  whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
-  whole.idle += one.verdict.is_idle ? step : 0;
-  whole.may_fail += one.may_fail ? step : 0;
-  for (const auto& tag : one.record->instance.tags) {
-    const auto known = whole.by_tag.erase(tag);
-    if (const int count = (known ? known->value : 0) + step; count != 0) whole.by_tag.put(tag, count);
-  }
-}
-
-bool have_same_entry(const catalog::registration& left, const catalog::registration& right) {
-  return left.instance == right.instance && left.address() == right.address();
+/// The agent has come or gone, or its host has other checks or metadata.
+bool has_other_host(const catalog::named<catalog::hosted>* before, const catalog::named<catalog::hosted>* after) {
+  if (before == nullptr || after == nullptr) return before != after;
+  return before->value.host != after->value.host;
 }
 
 }  // namespace
 
 view_builder::view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings)
-    : is_exclusive_{settings.is_exclusive} {
-  // This leaves room for a million changes a second, and stays below the 2^53 of JavaScript's numbers.
-  view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
-}
+    : is_exclusive_{settings.is_exclusive}, editor_{wall_clock_ms} {}
 
 void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
   now_ms_ = wall_clock_ms;
@@ -50,10 +34,52 @@ void view_builder::update(view_inputs next, std::int64_t wall_clock_ms) {
   follow(previous.stored.services().instances, inputs_.stored.services().instances,
          [](const catalog::stored_registration& stored) { return instance_of(stored.content); });
   follow(previous.offers, inputs_.offers, [](const actor_offer& offer) { return instance_of(offer); });
+  for_each_difference(previous.agents, inputs_.agents, [this](const auto* before, const auto* after) {
+    this->update_host((after != nullptr ? after : before)->name, before != nullptr ? &before->value : nullptr,
+                      after != nullptr ? &after->value : nullptr);
+  });
+  for_each_difference(previous.stored.services().external_hosts, inputs_.stored.services().external_hosts,
+                      [this](const auto* before, const auto* after) {
+                        this->update_host((after != nullptr ? after : before)->name,
+                                          before != nullptr ? &before->value.content : nullptr,
+                                          after != nullptr ? &after->value.content : nullptr);
+                      });
+  update_replicas(previous);
   update_adapters(previous.stored);
-  const auto previous_claims = view_.claims;
+  const auto previous_claims = current().claims;
   for (const auto& id : take_changed_servers(previous)) update_server(id);
   enforce_claims(previous_claims);
+}
+
+void view_builder::update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after) {
+  // An agent hides an external host of the same name, but not its instances.
+  const auto* external = inputs_.stored.services().external_hosts.get(name);
+  const auto agent = host_of_agent(name);
+  editor_.set_host(name, agent || external == nullptr ? agent : external->content.host);
+  for_each_hosted_change(before, after, [this](std::optional<instance> old_one, std::optional<instance> next) {
+    const auto key = (next ? next : old_one)->id();
+    this->replace(key, old_one, std::move(next));
+  });
+}
+
+void view_builder::update_replicas(const view_inputs& previous) {
+  for (const auto& [name, described] : previous.replicas) {
+    if (!inputs_.replicas.contains(name)) erase(place_of(instance_of_replica(name, described), name));
+  }
+  for (const auto& [name, described] : inputs_.replicas) {
+    const auto before = previous.replicas.find(name);
+    const bool has_changed = before == previous.replicas.end() || before->second != described ||
+                             has_other_host(previous.agents.find(name), inputs_.agents.find(name));
+    if (!has_changed) continue;
+    auto one = on_host(instance_of_replica(name, described), host_of_agent(name));
+    const auto at = place_of(one, name);
+    put(at, std::move(one));
+  }
+}
+
+std::shared_ptr<const catalog::host> view_builder::host_of_agent(std::string_view name) const {
+  const auto* agent = inputs_.agents.get(name);
+  return agent != nullptr ? agent->host : nullptr;
 }
 
 void view_builder::update_adapters(const catalog::state& previous) {
@@ -93,10 +119,16 @@ view_builder::names view_builder::take_changed_servers(const view_inputs& previo
   for_each_changed(previous.grid.activity.adapters, grid.activity.adapters, [&](auto id, const auto*) {
     if (const auto* adapter = stored.find_deployed_adapter(id)) changed.insert(adapter->entry.server);
   });
+  const auto add_servers_of = [&](std::string_view node) {
+    const auto found = servers_of_node_.find(node);
+    if (found != servers_of_node_.end()) changed.insert(found->second.begin(), found->second.end());
+  };
   for_each_difference(previous.grid.activity.nodes, grid.activity.nodes, [&](const auto* before, const auto* after) {
     if (before != nullptr && after != nullptr && before->presence == after->presence) return;  // only its load
-    const auto found = servers_of_node_.find((before != nullptr ? before : after)->id());
-    if (found != servers_of_node_.end()) changed.insert(found->second.begin(), found->second.end());
+    add_servers_of((before != nullptr ? before : after)->id());
+  });
+  for_each_difference(previous.agents, inputs_.agents, [&](const auto* before, const auto* after) {
+    if (has_other_host(before, after)) add_servers_of((before != nullptr ? before : after)->id());
   });
   return changed;
 }
@@ -115,7 +147,7 @@ void view_builder::update_server(const std::string& id) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
       const bool is_kept = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
-      if (!is_kept) put(at, std::move(one));
+      if (!is_kept) put(at, on_host(std::move(one), host_of_agent(server->entry.node)));
     }
   } else if (known.adapters.empty()) {
     servers_.erase(id);
@@ -136,15 +168,8 @@ void view_builder::follow_reload(const descriptor::server_entry& server, server_
 }
 
 bool view_builder::passes_on(const place& at, std::string_view node) const {
-  const auto* whole = view_.by_name.get(at.first);
-  const auto* shown = whole != nullptr ? whole->instances.get(at.second) : nullptr;
+  const auto* shown = editor_.find(at);
   return shown != nullptr && shown->verdict.status == health::passing && shown->node == node;
-}
-
-view_builder::place view_builder::place_of(const instance& one, std::string_view key) {
-  // With the server in the key, an adapter that moves is not erased after it has been put.
-  return {in_lower_case(one.record->instance.name),
-          fmt::format("{}{}/{}", static_cast<int>(one.source), one.server, key)};
 }
 
 void view_builder::replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after) {
@@ -157,7 +182,7 @@ void view_builder::replace(std::string_view key, const std::optional<instance>& 
 }
 
 void view_builder::admit(const place& at, instance next) {
-  const auto allowed = view_.claims.check(*next.record);
+  const auto allowed = current().claims.check(*next.record);
   if (allowed) {
     excluded_.erase(at);
     return put(at, std::move(next));
@@ -175,27 +200,28 @@ void view_builder::admit(const place& at, instance next) {
 }
 
 void view_builder::enforce_claims(const claims& previous) {
-  if (previous.ids.is_same_as(view_.claims.ids) && previous.names.is_same_as(view_.claims.names)) return;
+  if (previous.ids.is_same_as(current().claims.ids) && previous.names.is_same_as(current().claims.names)) return;
   auto doubtful = rivals_since(previous);
   for (const auto& [at, one] : excluded_) {
-    if (view_.claims.check(*one.record)) doubtful.emplace(at, one);
+    if (current().claims.check(*one.record)) doubtful.emplace(at, one);
   }
   for (auto& [at, one] : doubtful) admit(at, std::move(one));
 }
 
-std::map<view_builder::place, instance> view_builder::rivals_since(const claims& previous) const {
+std::map<place, instance> view_builder::rivals_since(const claims& previous) const {
   std::map<place, instance> rivals;
-  for_each_difference(previous.names, view_.claims.names, [&](const auto* before, const auto* after) {
-    const auto* whole = before == nullptr ? view_.by_name.get(after->name) : nullptr;
+  for_each_difference(previous.names, current().claims.names, [&](const auto* before, const auto* after) {
+    const auto* whole = before == nullptr ? current().by_name.get(after->name) : nullptr;
     if (whole == nullptr) return;
     for (const auto& entry : whole->instances) {
-      if (entry.value.server.empty()) rivals.emplace(place{after->name, entry.name}, entry.value);
+      if (entry.value.server.empty() && entry.value.source != source::replicas)
+        rivals.emplace(place{after->name, entry.name}, entry.value);
     }
   });
   const auto add = [&](std::string_view key, const instance& one) { rivals.emplace(place_of(one, key), one); };
   const auto& stored = inputs_.stored;
   names new_ids;
-  for_each_difference(previous.ids, view_.claims.ids, [&](const auto* before, const auto* after) {
+  for_each_difference(previous.ids, current().claims.ids, [&](const auto* before, const auto* after) {
     if (before == nullptr) new_ids.emplace(claims::id_in(after->name));
   });
   if (new_ids.empty()) return rivals;
@@ -205,6 +231,13 @@ std::map<view_builder::place, instance> view_builder::rivals_since(const claims&
       add(id, instance_of(*adapter, stored.services().withdrawals.get(id)));
     }
   }
+  const auto add_hosted = [&](const catalog::hosted& owner) {
+    for (const auto& id : new_ids) {
+      if (const auto* found = owner.instances.get(id)) add(id, on_host(instance_of(found->content), owner.host));
+    }
+  };
+  for (const auto& agent : inputs_.agents) add_hosted(agent.value);
+  for (const auto& external : stored.services().external_hosts) add_hosted(external.value.content);
   for (const auto& offer : inputs_.offers) {
     if (new_ids.contains(offer.value.instance.id)) add(offer.name, instance_of(offer.value));
   }
@@ -212,53 +245,29 @@ std::map<view_builder::place, instance> view_builder::rivals_since(const claims&
 }
 
 void view_builder::count_claims(const instance& one, int step) {
-  if (one.server.empty()) return;
-  view_.claims.count_id(*one.record, step);
-  if (is_exclusive_) view_.claims.count_names(*one.record, step);
+  editor_.claims().count_id(*one.record, step);
+  if (is_exclusive_) editor_.claims().count_names(*one.record, step);
 }
 
 void view_builder::put(const place& at, instance next) {
-  const auto* existing = view_.by_name.get(at.first);
-  auto whole = existing != nullptr ? *existing : service{.name = next.record->instance.name};
-  const auto* known = whole.instances.get(at.second);
-  if (known != nullptr) {
-    if (*known->record == *next.record && known->verdict == next.verdict && known->node == next.node &&
-        known->may_fail == next.may_fail)
-      return;
-    next.history = known->history;
-    tally(whole, *known, -1);
+  if (next.server.empty()) {
+    editor_.put(at, std::move(next), now_ms_);
+    return;
   }
-  if (known == nullptr || known->verdict.status != next.verdict.status) {
-    if (next.history.size() == transitions_max) next.history.erase(next.history.begin());
-    const auto time_ms = next.source == source::registered ? next.record->since_ms : now_ms_;
-    next.history.push_back({time_ms, next.verdict.status, next.verdict.reason});
+  const auto* known = editor_.find(at);
+  const auto before = known != nullptr ? std::optional{*known} : std::nullopt;
+  if (!editor_.put(at, next, now_ms_)) return;
+  // An instance that is about to be excluded must not leave its spelling of the name behind.
+  if (is_exclusive_ && current().claims.names.get(at.first) == nullptr) {
+    editor_.respell(at.first, next.record->instance.name);
   }
-  whole.index = ++view_.index;
-  if (known == nullptr || !have_same_entry(*known->record, *next.record)) {
-    view_.catalog_index = view_.index;
-    // An instance that is about to be excluded must not leave its spelling of the name behind.
-    if (is_exclusive_ && !next.server.empty() && view_.claims.names.get(at.first) == nullptr) {
-      whole.name = next.record->instance.name;
-    }
-    if (known != nullptr) count_claims(*known, -1);
-    count_claims(next, 1);
-  }
-  tally(whole, next, 1);
-  whole.instances.put(at.second, std::move(next));
-  view_.by_name.put(at.first, std::move(whole));
+  if (before) count_claims(*before, -1);
+  count_claims(next, 1);
 }
 
 void view_builder::erase(const place& at) {
-  const auto* existing = view_.by_name.get(at.first);
-  if (existing == nullptr || existing->instances.get(at.second) == nullptr) return;
-  auto whole = *existing;
-  const auto erased = whole.instances.erase(at.second);
-  tally(whole, erased->value, -1);
-  count_claims(erased->value, -1);
-  whole.index = view_.catalog_index = ++view_.index;
-  if (!whole.instances.empty()) return view_.by_name.put(at.first, std::move(whole));
-  view_.by_name.erase(at.first);
-  view_.absence_index = view_.index;
+  if (const auto* known = editor_.find(at); known != nullptr && !known->server.empty()) count_claims(*known, -1);
+  editor_.erase(at);
 }
 
 }  // namespace muster::services

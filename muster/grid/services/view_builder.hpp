@@ -10,6 +10,7 @@
 #include <vector>
 #include "muster/base/event.hpp"
 #include "muster/grid/services/sources.hpp"
+#include "muster/grid/services/view_editor.hpp"
 #include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::services {
@@ -19,6 +20,8 @@ struct view_inputs {
   catalog::state stored{};
   deployment::grid_state grid{};
   catalog::named_map<actor_offer> offers{};
+  catalog::named_map<catalog::hosted> agents{};        ///< by name
+  std::map<std::string, service_instance> replicas{};  ///< by name
 };
 
 /// Keeps the `view`. Sans-IO, and owned by one strand.
@@ -27,19 +30,16 @@ struct view_inputs {
 /// which came first. It stays in its source, and returns to the view when the claim ends.
 class view_builder {
  public:
-  /// The indices begin at the time of the start, so that a client does not see them fall when the replica restarts.
   explicit view_builder(std::int64_t wall_clock_ms, const config::service_settings& settings = {});
 
   /// Looks only at what differs from the last call.
   void update(view_inputs next, std::int64_t wall_clock_ms);
-  [[nodiscard]] const view& current() const noexcept { return view_; }
+  [[nodiscard]] const view& current() const noexcept { return editor_.current(); }
   /// One event for each instance that has been excluded since the last call.
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
 
  private:
   using names = std::set<std::string, std::less<>>;
-  /// A service's name in lower case, and the key of an instance in it.
-  using place = std::pair<std::string, std::string>;
   struct server_places {
     names adapters;
     std::set<place> shown;
@@ -47,13 +47,15 @@ class view_builder {
     bool is_in_reload{false};  ///< see `follow_reload`
   };
 
-  [[nodiscard]] static place place_of(const instance& one, std::string_view key);
   [[nodiscard]] names take_changed_servers(const view_inputs& previous);
   void update_server(const std::string& id);
   /// A node's reload leaves its servers running, but hides their health twice: the node is awaited, and then it has yet
   /// to check the processes that it has adopted. Meanwhile a server `is_in_reload`, and what has passed still passes.
   void follow_reload(const descriptor::server_entry& server, server_places& known) const;
   [[nodiscard]] bool passes_on(const place& at, std::string_view node) const;
+  void update_host(std::string_view name, const catalog::hosted* before, const catalog::hosted* after);
+  void update_replicas(const view_inputs& previous);
+  [[nodiscard]] std::shared_ptr<const catalog::host> host_of_agent(std::string_view name) const;
   void update_adapters(const catalog::state& previous);
   void replace(std::string_view key, const std::optional<instance>& before, std::optional<instance> after);
   /// Shows an instance that has registered itself, or excludes it.
@@ -67,7 +69,7 @@ class view_builder {
 
   bool is_exclusive_;
   view_inputs inputs_;
-  view view_;
+  view_editor editor_;
   std::map<place, instance> excluded_;
   std::vector<event> events_;
   std::map<std::string, server_places, std::less<>> servers_;

@@ -57,7 +57,14 @@ bool is_for_other_program(std::string_view name, daemon_kind program) {
 
 }  // namespace
 
-bool is_node_property(std::string_view name) { return name.starts_with("IceGrid.Node."); }
+bool is_node_property(std::string_view name) {
+  return name.starts_with("IceGrid.Node.") || name.starts_with("Muster.Node.") || name.starts_with("Muster.Agent.");
+}
+
+result<void> check_anonymous_right(std::string_view name, std::string_view right) {
+  if (right == "none" || right == "read" || right == "register") return {};
+  return fail(errc::invalid_argument, "{}={}: expected none, read or register", name, right);
+}
 
 result<void> check_properties(const property_map& properties, daemon_kind program, std::vector<std::string>& warnings) {
   for (const auto& [name, value] : properties) {

@@ -35,6 +35,8 @@ result<node_settings> read_node_values(const property_map& properties) {
   out.user_account_mapper = reader.text("IceGrid.Node.UserAccountMapper");
   if (out.user_account_mapper.empty()) out.user_accounts = reader.text("IceGrid.Node.UserAccounts");
   out.servers_ready_token = reader.text("IceGrid.Node.PrintServersReady");
+  out.runs_programs = reader.boolean("Muster.Node.RunsPrograms");
+  out.requires_roles = reader.boolean("Muster.Tls.RequireRoles");
   out.locator = read_locator(properties);
   out.instance_name = instance_name_of(reader.text("IceGrid.InstanceName"), out.locator);
   out.discovery = discovery_for_servers(properties, out.instance_name);
@@ -57,6 +59,9 @@ result<node_settings> read_node_values(const property_map& properties) {
   auto log = read_log_settings(properties);
   if (!log) return fail(log.error());
   out.log = *std::move(log);
+  auto agent = read_agent_settings(properties);
+  if (!agent) return fail(agent.error());
+  out.agent = *std::move(agent);
   return out;
 }
 

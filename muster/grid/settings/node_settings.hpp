@@ -8,6 +8,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
+#include "muster/grid/settings/agent_settings.hpp"
 #include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::config {
@@ -46,6 +47,9 @@ struct node_settings {
   node_trace_settings trace;
   log_settings log;
   std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
+  std::optional<agent_settings> agent{};
+  bool runs_programs{true};
+  bool requires_roles{false};  ///< only a replica with a server's certificate may command this node
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };

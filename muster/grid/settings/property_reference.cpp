@@ -164,6 +164,8 @@ A node finds the replicas in one of three ways, and configures its servers to fi
       "effect, because the node does not listen.\n",
       node_adapter);
   out += fmt::format("`{}` is configured like [other proxies](properties.md#proxies).\n", node_proxy);
+  out += "\n## The agent\n\n[`muster agent`](agent.md) sets these properties from its options.\n\n";
+  append_table(out, agent_properties());
   return out;
 }
 

@@ -28,6 +28,12 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Name of this replica. Each replica needs a different name. The replica named exactly Master is the master, until "
      "another is promoted.",
      ""},
+    {"Muster.Registry.FirstRole", text, "", 0, 0, supported,
+     "The role with an empty database: master or slave. Afterwards the replica starts in the role that it had last. If "
+     "unset, the name decides.",
+     ""},
+    {"Muster.Registry.Deployments", boolean, "1", 0, int_max, supported,
+     "With 0 the master refuses to add or change applications. Set it on all replicas.", ""},
     {"IceGrid.Registry.Client.Endpoints", endpoints, "", 0, 0, supported,
      "Required. Endpoints for clients, admin tools and locate requests. A slave without data opens them only after it "
      "has copied the master's data.",
@@ -128,7 +134,13 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"IceGrid.Registry.RequireReplicaCertCN", boolean, "0", 0, int_max, supported,
      "Require that the common name in a replica's certificate equals the replica's name.", ""},
     {"Muster.Registry.MasterNames", text, "Master", 0, 0, supported,
-     "With RequireReplicaCertCN: the names of the replicas that may act as master, separated by commas.", ""},
+     "With RequireReplicaCertCN: the names of the replicas that may act as master, separated by commas. With * any "
+     "may.",
+     ""},
+    {"Muster.Tls.RequireRoles", boolean, "0", 0, int_max, supported,
+     "Only a peer whose certificate was made for a server may replicate or command a node, and each peer must use the "
+     "name in its certificate. This also applies to nodes.",
+     ""},
     {"IceGrid.Registry.RequireNodeCertCN", boolean, "0", 0, int_max, supported,
      "Require that the common name in a node's certificate equals the node's name.", ""},
     {"IceGrid.Registry.SessionFilters", boolean, "0", 0, int_max, supported,
@@ -238,6 +250,12 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "Keep registered instances, dynamic adapters and actors' offers out of each service that an application deploys. "
      "Set it on all replicas.",
      ""},
+    {"Muster.Registry.Agents", boolean, "0", 0, int_max, supported,
+     "Accept agents. Whoever may open a node's session can then register and read services, and use /api/v1/ with a "
+     "token.",
+     ""},
+    {"Muster.Registry.Agents.RemoveAfter", seconds, "600", 1, int_max, supported,
+     "How long the instances of a silent agent stay listed as critical.", ""},
     {"Muster.Registry.AdapterCheck.Interval", seconds, "0", 0, seconds_per_day, supported,
      "So often the master connects to each dynamically registered adapter. After three failures it withdraws the "
      "adapter from its group. With 0 it does not check.",
@@ -266,6 +284,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      "File with the hashes of the bearer tokens for /api/v1/, as muster token writes it. Changes take effect without a "
      "restart.",
      ""},
+    {"Muster.Registry.FirstTokenFile", path, "", 0, 0, supported,
+     "A master whose database has no token makes one for an administrator, and writes it to this file.", ""},
     {"Muster.Registry.Http.Anonymous", text, "none", 0, 0, supported,
      "The right of a request over HTTP without a login or a token: none, read or register.", ""},
     {"Muster.Registry.Http.Tls", boolean, "0", 0, int_max, supported,
@@ -343,6 +363,8 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "Number of processor sockets that the node reports. With 0 the node counts them.", ""},
 
     // Servers.
+    {"Muster.Node.RunsPrograms", boolean, "1", 0, int_max, supported,
+     "With 0 the node installs and starts no server, whatever the replicas assign to it.", ""},
     {"IceGrid.Node.Output", path, "", 0, 0, supported,
      "Directory for the files <server>.out and <server>.err. It is created if it is missing and its parent exists. A "
      "server's own Ice.StdOut or Ice.StdErr takes precedence. If unset, servers write to the node's standard output "
@@ -392,6 +414,41 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "Replicas log these requests; set IceGrid.Registry.Trace.Admin there."},
     {"IceGrid.Node.Trace.Patch", integer, "0", 0, int_max, ignored, "Log the progress of patches.",
      "Muster does not patch servers."},
+});
+
+constexpr auto agent_rows = std::to_array<property_spec>({
+    {"Muster.Agent.Http.Endpoint", host_port, "", 0, 0, supported,
+     "Address of the agent's HTTP server. If it is set, the node is an agent.", ""},
+    {"Muster.Agent.Https.Endpoint", host_port, "", 0, 0, supported,
+     "Address of a second HTTP server that speaks only TLS, with the certificate of IceSSL.CertFile.", ""},
+    {"Muster.Agent.Http.Anonymous", text, "none", 0, 0, supported,
+     "The right of a caller on another machine who has no token: none, read or register. Callers on the agent's own "
+     "machine may read and register.",
+     ""},
+    {"Muster.Agent.Http.Hosts", text, "", 0, 0, supported,
+     "Further host names under which callers without a token reach the agent, separated by commas.", ""},
+    {"Muster.Agent.Address", text, "127.0.0.1", 0, 0, supported,
+     "The address of this machine in the catalog, and of each instance that gives none.", ""},
+    {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
+    {"Muster.Agent.Services.Directory", path, "", 0, 0, supported,
+     "A folder of JSON files that define services and checks.", ""},
+    {"Muster.Agent.Services.CheckNetworks", text, "private", 0, 0, supported,
+     "The networks that checks may call, separated by commas. The word private stands for the private networks. Checks "
+     "that were registered on the agent's machine may also call that machine.",
+     ""},
+    {"Muster.Agent.Services.RemoveAfterMin", seconds, "60", 0, seconds_per_day, supported,
+     "A shorter DeregisterCriticalServiceAfter is raised to this time, as in Consul.", ""},
+    {"Muster.Agent.Services.Datacenter", text, "dc1", 0, 0, supported,
+     "The name of this grid for Consul's clients and in DNS.", ""},
+    {"Muster.Agent.Dns.Endpoint", host_port, "", 0, 0, supported,
+     "Address of the agent's DNS server, for UDP and TCP. If unset, there is none.", ""},
+    {"Muster.Agent.Dns.Domain", text, "consul", 0, 0, supported, "A domain that the DNS server answers besides consul.",
+     ""},
+    {"Muster.Agent.Dns.Networks", text, "private", 0, 0, supported,
+     "The networks that the DNS server answers, separated by commas. The word private stands for loopback and the "
+     "private networks.",
+     ""},
+    {"Muster.Agent.Dns.Ttl", seconds, "0", 0, seconds_per_day, supported, "How long resolvers may keep an answer.", ""},
 });
 
 // Suffixes that may follow the name of an object adapter, as in IceGrid.Registry.Client.Endpoints.
@@ -489,6 +546,7 @@ constexpr auto proxies = std::to_array<std::string_view>({
 
 std::span<const property_spec> registry_properties() { return registry_rows; }
 std::span<const property_spec> node_properties() { return node_rows; }
+std::span<const property_spec> agent_properties() { return agent_rows; }
 std::span<const property_spec> adapter_suffixes() { return adapter_rows; }
 std::span<const std::string_view> registry_adapters() { return adapters; }
 std::span<const property_spec> proxy_suffixes() { return proxy_rows; }

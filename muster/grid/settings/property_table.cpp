@@ -89,6 +89,7 @@ void for_each_known_name(const Visit& visit) {
   for (const std::string_view adapter : registry_adapters()) visit_suffixes(adapter, adapter_suffixes());
   for (const std::string_view proxy : registry_proxies()) visit_suffixes(proxy, proxy_suffixes());
   for (const property_spec& spec : node_properties()) visit(std::string{spec.name});
+  for (const property_spec& spec : agent_properties()) visit(std::string{spec.name});
   visit_suffixes(node_adapter, adapter_suffixes());
   visit_suffixes(node_proxy, proxy_suffixes());
 }
@@ -149,7 +150,8 @@ std::string number_range(const property_spec& spec, std::string_view unit) {
 
 const property_spec* find_property(std::string_view name) {
   if (name.starts_with("Ice.")) return find_in(process_properties(), name);
-  const bool is_for_node = name.starts_with(node_adapter);
+  if (name.starts_with("Muster.Agent.")) return find_in(agent_properties(), name);
+  const bool is_for_node = name.starts_with(node_adapter) || name.starts_with("Muster.Node.");
   const auto adapters = is_for_node ? std::span{&node_adapter, 1} : registry_adapters();
   if (const property_spec* spec = find_in(is_for_node ? node_properties() : registry_properties(), name)) return spec;
   if (const property_spec* spec = find_by_suffix(adapters, adapter_suffixes(), name)) return spec;

@@ -68,6 +68,9 @@ struct property_spec {
 inline constexpr std::string_view node_adapter = "IceGrid.Node";
 inline constexpr std::string_view node_proxy = "IceGrid.Node.UserAccountMapper";
 
+/// The properties that make a node an agent.
+[[nodiscard]] std::span<const property_spec> agent_properties();
+
 /// The spec for a full name, from any of the tables; null if there is none.
 [[nodiscard]] const property_spec* find_property(std::string_view name);
 

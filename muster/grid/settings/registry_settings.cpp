@@ -168,6 +168,10 @@ log_settings read_log(value_reader& reader) {
 
 }  // namespace
 
+bool may_be_master(const std::vector<std::string>& master_names, std::string_view name) {
+  return std::ranges::count(master_names, name) != 0 || std::ranges::count(master_names, "*") != 0;
+}
+
 result<log_settings> read_log_settings(const property_map& properties) {
   value_reader reader{properties};
   auto out = read_log(reader);
@@ -205,17 +209,24 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.replication = read_replication(reader);
   settings.requests = read_requests(reader);
   settings.http = read_http(reader);
-  settings.access = {reader.text("Muster.Registry.Http.Tokens"), reader.text("Muster.Registry.Http.Anonymous")};
+  settings.access = {reader.text("Muster.Registry.Http.Tokens"), reader.text("Muster.Registry.Http.Anonymous"),
+                     reader.text("Muster.Registry.FirstTokenFile")};
   settings.log = read_log(reader);
   settings.start = start;
   const auto services = read_service_settings(reader);
   if (!services) return fail(services.error());
   settings.services = *services;
   settings.master_names = reader.list("Muster.Registry.MasterNames");
+  settings.first_role = reader.text("Muster.Registry.FirstRole");
+  settings.requires_roles = reader.boolean("Muster.Tls.RequireRoles");
+  settings.accepts_deployments = reader.boolean("Muster.Registry.Deployments");
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
-  if (const auto& right = settings.access.anonymous_right; right != "none" && right != "read" && right != "register") {
-    return fail(errc::invalid_argument, "Muster.Registry.Http.Anonymous={}: expected none, read or register", right);
+  if (auto status = check_anonymous_right("Muster.Registry.Http.Anonymous", settings.access.anonymous_right); !status) {
+    return fail(status.error());
+  }
+  if (const auto& role = settings.first_role; !role.empty() && role != "master" && role != "slave") {
+    return fail(errc::invalid_argument, "Muster.Registry.FirstRole={}: expected master or slave", role);
   }
   if (const auto url = reader.raw("Muster.Registry.Http.Url"); !url.empty() && !split_url(url)) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Url={}: expected a URL such as https://grid.example",

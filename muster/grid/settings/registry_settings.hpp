@@ -132,6 +132,7 @@ struct http_settings {
 struct access_settings {
   std::string token_file;
   std::string anonymous_right;
+  std::string first_token_file{};  ///< gets an administrator's token while the database has no token
   friend bool operator==(const access_settings&, const access_settings&) = default;
 };
 
@@ -187,11 +188,19 @@ struct registry_settings {
   service_settings services{};
   std::vector<std::string> master_names{};  ///< whose certificates may claim the role
   arbiter::options arbiter{};
+  std::string first_role{};    ///< `master`, `slave`, or empty if the name decides
+  bool requires_roles{false};  ///< a peer's certificate must be made for its role
+  bool accepts_deployments{true};
 
   /// What the configuration says. `published_state::role` is the current role.
-  [[nodiscard]] bool is_master() const { return replica_name == master_replica_name; }
+  [[nodiscard]] bool is_master() const {
+    return first_role.empty() ? replica_name == master_replica_name : first_role == "master";
+  }
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };
+
+/// Whether Muster.Registry.MasterNames lets this replica be master.
+[[nodiscard]] bool may_be_master(const std::vector<std::string>& master_names, std::string_view name);
 
 /// The settings, and warnings for the operator. A warning does not prevent the start. Each warning is one sentence,
 /// which names the property and its effect.

@@ -30,10 +30,15 @@ struct service_settings {
   std::chrono::seconds adapter_remove_after{};    ///< zero: never
   dns_settings dns{};
   bool is_exclusive{false};  ///< nothing that registers itself joins a service that a deployment defines
+  bool accepts_agents{false};
+  std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
+  bool pauses_removal{true};  ///< while most checks are silent; an agent is too close to its checks to doubt them
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };
 
 [[nodiscard]] result<service_settings> read_service_settings(value_reader& reader);
+/// The same from the properties of an agent.
+[[nodiscard]] result<service_settings> read_agent_service_settings(value_reader& reader);
 
 }  // namespace muster::config

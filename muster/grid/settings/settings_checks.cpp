@@ -50,8 +50,7 @@ result<void> check_arbiter(const registry_settings& settings) {
                 "Ice.Default.Locator is not set: with an arbiter each replica needs it to find the master; set it to "
                 "<instance>/Locator:<endpoints of the replicas>");
   }
-  if (settings.require_replica_certificate_name &&
-      std::ranges::count(settings.master_names, settings.replica_name) == 0) {
+  if (settings.require_replica_certificate_name && !may_be_master(settings.master_names, settings.replica_name)) {
     return fail(errc::invalid_argument,
                 "Muster.Registry.MasterNames={}: with an arbiter and IceGrid.Registry.RequireReplicaCertCN, it must "
                 "name {} too",
@@ -230,8 +229,8 @@ result<void> check_settings(const property_map& properties, const registry_setti
   if (auto status = check_start_options(settings); !status) return status;
   if (auto status = check_numeric_limits(settings); !status) return status;
   if (auto status = check_admin_endpoints(properties); !status) return status;
-  const bool copies_data =
-      !settings.is_master() || settings.start.initialise_from_replica || !settings.arbiter.kind.empty();
+  const bool copies_data = !settings.is_master() || settings.start.initialise_from_replica ||
+                           !settings.arbiter.kind.empty() || !settings.first_role.empty();
   if (auto status = check_ice_properties(properties, copies_data); !status) return status;
   return check_discovery(settings.discovery);
 }
@@ -241,7 +240,8 @@ void warn_of_suspicious_settings(const property_map& properties, const registry_
   std::string lowercase_name = settings.replica_name;
   std::transform(lowercase_name.begin(), lowercase_name.end(), lowercase_name.begin(),
                  [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  if (lowercase_name == "master" && !settings.is_master() && settings.arbiter.kind.empty()) {
+  if (lowercase_name == "master" && !settings.is_master() && settings.first_role.empty() &&
+      settings.arbiter.kind.empty()) {
     warnings.push_back(fmt::format(
         "IceGrid.Registry.ReplicaName={} makes this replica a slave: only the one named exactly Master is the master",
         settings.replica_name));

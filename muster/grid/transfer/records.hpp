@@ -20,10 +20,15 @@ auto members_of(const Record& record) -> decltype(record.ice_tuple()) {
 inline auto members_of(const object_data& record) { return std::tie(record.proxy, record.type); }
 inline auto members_of(const adapter_data& record) { return std::tie(record.id, record.replica_group, record.proxy); }
 inline auto members_of(const registry_data& record) {
-  return std::tie(record.applications, record.objects, record.adapters, record.services);
+  return std::tie(record.applications, record.objects, record.adapters, record.services, record.external_hosts,
+                  record.tokens);
 }
 inline auto members_of(const service_instance& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::registration& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::tagged_address& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::host& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::host_listing& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::access_token& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::service_check& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::check_definition& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::check_origin& record) { return boost::pfr::structure_tie(record); }
@@ -86,12 +91,21 @@ inline name_list names_of(const IceGrid::LoadBalancingPolicy&) { return {"nRepli
 inline name_list names_of(const IceGrid::AdaptiveLoadBalancingPolicy&) { return {"nReplicas", "loadSample"}; }
 inline name_list names_of(const object_data&) { return {"proxy", "type"}; }
 inline name_list names_of(const adapter_data&) { return {"id", "replicaGroupId", "proxy"}; }
-inline name_list names_of(const registry_data&) { return {"applications", "objects", "adapters", "services"}; }
+inline name_list names_of(const registry_data&) {
+  return {"applications", "objects", "adapters", "services", "externalNodes", "tokens"};
+}
 
 inline name_list names_of(const service_instance&) { return {"name", "port", "address", "id", "tags", "meta"}; }
 inline name_list names_of(const catalog::registration&) {
-  return {"instance", "caller", "passingWeight", "warningWeight", "enableTagOverride", "checks", "since"};
+  return {"instance",          "caller", "passingWeight", "warningWeight",
+          "enableTagOverride", "checks", "since",         "taggedAddresses"};
 }
+inline name_list names_of(const catalog::tagged_address&) { return {"address", "port"}; }
+inline name_list names_of(const catalog::host&) {
+  return {"name", "address", "id", "meta", "taggedAddresses", "checks", "role"};
+}
+inline name_list names_of(const catalog::host_listing&) { return {"node", "services"}; }
+inline name_list names_of(const catalog::access_token&) { return {"name", "right", "hash"}; }
 inline name_list names_of(const catalog::service_check&) { return {"definition", "last"}; }
 inline name_list names_of(const catalog::check_definition&) {
   return {"id",
@@ -118,6 +132,7 @@ inline name_list names_of(const catalog::check_result&) { return {"status", "out
 // An enumerator is written as its name.
 inline const auto& names_of(catalog::health) { return catalog::health_names; }
 inline const auto& names_of(catalog::check_kind) { return catalog::check_kind_names; }
+inline const auto& names_of(catalog::host_role) { return catalog::host_role_names; }
 
 /// Calls `visit` for `Base` and each class derived from it, derived classes first, until `visit` returns true. For a
 /// class `C`, `visit` receives a null `C*`.

@@ -7,6 +7,7 @@
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_codec.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
 
 namespace muster::transfer {
 namespace {
@@ -41,6 +42,21 @@ result<void> add_entry(const catalog::change& change, validated_data& out) {
   return catalog::apply(out.state, change, ++out.last_row_key, unused_rows);
 }
 
+result<void> add_external_host(const catalog::host_listing& listing, validated_data& out) {
+  const auto add = [&](const std::optional<catalog::registration>& record) {
+    catalog::register_external edit{listing.host, /*keeps_host=*/false, record};
+    for (const auto& check : record ? record->checks : listing.host.checks) {
+      edit.checks.push_back({record ? record->instance.id : "", check});
+    }
+    return add_entry(catalog::change_services{record ? record->since_ms : 0, std::move(edit)}, out);
+  };
+  auto added = add(std::nullopt);
+  for (const auto& record : listing.instances) {
+    if (added) added = add(record);
+  }
+  return added;
+}
+
 void export_table(catalog::table table, const catalog::state& state, const proxy_text_codec& codec,
                   registry_data& out) {
   switch (table) {
@@ -61,6 +77,12 @@ void export_table(catalog::table table, const catalog::state& state, const proxy
     case catalog::table::instances:
       for (const auto& instance : state.services().instances) out.services.push_back(*instance.value.content);
       break;
+    case catalog::table::external_hosts:
+      for (const auto& host : state.services().external_hosts) {
+        out.external_hosts.push_back(listing_of(host.value.content));
+      }
+      break;
+    case catalog::table::tokens: out.tokens = list_of(state.tokens()); break;
     case catalog::table::withdrawals:  // the master checks the adapters again
     // A rollout describes running processes, which an import does not bring along. `muster db export` warns of it.
     case catalog::table::rollouts: break;
@@ -77,6 +99,8 @@ registry_data to_registry_data(const catalog::state& state, const proxy_text_cod
   std::ranges::sort(out.adapters, {}, &adapter_data::id);
   std::ranges::sort(
       out.services, {}, [](const auto& service) -> const auto& { return service.instance.id; });
+  std::ranges::sort(
+      out.external_hosts, {}, [](const auto& listing) -> const auto& { return listing.host.name; });
   return out;
 }
 
@@ -116,6 +140,14 @@ result<validated_data> validate(registry_data data, const proxy_text_codec& code
         is_new ? add_entry(catalog::change_services{service.since_ms, catalog::register_instance{service}}, out)
                : fail(errc::already_exists, "it appears twice");
     if (!added) out.skipped.push_back(fmt::format("instance '{}': {}", id, added.error().message));
+  }
+  for (const catalog::host_listing& listing : data.external_hosts) {
+    const auto added = add_external_host(listing, out);
+    if (!added) out.skipped.push_back(fmt::format("node '{}': {}", listing.host.name, added.error().message));
+  }
+  for (const catalog::access_token& token : data.tokens) {
+    const auto added = add_entry(catalog::put_token{token}, out);
+    if (!added) out.skipped.push_back(fmt::format("token '{}': {}", token.name, added.error().message));
   }
   return out;
 }

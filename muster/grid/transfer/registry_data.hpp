@@ -32,6 +32,8 @@ struct registry_data {
   std::vector<object_data> objects;
   std::vector<adapter_data> adapters;
   std::vector<catalog::registration> services{};
+  std::vector<catalog::host_listing> external_hosts{};
+  std::vector<catalog::access_token> tokens{};
 };
 
 /// Converts proxies to and from text. The caller provides these functions, because they need the Ice runtime. `read`

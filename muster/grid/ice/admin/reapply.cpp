@@ -58,7 +58,9 @@ class change_applier {
               // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
               [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {},
               // The new master finds out about health by itself.
-              [](const catalog::change_services&) {}},
+              [](const catalog::change_services&) {},
+              // IceGrid's interface has no tokens.
+              [](const catalog::put_token&) {}, [](const catalog::remove_token&) {}},
           change);
       return old_proxy;
     } catch (const IceGrid::DeploymentException& exception) {

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+#include "muster/grid/catalog/apply_application.hpp"
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/catalog/row.hpp"
+#include "muster/grid/catalog/service_tables.hpp"
+
+/// Hosts without an agent, which somebody writes to the catalog with their instances and the states of their checks.
+namespace muster::catalog {
+
+struct change_context {
+  std::int64_t time_ms{0};
+  change_origin origin{};
+  std::uint64_t serial{0};
+};
+
+[[nodiscard]] result<void> apply_external(service_tables& stored, const register_external& edit,
+                                          const change_context& context, std::vector<row>& rows);
+/// Fails with `not_found` if there is nothing to remove.
+[[nodiscard]] result<void> apply_external(service_tables& stored, const deregister_external& edit,
+                                          std::vector<row>& rows);
+
+[[nodiscard]] bool repeats_external(const service_tables& stored, const register_external& edit);
+
+}  // namespace muster::catalog

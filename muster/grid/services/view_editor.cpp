@@ -1,0 +1,126 @@
+#include "muster/grid/services/view_editor.hpp"
+
+#include <tuple>
+#include "muster/base/ascii.hpp"
+
+namespace muster::services {
+namespace {
+
+constexpr std::size_t transitions_max = 10;
+
+/// `step` is 1 for an instance that comes, and -1 for one that goes.
+void tally(service& whole, const instance& one, int step) {
+  whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
+  whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
+  whole.idle += one.verdict.is_idle ? step : 0;
+  whole.may_fail += one.may_fail ? step : 0;
+  for (const auto& tag : one.record->instance.tags) {
+    const auto known = whole.by_tag.erase(tag);
+    if (const int count = (known ? known->value : 0) + step; count != 0) whole.by_tag.put(tag, count);
+  }
+}
+
+template <typename Value>
+bool point_at_equals(const std::shared_ptr<Value>& left, const std::shared_ptr<Value>& right) {
+  return left == right || (left && right && *left == *right);
+}
+
+/// Compares all but the checks.
+bool have_same_entry(const catalog::host* left, const catalog::host* right) {
+  const auto entry_of = [](const catalog::host& one) {
+    return std::tie(one.name, one.address, one.id, one.meta, one.tagged_addresses);
+  };
+  return left == right || (left != nullptr && right != nullptr && entry_of(*left) == entry_of(*right));
+}
+
+bool have_same_entry(const instance& left, const instance& right) {
+  return left.record->instance == right.record->instance && left.address() == right.address() &&
+         have_same_entry(left.host.get(), right.host.get());
+}
+
+}  // namespace
+
+place place_of(const instance& one, std::string_view key) {
+  // With the server in the key, an adapter that moves is not erased after it has been put.
+  auto owner = one.server;
+  if (one.host && one.source == source::registered) {
+    owner = fmt::format("{}{}\n", one.host->role == catalog::host_role::external ? "e" : "a", one.host->name);
+  }
+  return {in_lower_case(one.record->instance.name), fmt::format("{}{}/{}", static_cast<int>(one.source), owner, key)};
+}
+
+view_editor::view_editor(std::int64_t wall_clock_ms) {
+  // This leaves room for a million changes a second, and stays below the 2^53 of JavaScript's numbers.
+  view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
+}
+
+const instance* view_editor::find(const place& at) const {
+  const auto* whole = view_.by_name.get(at.first);
+  return whole != nullptr ? whole->instances.get(at.second) : nullptr;
+}
+
+bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
+  const auto* known = find(at);
+  if (known != nullptr && point_at_equals(known->record, next.record) && point_at_equals(known->host, next.host) &&
+      known->verdict == next.verdict && known->node == next.node && known->may_fail == next.may_fail) {
+    return false;
+  }
+  const auto* existing = view_.by_name.get(at.first);
+  auto whole = existing != nullptr ? *existing : service{.name = next.record->instance.name};
+  if (known != nullptr) {
+    next.history = known->history;
+    tally(whole, *known, -1);
+  }
+  if (known == nullptr || known->verdict.status != next.verdict.status) {
+    if (next.history.size() == transitions_max) next.history.erase(next.history.begin());
+    const bool has_own_time = next.source == source::registered && (known == nullptr || !next.host);
+    next.history.push_back({has_own_time ? next.record->since_ms : now_ms, next.verdict.status, next.verdict.reason});
+  }
+  whole.index = ++view_.index;
+  const bool is_new_entry = known == nullptr || !have_same_entry(*known, next);
+  if (is_new_entry) view_.catalog_index = view_.index;
+  tally(whole, next, 1);
+  whole.instances.put(at.second, std::move(next));
+  view_.by_name.put(at.first, std::move(whole));
+  return is_new_entry;
+}
+
+void view_editor::erase(const place& at) {
+  if (find(at) == nullptr) return;
+  auto whole = *view_.by_name.get(at.first);
+  tally(whole, whole.instances.erase(at.second)->value, -1);
+  whole.index = view_.catalog_index = ++view_.index;
+  if (!whole.instances.empty()) return view_.by_name.put(at.first, std::move(whole));
+  view_.by_name.erase(at.first);
+  view_.absence_index = view_.index;
+}
+
+void view_editor::respell(const std::string& key, const std::string& name) {
+  const auto* existing = view_.by_name.get(key);
+  if (existing == nullptr || existing->name == name) return;
+  auto whole = *existing;
+  whole.name = name;
+  whole.index = view_.catalog_index = ++view_.index;
+  view_.by_name.put(key, std::move(whole));
+}
+
+void view_editor::set_host(std::string_view name, const std::shared_ptr<const catalog::host>& host) {
+  const auto key = in_lower_case(name);
+  const auto* known = view_.hosts.get(key);
+  if (known != nullptr ? point_at_equals(*known, host) : !host) return;
+  ++view_.index;
+  if (known == nullptr || !have_same_entry(known->get(), host.get())) view_.catalog_index = view_.index;
+  if (host) return view_.hosts.put(key, host);
+  view_.hosts.erase(key);
+}
+
+void view_editor::set_outline(std::string_view name, const outline* known) {
+  const auto key = in_lower_case(name);
+  const auto* before = view_.outlines.get(key);
+  if (before != nullptr && known != nullptr ? *before == *known : before == known) return;
+  view_.catalog_index = ++view_.index;
+  if (known != nullptr) return view_.outlines.put(key, *known);
+  view_.outlines.erase(key);
+}
+
+}  // namespace muster::services
