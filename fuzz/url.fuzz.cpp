@@ -15,7 +15,8 @@ void run(const std::uint8_t* data, std::size_t size) {
   const std::string text{data, data + size};
   (void)decode_target(text);
   MUSTER_INVARIANT(percent_decode(percent_encode(text)) == text, "escapes lose no byte");
-  MUSTER_INVARIANT(split_url(resolve_location({false, "a", "/b", ""}, text)).has_value(), "a redirect leads to a URL");
+  const auto next = resolve_location({false, "a", "/b", ""}, text);
+  MUSTER_INVARIANT(split_url(next).has_value() || next == text, "a redirect leads to a URL, or has another scheme");
 
   const auto url = split_url(text);
   if (!url) return;

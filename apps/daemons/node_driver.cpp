@@ -118,10 +118,7 @@ void node_driver::perform(const grid_node::remote_call& call) {
 }
 
 void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
-  const auto& check = call.check;
-  if (!ports_) ports_.emplace();
-  ports_->run({check.host, check.port, check.path, check.protocol == descriptor::check_protocol::https, check.timeout},
-              [finish](const result<void>& outcome) { finish(outcome.map([] { return std::string{}; })); });
+  checks_.run(call.check, [finish](const result<void>& outcome) { finish(outcome.map([] { return std::string{}; })); });
 }
 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {

@@ -7,11 +7,11 @@
 
 #include "apps/daemons/daemon.hpp"
 #include "apps/daemons/inspector.hpp"
-#include "muster/grid/http/port_checker.hpp"
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/ice/nodes/replica_search.hpp"
 #include "muster/grid/ice/nodes/server_calls.hpp"
 #include "muster/grid/node/node.hpp"
+#include "muster/grid/probes/check_runner.hpp"
 #include "muster/grid/probes/condition_watch.hpp"
 #include "muster/grid/processes/server_host.hpp"
 #include "muster/grid/settings/node_settings.hpp"
@@ -70,7 +70,7 @@ class node_driver {
   std::optional<ice::server_calls> calls_;
   os::strand strand_{{.name = "node"}};
   std::unique_ptr<os::server_host> host_;
-  std::optional<os::port_checker> ports_;  ///< made for the first check
+  probes::check_runner checks_;
   std::optional<probes::condition_watch> condition_;
 };
 

@@ -32,7 +32,8 @@ struct authority_parts {
 /// Splits `HOST`, `HOST:PORT`, `[HOST]` or `[HOST]:PORT`. A user and a password stay a part of the host.
 [[nodiscard]] authority_parts split_authority(std::string_view text) noexcept;
 
-/// The URL to which the `location` of a redirect from `base` leads. Segments such as `..` stay as they are.
+/// The URL to which the `location` of a redirect from `base` leads (RFC 3986, section 5.2), without a fragment. Escapes
+/// spaces and bytes beyond ASCII, as browsers do. A location with a scheme other than HTTP's is returned as it is.
 [[nodiscard]] std::string resolve_location(const url_parts& base, std::string_view location);
 
 struct parsed_target {

@@ -51,7 +51,13 @@ TEST(url, resolves_each_form_of_a_redirect) {
   EXPECT_EQ(resolve_location(base, "//x/y"), "https://x/y");
   EXPECT_EQ(resolve_location(base, "/x"), "https://a:1/x");
   EXPECT_EQ(resolve_location(base, "?x"), "https://a:1/b/c?x");
-  EXPECT_EQ(resolve_location(base, "../x"), "https://a:1/b/../x");
+  EXPECT_EQ(resolve_location(base, "../x"), "https://a:1/x");
+  EXPECT_EQ(resolve_location(base, "./x/.?../y"), "https://a:1/b/x/?../y");
+  EXPECT_EQ(resolve_location(base, "../../../x//..y/z/.."), "https://a:1/x//..y/");
+  EXPECT_EQ(resolve_location(base, "HTTP://x/y/../z#f"), "http://x/z");
+  EXPECT_EQ(resolve_location(base, "/my caf\xC3\xA9%21"), "https://a:1/my%20caf%C3%A9%21");
+  EXPECT_EQ(resolve_location(base, "ftp://x/y"), "ftp://x/y");
+  EXPECT_EQ(resolve_location({false, "a", "/b?c", ""}, "#f"), "http://a/b?c");
   EXPECT_EQ(resolve_location({false, "a", "", ""}, "x"), "http://a/x");
 }
 

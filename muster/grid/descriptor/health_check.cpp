@@ -4,6 +4,8 @@
 #include <charconv>
 #include <utility>
 
+#include "muster/base/ascii.hpp"
+#include "muster/base/base64.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/base/url.hpp"
 
@@ -34,6 +36,13 @@ bool read_target(std::string_view text, health_check& check) {
     check.host = "localhost";
     return text.find(':') == std::string_view::npos ? read_positive(text, check.port) : read_authority(text, check);
   }
+  if (text.starts_with("grpc:") || text.starts_with("grpcs:")) {
+    check.protocol = text.starts_with("grpcs:") ? check_protocol::grpcs : check_protocol::grpc;
+    text.remove_prefix(text.find(':') + 1);
+    const auto slash = text.find('/');
+    if (slash != std::string_view::npos) check.path = text.substr(slash + 1);
+    return read_authority(text.substr(0, slash), check);
+  }
   const auto url = split_url(text);
   if (!url) return text == "ice";
   check.protocol = url->has_tls ? check_protocol::https : check_protocol::http;
@@ -53,7 +62,8 @@ result<std::optional<health_check>> read_health_check(
   };
   health_check check;
   if (!read_target(value_of("Muster.Check"), check)) {
-    return refuse("Muster.Check", "ice, tcp:PORT, tcp:HOST:PORT or a URL such as http://localhost:8080/health");
+    return refuse("Muster.Check",
+                  "ice, tcp:PORT, tcp:HOST:PORT, grpc:HOST:PORT or a URL such as http://localhost:8080/health");
   }
   for (const auto& [name, time] :
        {std::pair{"Muster.Check.Interval", &check.interval}, std::pair{"Muster.Check.Timeout", &check.timeout},
@@ -75,6 +85,19 @@ result<std::optional<health_check>> read_health_check(
 std::optional<health_check> parse_check_target(std::string_view text) {
   health_check check;
   return read_target(text, check) ? std::optional{check} : std::nullopt;
+}
+
+void move_login_to_header(std::string& url, std::vector<std::string>& headers) {
+  const auto authority = split_url(url).value_or(url_parts{}).authority;
+  const auto at = authority.rfind('@');
+  if (at == std::string_view::npos) return;
+  const auto written = authority.substr(0, at);
+  auto login = percent_decode(written);
+  if (!login) return;  // the URL stays malformed, and is refused later
+  if (written.find(':') == std::string_view::npos) *login += ':';
+  const auto is_login = [](const std::string& header) { return in_lower_case(header).starts_with("authorization:"); };
+  if (std::ranges::none_of(headers, is_login)) headers.push_back("Authorization: Basic " + to_base64(*login));
+  url.erase(url.find("//") + 2, at + 1);
 }
 
 }  // namespace muster::descriptor

@@ -6,20 +6,21 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
 namespace muster::descriptor {
 
-enum class check_protocol : std::uint8_t { ice, tcp, http, https };
+enum class check_protocol : std::uint8_t { ice, tcp, http, https, grpc, grpcs };
 
 /// How a node finds out that a server hangs: the server's properties `Muster.Check*` (docs/grid/guide-checks.md).
 struct health_check {
   check_protocol protocol{check_protocol::ice};
   std::string host{};
   std::uint16_t port{0};
-  std::string path{};
+  std::string path{};  ///< with the query; for gRPC, the name of the service, which may be empty
   duration interval{std::chrono::seconds{5}};
   duration timeout{std::chrono::seconds{2}};
   duration grace{std::chrono::seconds{30}};  ///< for so long after its activation, a server that has never passed stays
@@ -36,5 +37,9 @@ struct health_check {
 
 /// Reads only a value of `Muster.Check`. Returns nothing if it is malformed.
 [[nodiscard]] std::optional<health_check> parse_check_target(std::string_view text);
+
+/// Moves the `user:password@` of a URL into a header for a Basic login (RFC 7617), unless `headers` has an
+/// `Authorization`. Call it before a check is stored: a stored URL is shown to readers, and must have no login.
+void move_login_to_header(std::string& url, std::vector<std::string>& headers);
 
 }  // namespace muster::descriptor

@@ -1,2 +1,2 @@
-muster_folder(THREADS TOGETHER DEPENDS os
+muster_folder(THREADS TOGETHER DEPENDS curl
     LIBRARIES Boost::headers Boost::json OpenSSL::SSL)

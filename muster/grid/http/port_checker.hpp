@@ -2,6 +2,7 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -24,21 +25,25 @@ struct port_check {
   std::size_t wanted_body_bytes{0};
   /// Judges each address of the host before it is called. Empty: all are allowed.
   std::function<result<void>(const std::string& address)> may_call{};
+  bool is_http2{false};  ///< without TLS, the server must expect it (RFC 9113, section 3.3)
 };
 
 struct port_answer {
   unsigned status{0};  ///< 0 without a path
   std::string location{};
   std::string body{};  ///< its beginning
+  /// The first value of each header and trailer, by its name in lower case.
+  std::map<std::string, std::string> fields{};
 };
 
-/// Checks whether programs answer at their ports. One thread runs all checks.
+/// Checks whether programs answer at their ports, with libcurl. One thread runs all checks, each on a new connection.
+/// It follows no redirect. A response counts once its header is complete, however its body ends.
 class port_checker {
  public:
   port_checker();
   port_checker(const port_checker&) = delete;
   port_checker& operator=(const port_checker&) = delete;
-  /// Drops the checks that are running.
+  /// Drops the checks that are running, and waits for no name server.
   ~port_checker();
 
   /// Calls `done` on the checker's thread, within the timeout. Any thread may call it.

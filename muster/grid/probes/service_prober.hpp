@@ -2,13 +2,12 @@
 
 #include <functional>
 #include <memory>
-#include <optional>
-#include "muster/grid/http/port_checker.hpp"
+#include "muster/grid/probes/check_runner.hpp"
 #include "muster/grid/registry/instance_registry.hpp"
 
 namespace muster::probes {
 
-/// Runs the master's checks with an `os::port_checker`, whose thread starts with the first.
+/// Runs the master's checks at the addresses that `services::may_call` allows.
 class service_prober final : public registry::prober {
  public:
   explicit service_prober(const config::service_settings& settings) : settings_{settings} {}
@@ -18,9 +17,7 @@ class service_prober final : public registry::prober {
 
  private:
   const config::service_settings& settings_;
-  std::shared_ptr<const services::machine> machine_;
-  instant machine_expires_{};
-  std::optional<os::port_checker> checker_;
+  check_runner runner_;
 };
 
 }  // namespace muster::probes

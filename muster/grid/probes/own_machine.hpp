@@ -1,0 +1,12 @@
+#pragma once
+
+#include <memory>
+#include "muster/grid/services/call_policy.hpp"
+
+namespace muster::probes {
+
+/// This machine's name and the addresses of its interfaces, at most five seconds old. `own_machine()->has(address)`
+/// tells whether a connection to an address ends here. Any thread may call it.
+[[nodiscard]] std::shared_ptr<const services::machine> own_machine();
+
+}  // namespace muster::probes
