@@ -1,0 +1,44 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::os {
+
+/// Resolves many names at once, each on a thread of its own and only once at a time. So a name whose server is dead
+/// does not delay other names. One thread uses this object. The destructor waits for no lookup.
+class host_lookups {
+ public:
+  using addresses = result<std::vector<std::string>>;
+  using lookup_done = std::function<void(const addresses&)>;
+  /// Queues a job for the thread that uses this object. No job may run after the object is destroyed.
+  using poster = std::function<void(std::function<void()>)>;
+
+  explicit host_lookups(poster post) : post_{std::move(post)} {}
+
+  /// For an address and for `localhost`, calls `done` at once.
+  void resolve(const std::string& host, lookup_done done);
+
+ private:
+  struct lookup {
+    std::vector<lookup_done> waiters;
+    std::unique_ptr<name_resolver> resolver;  ///< null while the name is queued
+  };
+
+  void start_queued();
+  void finish(const std::string& host, const addresses& found);
+
+  const poster post_;
+  std::map<std::string, lookup> lookups_;
+  std::deque<std::string> queued_;
+  std::vector<std::unique_ptr<name_resolver>> idle_resolvers_;
+};
+
+}  // namespace muster::os
