@@ -1,1 +1,1 @@
-muster_folder(TOGETHER DEPENDS grid/api)
+muster_folder(TOGETHER DEPENDS grid/api LIBRARIES PkgConfig::RE2)

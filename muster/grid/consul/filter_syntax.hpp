@@ -1,0 +1,48 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/result.hpp"
+
+namespace re2 {
+class RE2;  // NOLINT(readability-identifier-naming)
+}
+
+/// The tree of a `filter`, and its parser.
+namespace muster::consul {
+
+/// A value in a filter, in each type as which it can be read.
+struct filter_literal {
+  std::string text{};
+  std::optional<long double> number{};
+  std::optional<bool> truth{};
+};
+
+/// A test of the field that a selector names.
+struct filter_test {
+  enum class operation : std::uint8_t { equals, is_empty, contains, matches };
+
+  std::vector<std::string> path{};
+  operation asks{};
+  /// Unlike a `not` before the test, this applies to each element of a list through which `path` passes.
+  bool is_negated{false};
+  filter_literal value{};
+  std::shared_ptr<const re2::RE2> pattern{};
+};
+
+struct filter_expression {
+  enum class kind : std::uint8_t { all_of, any_of, none_of, test };
+
+  kind form{kind::all_of};
+  std::vector<filter_expression> operands{};
+  filter_test test{};
+};
+
+/// Fails with `invalid_argument`, also beyond the limits of `filter`.
+[[nodiscard]] result<filter_expression> parse_filter_expression(std::string_view text);
+
+}  // namespace muster::consul
