@@ -99,8 +99,7 @@ void list_routes(const call& asked) {
   asked.answer(out);
 }
 
-/// Fails with `unsupported` if the path takes only other methods.
-result<const route*> find_route(std::string_view method, const parsed_target& target) {
+std::vector<const route*> routes_at(const parsed_target& target) {
   std::string path;
   std::string pattern;
   for (std::size_t i = 0; i < target.segments.size(); ++i) {
@@ -108,16 +107,24 @@ result<const route*> find_route(std::string_view method, const parsed_target& ta
     path.append("/").append(segment);
     pattern.append("/").append(i == name_index ? "*" : segment);
   }
-  std::vector<std::string_view> other_methods;
+  std::vector<const route*> out;
   for (const auto& row : routes) {
-    if (row.path != path && row.path != pattern) continue;
-    other_methods.push_back(row.method);
-    if (row.method != method) continue;
+    if (row.path == path || row.path == pattern) out.push_back(&row);
+  }
+  return out;
+}
+
+/// Fails with `unsupported` if the path takes only other methods.
+result<const route*> find_route(std::string_view method, const parsed_target& target) {
+  std::vector<std::string_view> other_methods;
+  for (const auto* row : routes_at(target)) {
+    other_methods.push_back(row->method);
+    if (row->method != method) continue;
     for (const auto& [key, value] : target.parameters) {
-      if (std::ranges::count(row.parameters, key) != 0) continue;
-      return fail(errc::invalid_argument, "{} has no parameter '{}'", row.path, key);
+      if (std::ranges::count(row->parameters, key) != 0) continue;
+      return fail(errc::invalid_argument, "{} has no parameter '{}'", row->path, key);
     }
-    return &row;
+    return row;
   }
   if (other_methods.empty()) return fail(errc::not_found, "this replica has no such route; GET /api/v1 lists them");
   return fail(errc::unsupported, "this path takes only {}", fmt::join(other_methods, " and "));
@@ -129,6 +136,14 @@ route_needs needs_of(const request& asked) {
   const auto target = parse_target(asked.target);
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
   return found ? (*found)->needs : route_needs{};
+}
+
+std::string allowed_methods(std::string_view target) {
+  const auto parsed = parse_target(target);
+  if (!parsed) return {};
+  std::vector<std::string_view> methods;
+  for (const auto* row : routes_at(*parsed)) methods.push_back(row->method == "GET" ? "GET, HEAD" : row->method);
+  return fmt::to_string(fmt::join(methods, ", "));
 }
 
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,

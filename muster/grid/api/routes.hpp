@@ -53,6 +53,9 @@ struct route_needs {
 /// A request without a route needs the defaults, and `handle` then says what is wrong with it.
 [[nodiscard]] route_needs needs_of(const request& asked);
 
+/// The methods that the path of `target` takes, for the header `Allow`.
+[[nodiscard]] std::string allowed_methods(std::string_view target);
+
 /// Lists can be long, and events are read from files, so do not call it on a dispatch thread or the replica's strand.
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);

@@ -14,6 +14,7 @@ api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) 
       response.headers = {{"WWW-Authenticate", R"(Basic realm="Muster", charset="UTF-8")"},
                           {"WWW-Authenticate", R"(Bearer realm="Muster")"}};
     }
+    if (answer.status == 405) response.headers = {{"Allow", api::allowed_methods(exchange->request().target)}};
     exchange->respond(std::move(response));
   };
 }

@@ -1,8 +1,10 @@
 #include "muster/grid/http/http_connection.hpp"
 
 #include <algorithm>
+#include <ctime>
 #include <utility>
 
+#include <fmt/chrono.h>
 #include <boost/json/serialize.hpp>
 
 #include "muster/base/ascii.hpp"
@@ -19,6 +21,32 @@ constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
 constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
 
+/// The value of the header `Date` (RFC 9110, section 5.6.7). It is formatted once a second.
+const std::string& current_http_date() {
+  thread_local std::time_t formatted_s = -1;
+  thread_local std::string text;
+  if (const auto now_s = std::time(nullptr); std::exchange(formatted_s, now_s) != now_s) {
+    text = fmt::format("{:%a, %d %b %Y %H:%M:%S} GMT", fmt::gmtime(now_s));
+  }
+  return text;
+}
+
+/// Turns a target such as `http://host/path` into a path, and a `Host` that replaces the header (RFC 9112, section
+/// 3.2.2). Leaves other targets alone. Returns false if the host is missing or comes with a login.
+bool take_authority(http_request& request) {
+  auto& target = request.target;
+  const auto scheme_end = target.starts_with('/') ? target.npos : target.find("://");
+  if (scheme_end == target.npos) return true;
+  if (const auto scheme = in_lower_case(target.substr(0, scheme_end)); scheme != "http" && scheme != "https")
+    return true;
+  const auto start = scheme_end + 3;
+  const auto end = std::min(target.find_first_of("/?", start), target.size());
+  const auto& host = request.headers["host"] = target.substr(start, end - start);
+  target.erase(0, end);
+  if (!target.starts_with('/')) target.insert(0, "/");
+  return !host.empty() && !host.starts_with(':') && host.find('@') == host.npos;
+}
+
 }  // namespace
 
 http_response http_error(unsigned status, errc code, std::string_view message) {
@@ -29,9 +57,9 @@ http_response http_error(unsigned status, errc code, std::string_view message) {
 std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length) {
   const std::string reason{http::obsolete_reason(http::int_to_status(response.status))};
   auto head = fmt::format(
-      "HTTP/1.1 {} {}\r\nServer: muster\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
+      "HTTP/1.1 {} {}\r\nServer: muster\r\nDate: {}\r\nContent-Type: {}\r\nCache-Control: no-store\r\n"
       "X-Content-Type-Options: nosniff\r\nConnection: {}\r\n",
-      response.status, reason, response.content_type, keeps_open ? "keep-alive" : "close");
+      response.status, reason, current_http_date(), response.content_type, keeps_open ? "keep-alive" : "close");
   for (const auto& [name, value] : response.headers) head.append(name).append(": ").append(value).append("\r\n");
   if (length) head.append("Content-Length: ").append(std::to_string(*length)).append("\r\n");
   head += "\r\n";
@@ -115,6 +143,8 @@ void http_connection::read_request() {
 
 void http_connection::parse() {
   const auto is_complete = [this] { return phase_ == phase::header ? parser_->is_header_done() : parser_->is_done(); };
+  // Some clients send an empty line after a body (RFC 9112, section 2.2).
+  if (!parser_->got_some()) input_.consume(std::min(unparsed().find_first_not_of("\r\n"), input_.size()));
   boost::system::error_code failure;
   while (!failure && !is_complete() && input_.size() != 0) {
     const auto size = parser_->put(input_.data(), failure);
@@ -148,6 +178,17 @@ void http_connection::hand_over_header() {
     auto& value = request.headers[in_lower_case(field.name_string())];
     value.append(value.empty() ? "" : ", ").append(field.value().data(), field.value().size());
   }
+  if (header.count(http::field::host) > 1 || !take_authority(request)) {
+    return respond(http_error(400, errc::invalid_argument, "a request must name one host, without a login"));
+  }
+  // A proxy might see the end of such a body elsewhere (RFC 9112, sections 6.1 and 6.3).
+  if (header.count(http::field::transfer_encoding) != 0 &&
+      in_lower_case(request.header("transfer-encoding")) != "chunked") {
+    phase_ = phase::body;  // so the connection closes
+    const unsigned status = parser_->chunked() ? 501 : 400;
+    return respond(http_error(status, errc::invalid_argument, "the only transfer coding is chunked"));
+  }
+  if (request.method == "OPTIONS" && request.target == "*") return respond({200, "text/plain", /*body=*/{}});
   pool_.on_request(*this, std::move(request));
 }
 
@@ -155,7 +196,9 @@ void http_connection::read_body(std::function<void(std::string)> use) {
   if (phase_ != phase::waiting) return;
   phase_ = phase::body;
   use_body_ = std::move(use);
-  if (!parser_->is_done() && boost::beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
+  const bool knows_continue = parser_->get().version() >= 11;
+  if (knows_continue && !parser_->is_done() &&
+      boost::beast::iequals(parser_->get()[http::field::expect], "100-continue")) {
     send({"HTTP/1.1 100 Continue\r\n\r\n"});
   }
   close_after(pool_.options.request_timeout, parser_->content_length().value_or(pool_.options.body_bytes_max));
@@ -166,7 +209,11 @@ void http_connection::refuse(boost::system::error_code failure) {
   const auto refuse_size = [this](unsigned status, std::string_view part, std::size_t bytes_max) {
     respond(http_error(status, errc::limit_exceeded, fmt::format("a {} may have at most {} bytes", part, bytes_max)));
   };
-  if (failure == http::error::header_limit) return refuse_size(431, "header", pool_.options.header_bytes_max);
+  if (failure == http::error::header_limit) {
+    const auto bytes_max = pool_.options.header_bytes_max;
+    const bool is_in_first_line = parsed_bytes_ == 0 && unparsed().find('\n') >= bytes_max;
+    return is_in_first_line ? refuse_size(414, "request line", bytes_max) : refuse_size(431, "header", bytes_max);
+  }
   if (failure == http::error::body_limit) return refuse_size(413, "body", pool_.options.body_bytes_max);
   respond(http_error(400, errc::invalid_argument, "this is not an HTTP request"));
 }

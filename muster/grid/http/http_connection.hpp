@@ -64,6 +64,9 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   void clear_timeout() { deadline_ = time_point::max(); }
   void await_deadline();
   void release_body();
+  [[nodiscard]] std::string_view unparsed() const {
+    return {static_cast<const char*>(input_.data().data()), input_.size()};
+  }
   void read_request();
   void parse();
   void hand_over_header();

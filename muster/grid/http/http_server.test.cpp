@@ -138,6 +138,49 @@ TEST_F(http, refuses_malformed_and_oversized_requests) {
               StartsWith("HTTP/1.1 431 "));
 }
 
+TEST_F(http, an_absolute_target_is_not_a_404_and_replaces_the_host) {
+  start({}, [](const std::shared_ptr<http_exchange>& exchange) {
+    const auto& request = exchange->request();
+    exchange->respond({200, "text/plain", std::string{request.header("host")} + " " + request.target});
+  });
+  EXPECT_THAT(get("http://a/metrics"), EndsWith("muster_up 1\n"));
+  EXPECT_THAT(get("HTTPS://[::1]:80/b?c=http://d/"), EndsWith("\n[::1]:80 /b?c=http://d/"));
+  EXPECT_THAT(get("http://a?b"), EndsWith("\na /?b"));
+  EXPECT_THAT(get("/b?c=http://d/"), EndsWith("\nx /b?c=http://d/"));
+  for (const auto* target : {"http:///b", "http://:80/b", "http://localhost:1@a/"}) {
+    EXPECT_THAT(get(target), StartsWith("HTTP/1.1 400 "));
+  }
+}
+
+TEST_F(http, no_response_lacks_a_date) {
+  start();
+  for (const auto* target : {"/metrics", "/missing", "no request"}) {
+    EXPECT_THAT(get(target),
+                ::testing::ContainsRegex("\r\nDate: [A-Z][a-z]{2}, [0-9]{2} [A-Z][a-z]{2} [0-9]{4} [0-9:]{8} GMT\r\n"));
+  }
+}
+
+TEST_F(http, an_empty_line_before_a_request_and_options_for_the_server_are_no_errors) {
+  start();
+  EXPECT_THAT(round_trip("\r\nGET /metrics HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200 "));
+  EXPECT_THAT(round_trip("OPTIONS * HTTP/1.0\r\n\r\n"), StartsWith("HTTP/1.1 200 "));
+}
+
+TEST_F(http, a_body_in_an_unknown_coding_is_not_taken_for_the_next_request) {
+  start();
+  const std::string head = "GET /metrics HTTP/1.1\r\nHost: x\r\n";
+  const auto response = round_trip(head + "Transfer-Encoding: gzip\r\n\r\n" + head + "\r\n");
+  EXPECT_THAT(response, StartsWith("HTTP/1.1 400 "));
+  EXPECT_THAT(response, ::testing::Not(HasSubstr("muster_up")));
+  EXPECT_THAT(round_trip(head + "Transfer-Encoding: gzip, chunked\r\n\r\n"), StartsWith("HTTP/1.1 501 "));
+}
+
+TEST_F(http, two_hosts_get_400_and_a_long_target_414) {
+  start();
+  EXPECT_THAT(round_trip("GET /metrics HTTP/1.0\r\nHost: x\r\nHost: y\r\n\r\n"), StartsWith("HTTP/1.1 400 "));
+  EXPECT_THAT(get("/" + std::string(20'000, 'x')), StartsWith("HTTP/1.1 414 "));
+}
+
 TEST_F(http, does_not_omit_the_body_of_an_error_that_follows_a_head_request) {
   start();
   EXPECT_THAT(round_trip("HEAD /metrics HTTP/1.1\r\nHost: x\r\n\r\n\x16\x03\x01 hello\r\n\r\n"),
