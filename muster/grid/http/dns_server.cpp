@@ -12,7 +12,9 @@
 #include <chrono>
 #include <cstring>
 #include <thread>
+#include <unordered_map>
 #include <utility>
+#include "muster/grid/http/loop_inbox.hpp"
 
 namespace muster::os {
 namespace {
@@ -31,12 +33,70 @@ config::ip_address to_ip_address(const asio::ip::address& address) {
       (address.is_v4() ? asio::ip::make_address_v6(asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes()};
 }
 
+/// Calls the handler, and keeps the queries that it postpones. Only the server's thread uses it.
+class dns_dispatcher {
+ public:
+  dns_dispatcher(dns_server::postponing_handler answer, std::size_t waiting_max, asio::io_context& context)
+      : answer_{std::move(answer)}, waiting_max_{waiting_max}, inbox_{std::make_shared<loop_inbox>(context)} {}
+  dns_dispatcher(const dns_dispatcher&) = delete;
+  dns_dispatcher& operator=(const dns_dispatcher&) = delete;
+  ~dns_dispatcher() { inbox_->close(); }
+
+  /// Calls `send` once on this thread, now or later. No bytes mean no reply.
+  template <typename Send>
+  void dispatch(byte_view query, const config::ip_address& sender, bool is_stream, Send send) {
+    bool waits = false;
+    const auto postpone = [&]() -> dns_server::late_reply {
+      if (waits || waiting_.size() >= waiting_max_) return {};
+      waits = true;
+      return add_waiting(send);
+    };
+    auto reply = answer_(query, sender, is_stream, std::cref(postpone));
+    if (!waits) send(std::move(reply));
+  }
+
+ private:
+  dns_server::late_reply add_waiting(std::function<void(bytes)> send) {
+    waiting_.emplace(++last_id_, std::move(send));
+    const auto finish = [this, inbox = inbox_, id = last_id_](bytes reply) {
+      inbox->post([this, id, reply = std::move(reply)]() mutable {
+        if (const auto entry = waiting_.extract(id)) entry.mapped()(std::move(reply));
+      });
+    };
+    const std::shared_ptr<void> on_last_copy{nullptr, [finish](void*) { finish({}); }};
+    return [finish, on_last_copy](bytes reply) { finish(std::move(reply)); };
+  }
+
+  const dns_server::postponing_handler answer_;
+  const std::size_t waiting_max_;
+  const std::shared_ptr<loop_inbox> inbox_;
+  std::unordered_map<std::uint64_t, std::function<void(bytes)>> waiting_;
+  std::uint64_t last_id_{0};
+};
+
+/// The way back to the sender of a datagram.
+struct return_path {
+  udp::endpoint sender;
+  alignas(cmsghdr) std::array<char, 64> own_address{};
+  std::size_t own_address_bytes{own_address.size()};
+
+  [[nodiscard]] msghdr header_for(iovec& data) {
+    msghdr message{};
+    message.msg_name = sender.data();
+    message.msg_namelen = static_cast<socklen_t>(sender.capacity());
+    message.msg_iov = &data;
+    message.msg_iovlen = 1;
+    message.msg_control = own_address.data();
+    message.msg_controllen = own_address_bytes;
+    return message;
+  }
+};
+
 /// A connection, on which two bytes with its length precede each message.
 class dns_stream : public std::enable_shared_from_this<dns_stream> {
  public:
-  dns_stream(tcp::socket socket, const config::ip_address& sender, const dns_server::handler& answer,
-             std::size_t& count)
-      : socket_{std::move(socket)}, sender_{sender}, answer_{answer}, count_{++count} {}
+  dns_stream(tcp::socket socket, const config::ip_address& sender, dns_dispatcher& dispatcher, std::size_t& count)
+      : socket_{std::move(socket)}, sender_{sender}, dispatcher_{dispatcher}, count_{++count} {}
   dns_stream(const dns_stream&) = delete;
   dns_stream& operator=(const dns_stream&) = delete;
   ~dns_stream() { --count_; }
@@ -61,10 +121,14 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
   }
   void read_query() {
     const auto size = std::size_t{message_[0]} << 8U | message_[1];
-    if (size <= query_bytes_max) read(size, &dns_stream::reply);
+    if (size <= query_bytes_max) read(size, &dns_stream::dispatch);
   }
-  void reply() {
-    message_ = answer_(message_, sender_, /*is_stream=*/true);
+  void dispatch() {
+    dispatcher_.dispatch(message_, sender_, /*is_stream=*/true,
+                         [self = shared_from_this()](bytes reply) { self->send(std::move(reply)); });
+  }
+  void send(bytes reply) {
+    message_ = std::move(reply);
     const auto size = message_.size();
     if (size == 0) return;
     message_.insert(message_.begin(), {static_cast<std::uint8_t>(size >> 8U), static_cast<std::uint8_t>(size)});
@@ -74,7 +138,7 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
   tcp::socket socket_;
   asio::steady_timer timer_{socket_.get_executor()};
   const config::ip_address sender_;
-  const dns_server::handler& answer_;
+  dns_dispatcher& dispatcher_;
   std::size_t& count_;
   bytes message_;
 };
@@ -82,11 +146,12 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 class asio_dns_server final : public dns_server {
  public:
   /// Throws `system_error`.
-  asio_dns_server(const options& settings, handler answer)
-      : networks_{settings.stream_networks}, answer_{std::move(answer)} {
+  asio_dns_server(const options& settings, postponing_handler answer)
+      : networks_{settings.stream_networks}, dispatcher_{std::move(answer), settings.waiting_max, context_} {
     const tcp::endpoint wanted = *tcp::resolver{context_}.resolve(settings.host, std::to_string(settings.port)).begin();
     acceptor_ = tcp::acceptor{context_, wanted};
-    datagrams_ = udp::socket{context_, udp::endpoint{wanted.address(), acceptor_.local_endpoint().port()}};
+    port_ = acceptor_.local_endpoint().port();
+    datagrams_ = udp::socket{context_, udp::endpoint{wanted.address(), port_}};
     if (wanted.address().is_unspecified()) {
       // A reply must come from the address that was asked. So each query brings that address along.
       const int on = 1;
@@ -100,6 +165,8 @@ class asio_dns_server final : public dns_server {
   }
   ~asio_dns_server() override { context_.stop(); }
 
+  std::uint16_t port() const noexcept override { return port_; }
+
  private:
   void accept() {
     acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
@@ -109,7 +176,7 @@ class asio_dns_server final : public dns_server {
       }
       const auto sender = to_ip_address(socket.remote_endpoint(failure).address());
       if (!failure && stream_count_ < dns_streams_max && is_in_any(networks_, sender)) {
-        std::make_shared<dns_stream>(std::move(socket), sender, answer_, stream_count_)->read_length();
+        std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, stream_count_)->read_length();
       }
       accept();
     });
@@ -124,21 +191,20 @@ class asio_dns_server final : public dns_server {
   }
 
   bool answer_datagram() {
-    udp::endpoint sender;
-    alignas(cmsghdr) std::array<char, 64> own_address{};
+    return_path path;
     iovec data{query_.data(), query_.size()};
-    msghdr message{};
-    message.msg_name = sender.data();
-    message.msg_namelen = static_cast<socklen_t>(sender.capacity());
-    message.msg_iov = &data;
-    message.msg_iovlen = 1;
-    message.msg_control = own_address.data();
-    message.msg_controllen = own_address.size();
+    auto message = path.header_for(data);
     const auto size = ::recvmsg(datagrams_.native_handle(), &message, MSG_DONTWAIT);
     if (size < 0) return false;
-    auto reply =
-        answer_({query_.data(), static_cast<std::size_t>(size)}, to_ip_address(sender.address()), /*is_stream=*/false);
-    data = {reply.data(), reply.size()};
+    path.own_address_bytes = message.msg_controllen;
+    dispatcher_.dispatch({query_.data(), static_cast<std::size_t>(size)}, to_ip_address(path.sender.address()),
+                         /*is_stream=*/false, [this, path](bytes reply) { send_datagram(path, std::move(reply)); });
+    return true;
+  }
+
+  void send_datagram(return_path path, bytes reply) {
+    iovec data{reply.data(), reply.size()};
+    const auto message = path.header_for(data);
     if (auto* control = CMSG_FIRSTHDR(&message); control != nullptr) {
       // Routing chooses the interface, which need not be the one on which the query came in.
       const auto offset =
@@ -146,23 +212,28 @@ class asio_dns_server final : public dns_server {
       std::memset(CMSG_DATA(control) + offset, 0, sizeof(int));
     }
     if (!reply.empty()) ::sendmsg(datagrams_.native_handle(), &message, MSG_DONTWAIT);
-    return true;
   }
 
   const std::vector<config::ip_network> networks_;
-  const handler answer_;
+  std::uint16_t port_{0};
   std::size_t stream_count_{0};
   std::array<std::uint8_t, query_bytes_max> query_{};
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
   udp::socket datagrams_{context_};
   asio::steady_timer retry_timer_{context_};
+  dns_dispatcher dispatcher_;  ///< it holds connections, so it ends before `context_`
   std::jthread thread_;
 };
 
 }  // namespace
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
+  return start(settings, [answer = std::move(answer)](byte_view query, const config::ip_address& sender, bool is_stream,
+                                                      const postponer&) { return answer(query, sender, is_stream); });
+}
+
+result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, postponing_handler answer) {
   try {
     return std::make_unique<asio_dns_server>(settings, std::move(answer));
   } catch (const boost::system::system_error& failure) {

@@ -4,7 +4,6 @@
 
 #include <atomic>
 #include <exception>
-#include <mutex>
 #include <thread>
 #include <utility>
 
@@ -12,6 +11,7 @@
 #include <boost/asio/post.hpp>
 
 #include "muster/grid/http/http_connection.hpp"
+#include "muster/grid/http/loop_inbox.hpp"
 
 namespace muster::os {
 namespace {
@@ -19,25 +19,6 @@ namespace {
 namespace asio = boost::asio;
 using asio::ip::tcp;
 using error_code = boost::system::error_code;
-
-/// Takes work to the server's thread, for as long as there is one.
-class loop_inbox {
- public:
-  explicit loop_inbox(asio::io_context& context) : context_{&context} {}
-
-  void post(std::function<void()> work) {
-    const std::lock_guard lock{mutex_};
-    if (context_ != nullptr) asio::post(*context_, std::move(work));
-  }
-  void close() {
-    const std::lock_guard lock{mutex_};
-    context_ = nullptr;
-  }
-
- private:
-  std::mutex mutex_;
-  asio::io_context* context_;
-};
 
 class posted_exchange final : public http_exchange {
  public:
