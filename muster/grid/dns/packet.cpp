@@ -52,7 +52,31 @@ ldns_rr* add_record(ldns_pkt* packet, ldns_pkt_section section, ldns_rdf* owner,
   return added;
 }
 
-void add_records(ldns_pkt* packet, const question& asked, const reply& content, std::size_t count) {
+/// An upper bound for a record whose owner is a pointer. It is exact for addresses and SRV records.
+std::size_t answer_bytes(const record& one) {
+  constexpr std::size_t fixed_bytes = 12;
+  constexpr std::size_t srv_numbers_bytes = 6;
+  constexpr std::size_t soa_bytes = 40;
+  const auto target_bytes = one.target.size() + (one.target.ends_with('.') ? 1 : 2);
+  switch (one.type) {
+    case record_type::a:
+    case record_type::aaaa: return fixed_bytes + short_form(*one.address).size();
+    case record_type::srv: return fixed_bytes + srv_numbers_bytes + target_bytes;
+    case record_type::soa: return fixed_bytes + soa_bytes;
+    default: return fixed_bytes + target_bytes;
+  }
+}
+
+/// The records of one message.
+struct sections {
+  std::span<const std::string> aliases{};
+  std::vector<const record*> answers{};
+  std::vector<const record*> additional{};  ///< the SRV records whose targets' addresses are added
+  bool has_authority{false};
+  bool is_cut{false};
+};
+
+void add_records(ldns_pkt* packet, const question& asked, const reply& content, const sections& chosen) {
   const auto add = [&](ldns_pkt_section section, ldns_rdf* owner, const record& one) {
     auto* added = add_record(packet, section, owner, one.type);
     ldns_rr_set_ttl(added, content.ttl_s);
@@ -61,36 +85,39 @@ void add_records(ldns_pkt* packet, const question& asked, const reply& content, 
       ldns_rr_push_rdf(added, field);
     }
   };
-  std::set<std::string_view> resolved;
-  for (const auto& one : std::span{content.answers}.first(count)) {
-    add(LDNS_SECTION_ANSWER, name_field(asked.wire_name), one);
-    if (one.type != record_type::srv || !one.address || !resolved.insert(one.target).second) continue;
-    add(LDNS_SECTION_ADDITIONAL, name_field(one.target),
-        {.type = one.address->is_version_4() ? record_type::a : record_type::aaaa, .address = one.address});
+  const std::string* last_alias = nullptr;
+  const auto owner = [&] { return last_alias != nullptr ? name_field(*last_alias) : name_field(asked.wire_name); };
+  for (const auto& alias : chosen.aliases) {
+    add(LDNS_SECTION_ANSWER, owner(), {record_type::cname, alias});
+    last_alias = &alias;
   }
-  if (content.answers.empty() && !content.zone.empty()) {
-    add(LDNS_SECTION_AUTHORITY, name_field(content.zone), {record_type::soa, content.zone});
+  for (const auto* one : chosen.answers) add(LDNS_SECTION_ANSWER, owner(), *one);
+  for (const auto* one : chosen.additional) {
+    add(LDNS_SECTION_ADDITIONAL, name_field(one->target),
+        {.type = one->address->is_version_4() ? record_type::a : record_type::aaaa, .address = one->address});
   }
+  if (chosen.has_authority) add(LDNS_SECTION_AUTHORITY, name_field(content.zone), {record_type::soa, content.zone});
 }
 
-bytes write_first(const question& asked, const reply& content, std::size_t count) {
+bytes write_sections(const question& asked, const reply& content, const sections& chosen) {
   const packet_pointer owner{ldns_pkt_new(), ldns_pkt_free};
   auto* packet = owner.get();
   const auto code = static_cast<std::uint8_t>(content.code);
   ldns_pkt_set_qr(packet, true);
   ldns_pkt_set_aa(packet, !content.zone.empty());
   ldns_pkt_set_rd(packet, asked.wants_recursion);
-  ldns_pkt_set_tc(packet, count < content.answers.size());
+  ldns_pkt_set_tc(packet, chosen.is_cut);
   ldns_pkt_set_rcode(packet, code % 16);
   if (asked.edns_bytes) {
     ldns_pkt_set_edns_udp_size(packet, datagram_bytes_max);
     ldns_pkt_set_edns_extended_rcode(packet, code / 16);
+    ldns_pkt_set_edns_do(packet, asked.accepts_dnssec);  // RFC 3225, section 3
   }
   if (!asked.wire_name.empty()) {
     auto* repeated = add_record(packet, LDNS_SECTION_QUESTION, name_field(asked.wire_name), asked.type);
     ldns_rr_set_class(repeated, static_cast<ldns_rr_class>(asked.record_class));
   }
-  add_records(packet, asked, content, count);
+  add_records(packet, asked, content, chosen);
   std::uint8_t* wire = nullptr;
   std::size_t size = 0;
   const auto status = ldns_pkt2wire(&wire, packet, &size);
@@ -99,6 +126,33 @@ bytes write_first(const question& asked, const reply& content, std::size_t count
   bytes out{wire, wire + size};
   std::free(wire);
   return out;
+}
+
+/// Adds answers to `chosen`, whose message has `size` bytes without them. Returns the new size.
+std::size_t select_answers(sections& chosen, std::size_t size, const reply& content, const reply_limits& limits,
+                           std::size_t first) {
+  const auto& all = content.answers;
+  const auto count = content.is_alias() ? 1 : std::min(all.size(), limits.selection_answers_max);
+  for (std::size_t i = 0; i < count; ++i) {
+    const auto& one = all[(first + i) % all.size()];
+    const auto next_size = size + answer_bytes(one);
+    if (i > 0 && next_size > limits.selection_bytes_max) break;
+    chosen.is_cut = next_size > limits.bytes_max;
+    if (chosen.is_cut) break;
+    chosen.answers.push_back(&one);
+    size = next_size;
+  }
+  return size;
+}
+
+void select_additional(sections& chosen, std::size_t room_bytes) {
+  constexpr std::size_t record_bytes_min = 16;
+  std::set<std::string_view> targets;
+  for (const auto* one : chosen.answers) {
+    if (chosen.additional.size() == room_bytes / record_bytes_min) return;
+    if (one->type != record_type::srv || !one->address) continue;
+    if (targets.insert(one->target).second) chosen.additional.push_back(one);
+  }
 }
 
 }  // namespace
@@ -125,24 +179,30 @@ question read_question(byte_view query) {
   out.type = static_cast<record_type>(ldns_rr_get_type(asked));
   out.record_class = static_cast<std::uint16_t>(ldns_rr_get_class(asked));
   if (ldns_pkt_edns(packet)) out.edns_bytes = ldns_pkt_edns_udp_size(packet);
+  out.accepts_dnssec = ldns_pkt_edns_do(packet);
   const bool is_transfer = ldns_rr_get_type(asked) == LDNS_RR_TYPE_AXFR || ldns_rr_get_type(asked) == LDNS_RR_TYPE_IXFR;
   out.fault = out.record_class != LDNS_RR_CLASS_IN || is_transfer ? response_code::refused : response_code::no_error;
   if (ldns_pkt_edns_version(packet) != 0) out.fault = response_code::bad_version;
   return out;
 }
 
-bytes write_reply(const question& asked, const reply& content, std::size_t bytes_max, std::size_t first) {
-  constexpr std::size_t record_bytes_min = 16;
-  const auto& all = content.answers;
-  const bool has_aliases = !all.empty() && all.front().type == record_type::cname;
-  auto count = has_aliases ? 1 : std::min(all.size(), bytes_max / record_bytes_min + 1);
-  reply rotated{content.code, content.zone, /*answers=*/{}, content.ttl_s};
-  for (std::size_t i = 0; i < count; ++i) rotated.answers.push_back(all[(first + i) % all.size()]);
-  while (true) {
-    auto wire = write_first(asked, rotated, count);
-    if (wire.size() <= bytes_max || count == 0) return wire;
-    count = count * bytes_max / wire.size();
+bytes write_reply(const question& asked, const reply& content, const reply_limits& limits, std::size_t first,
+                  std::span<const std::string> aliases) {
+  sections chosen{.aliases = aliases, .has_authority = content.answers.empty() && !content.zone.empty()};
+  auto wire = write_sections(asked, content, chosen);
+  if (wire.size() <= limits.bytes_max && !content.answers.empty()) {
+    const auto size = select_answers(chosen, wire.size(), content, limits, first);
+    select_additional(chosen, limits.bytes_max - size);
+    wire = write_sections(asked, content, chosen);
+    // The size of an additional record depends on how far ldns compresses its name.
+    while (wire.size() > limits.bytes_max && !chosen.additional.empty()) {
+      chosen.additional.resize(chosen.additional.size() * (limits.bytes_max - size) / (wire.size() - size));
+      wire = write_sections(asked, content, chosen);
+    }
   }
+  return wire.size() <= limits.bytes_max ? wire : write_sections(asked, content, {.is_cut = true});
 }
+
+bool is_truncated(byte_view message) { return LDNS_TC_WIRE(message.data()) != 0; }
 
 }  // namespace muster::dns

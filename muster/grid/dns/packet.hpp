@@ -2,7 +2,9 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <limits>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 #include "muster/base/bytes.hpp"
@@ -23,6 +25,7 @@ enum class response_code : std::uint8_t {
 };
 
 inline constexpr std::size_t header_bytes = 12;
+inline constexpr std::uint16_t plain_datagram_bytes = 512;
 inline constexpr std::uint16_t datagram_bytes_max = 8192;
 
 struct question {
@@ -30,6 +33,7 @@ struct question {
   std::uint8_t opcode{0};
   bool wants_recursion{false};
   std::optional<std::uint16_t> edns_bytes{};
+  bool accepts_dnssec{false};
   bytes wire_name{};   ///< empty if the question cannot be read
   std::string name{};  ///< without escapes and the last dot
   record_type type{};
@@ -52,14 +56,33 @@ struct reply {
   std::string zone{};  ///< empty unless the reply is authoritative
   std::vector<record> answers{};
   std::uint32_t ttl_s{0};
+
+  /// Then all answers are CNAME records.
+  [[nodiscard]] bool is_alias() const { return !answers.empty() && answers.front().type == record_type::cname; }
+
+  friend bool operator==(const reply&, const reply&) = default;
+};
+
+/// How much of a reply is written.
+struct reply_limits {
+  std::size_t bytes_max{plain_datagram_bytes};
+  /// Answers beyond these two limits are left out silently, except for the first one.
+  std::size_t selection_bytes_max{std::numeric_limits<std::size_t>::max()};
+  std::size_t selection_answers_max{std::numeric_limits<std::size_t>::max()};
 };
 
 /// `query` must have a whole header. Any such input is safe.
 [[nodiscard]] question read_question(byte_view query);
 
-/// Writes as many answers as fit, from number `first` on and around, and sets the truncation bit unless that is all. Of
-/// CNAME records it writes one, because a name may not have more. The id is 0.
-[[nodiscard]] bytes write_reply(const question& asked, const reply& content, std::size_t bytes_max,
-                                std::size_t first = 0);
+/// Selects answers from number `first` on and around. Of CNAME records it selects one, because a name may not have
+/// more. Sets the truncation bit if the selection does not fit. Additional records get only the room that remains, and
+/// never cause that bit (RFC 2181, section 9). The id is 0.
+///
+/// `aliases` are the names that lead from the question to `content`, which is about the last of them.
+[[nodiscard]] bytes write_reply(const question& asked, const reply& content, const reply_limits& limits = {},
+                                std::size_t first = 0, std::span<const std::string> aliases = {});
+
+/// `message` must have a whole header.
+[[nodiscard]] bool is_truncated(byte_view message);
 
 }  // namespace muster::dns

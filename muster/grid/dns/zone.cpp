@@ -22,6 +22,11 @@ std::optional<config::ip_address> read_hexadecimal(std::string_view digits) {
   return config::parse_ip_address(text.substr(1));
 }
 
+/// Where `._TAG` begins in `_NAME._TAG`, the form of RFC 2782. `npos` for other forms.
+std::size_t protocol_position(std::string_view prefix) {
+  return prefix.starts_with('_') ? prefix.rfind("._") : prefix.npos;
+}
+
 }  // namespace
 
 zone_name interpret(std::string_view name, const config::service_settings& settings) {
@@ -34,14 +39,15 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
   if (domain.empty()) return {};
   if (rest.empty()) return {apex, domain};
   take_suffix(rest, settings.datacenter);
-  if (rest.empty() || rest == "service" || rest == "addr" || rest == "_tcp.service") return {branch, domain};
+  if (rest.empty() || rest == "service" || rest == "addr" || rest == "node") return {branch, domain};
+  if (take_suffix(rest, "node")) return {node, domain, std::string{rest}};
   if (take_suffix(rest, "service")) return {service, domain, std::string{rest}};
   const auto parsed = take_suffix(rest, "addr") ? read_hexadecimal(rest) : std::nullopt;
   return {.meaning = parsed ? address : missing, .domain = domain, .address = parsed.value_or(config::ip_address{})};
 }
 
 service_choice choose_service(std::string_view prefix, const services::view& view) {
-  if (const auto split = prefix.rfind("._"); prefix.starts_with('_') && split != prefix.npos) {
+  if (const auto split = protocol_position(prefix); split != prefix.npos) {
     const std::string tag{prefix.substr(split + 2)};  // RFC 2782 has the protocol here
     return {view.find(prefix.substr(1, split - 1)), tag == "tcp" ? std::vector<std::string>{} : std::vector{tag}};
   }
@@ -50,6 +56,30 @@ service_choice choose_service(std::string_view prefix, const services::view& vie
     if (const auto* found = view.find(prefix.substr(dot + 1))) return {found, {std::string{prefix.substr(0, dot)}}};
   }
   return {};
+}
+
+std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view) {
+  if (const auto split = protocol_position(prefix); split != prefix.npos) return {prefix.substr(1, split - 1)};
+  std::vector<std::string_view> names{prefix};
+  while (view.find(names.back()) == nullptr && names.back().find('.') != prefix.npos) {
+    names.push_back(names.back().substr(names.back().find('.') + 1));
+  }
+  return names;
+}
+
+bool has_services_below(std::string_view prefix, const services::view& view) {
+  const auto split = prefix.rfind("._");
+  if (split == prefix.npos && prefix.starts_with('_')) return true;  // `_TAG`, for any tag
+  const auto parent = prefix.substr(0, split);
+  for (const auto& entry : view.by_name) {
+    if (is_below(entry.id(), prefix) || is_below(entry.id(), parent)) return true;
+  }
+  return false;
+}
+
+bool is_below(std::string_view name, std::string_view parent) {
+  if (name.size() <= parent.size() || name[name.size() - parent.size() - 1] != '.') return false;
+  return in_lower_case(name.substr(name.size() - parent.size())) == parent;
 }
 
 std::string name_of(const config::ip_address& address, std::string_view datacenter, std::string_view domain) {

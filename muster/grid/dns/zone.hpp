@@ -18,10 +18,11 @@ struct zone_name {
     branch,  ///< it has no records, but names below it do
     address,
     service,
+    node,
   };
   kind meaning{kind::foreign};
   std::string domain{};
-  std::string prefix{};  ///< of a service: what stands before `.service`
+  std::string prefix{};  ///< what stands before `.service` or `.node`
   config::ip_address address{};
 };
 
@@ -35,6 +36,16 @@ struct service_choice {
 
 /// The ids of Ice adapters have dots, so the longest name of an existing service wins over a tag.
 [[nodiscard]] service_choice choose_service(std::string_view prefix, const services::view& view);
+
+/// The names that `choose_service` tries, up to the first one that `view` has.
+[[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
+
+/// Whether longer names of services end in `prefix`. Then it exists even without records, because NXDOMAIN would deny
+/// those names too (RFC 8020). The time is linear in the number of services.
+[[nodiscard]] bool has_services_below(std::string_view prefix, const services::view& view);
+
+/// Whether `name` is `parent` with more labels before it. Ignores the case of `name`.
+[[nodiscard]] bool is_below(std::string_view name, std::string_view parent);
 
 /// The name that stands for an address in an SRV record, such as `7f000001.addr.dc1.consul`.
 [[nodiscard]] std::string name_of(const config::ip_address& address, std::string_view datacenter,
