@@ -23,6 +23,7 @@ Usage: muster VERB [ARGUMENTS]
   app             check, deploy, compare and show applications
   events          show who changed what, and when
   token           make a bearer token for the HTTP interface
+  tls             make an authority, and the certificates of machines
   receptionist    run a cluster node that registers and finds actors, controlled from standard input
   db backup       copy a database while its replica runs
   db restore      create a database from a copy
@@ -74,11 +75,12 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   }
   if (verb_name == "db") return as_command(parse_db(rest));
   if (verb_name == "token") return as_command(parse_token(rest));
+  if (verb_name == "tls") return as_command(parse_tls(rest));
   if (verb_name == "ping") return as_command(parse_ping(rest));
   return fail(errc::invalid_argument,
               "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, services, "
               "cluster, app, events, "
-              "token, receptionist, db, ping and completion; see muster --help",
+              "token, tls, receptionist, db, ping and completion; see muster --help",
               verb_name);
 }
 

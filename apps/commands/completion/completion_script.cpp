@@ -11,7 +11,7 @@ _muster_candidates() {
   case $2:$1:${4-}:${5-} in
     --node:*) timeout 2 "$3" nodes list --quiet ;;
     *:-*:*:*) "$3" ${4+"$4"} ${5+"$5"} --help | grep -oE -- '--[a-z][a-z-]+' ;;
-    *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:completion:)
+    *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:tls: | *:completion:)
       "$3" ${4+"$4"} --help | sed -nE '/^  muster /d; s/^  ([a-z]+) .*/\1/p' ;;
     *:servers:* | *:nodes:* | *:replicas:* | *:services:describe | *:services:watch) timeout 2 "$3" "$4" list --quiet ;;
   esac 2>/dev/null | sort -u

@@ -1,1 +1,2 @@
-muster_folder(THREADS TOGETHER COLD DEPENDS os grid/settings LIBRARIES PkgConfig::CRYPT muster_spdlog muster_systemd)
+muster_folder(THREADS TOGETHER COLD DEPENDS os grid/settings
+    LIBRARIES PkgConfig::CRYPT OpenSSL::Crypto muster_spdlog muster_systemd)

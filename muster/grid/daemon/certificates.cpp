@@ -1,0 +1,266 @@
+#include "muster/grid/daemon/certificates.hpp"
+
+#include <algorithm>
+#include <array>
+#include <ctime>
+#include <initializer_list>
+#include <memory>
+#include <utility>
+
+#include <fmt/chrono.h>
+#include <openssl/pem.h>
+#include <openssl/rand.h>
+#include <openssl/x509v3.h>
+
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/daemon/new_file.hpp"
+#include "muster/grid/daemon/text_file.hpp"
+
+namespace muster::os {
+namespace {
+
+template <auto Free>
+struct openssl_deleter {
+  void operator()(auto* object) const { Free(object); }
+};
+using owned_certificate = std::unique_ptr<X509, openssl_deleter<X509_free>>;
+using owned_key = std::unique_ptr<EVP_PKEY, openssl_deleter<EVP_PKEY_free>>;
+using owned_buffer = std::unique_ptr<BIO, openssl_deleter<BIO_free>>;
+
+constexpr std::size_t pem_bytes_max = std::size_t{1} << 20U;
+/// A new certificate is valid at once, also on a machine whose clock is behind.
+constexpr long clock_skew_s = 3600;
+
+struct key_pair {
+  owned_certificate certificate;
+  owned_key key;
+};
+
+struct certificate_content {
+  std::vector<std::pair<int, std::string>> subject;
+  std::vector<std::pair<int, std::string>> extensions;  ///< in the syntax of x509v3_config(5)
+  std::chrono::days lifetime;
+};
+
+/// The callback keeps OpenSSL from asking the terminal for a password.
+template <typename Owner>
+result<Owner> read_pem(const std::filesystem::path& file, auto parse, std::string_view expected) {
+  const auto text = read_text_file(file, pem_bytes_max);
+  if (!text) return fail(text.error());
+  const owned_buffer buffer{BIO_new_mem_buf(text->data(), static_cast<int>(text->size()))};
+  pem_password_cb* const no_password = [](char*, int, int, void*) { return -1; };
+  Owner object{buffer ? parse(buffer.get(), nullptr, no_password, nullptr) : nullptr};
+  if (!object) return fail(errc::invalid_argument, "'{}' has no {} in PEM format", file.string(), expected);
+  return object;
+}
+
+result<owned_certificate> read_pem_certificate(const std::filesystem::path& file) {
+  return read_pem<owned_certificate>(file, PEM_read_bio_X509, "certificate");
+}
+
+std::vector<std::string> subject_values(const X509& certificate, int attribute) {
+  std::vector<std::string> values;
+  const auto* subject = X509_get_subject_name(&certificate);
+  for (int i = -1; (i = X509_NAME_get_index_by_NID(subject, attribute, i)) >= 0;) {
+    unsigned char* text = nullptr;
+    const int size = ASN1_STRING_to_UTF8(&text, X509_NAME_ENTRY_get_data(X509_NAME_get_entry(subject, i)));
+    if (size > 0) values.emplace_back(text, text + size);
+    OPENSSL_free(text);
+  }
+  return values;
+}
+
+/// Without an issuer, the certificate signs itself.
+result<key_pair> make_key_pair(const certificate_content& content, const key_pair* issuer) {
+  key_pair made{owned_certificate{X509_new()}, owned_key{EVP_PKEY_Q_keygen(nullptr, nullptr, "EC", "P-256")}};
+  auto failure = fail(errc::unavailable, "OpenSSL cannot make a certificate");
+  if (!made.certificate || !made.key) return failure;
+  const key_pair& signer = issuer != nullptr ? *issuer : made;
+  X509* const certificate = made.certificate.get();
+  const std::unique_ptr<BIGNUM, openssl_deleter<BN_free>> serial{BN_new()};
+  bool is_good = serial && BN_rand(serial.get(), /*bits=*/127, BN_RAND_TOP_ONE, BN_RAND_BOTTOM_ANY) == 1 &&
+                 BN_to_ASN1_INTEGER(serial.get(), X509_get_serialNumber(certificate)) != nullptr &&
+                 X509_set_version(certificate, X509_VERSION_3) == 1 &&
+                 X509_set_pubkey(certificate, made.key.get()) == 1 &&
+                 X509_gmtime_adj(X509_getm_notBefore(certificate), -clock_skew_s) != nullptr &&
+                 X509_time_adj_ex(X509_getm_notAfter(certificate), static_cast<int>(content.lifetime.count()),
+                                  /*offset_sec=*/0, /*t=*/nullptr) != nullptr;
+  if (const auto* end = X509_get0_notAfter(signer.certificate.get());
+      is_good && ASN1_TIME_compare(end, X509_get0_notAfter(certificate)) < 0) {
+    is_good = X509_set1_notAfter(certificate, end) == 1;
+  }
+  for (const auto& [attribute, value] : content.subject) {
+    is_good &= X509_NAME_add_entry_by_NID(X509_get_subject_name(certificate), attribute, MBSTRING_UTF8,
+                                          reinterpret_cast<const unsigned char*>(value.c_str()), /*len=*/-1,
+                                          /*loc=*/-1, /*set=*/0) == 1;
+  }
+  is_good &= X509_set_issuer_name(certificate, X509_get_subject_name(signer.certificate.get())) == 1;
+  X509V3_CTX context{};
+  X509V3_set_ctx(&context, signer.certificate.get(), certificate, /*req=*/nullptr, /*crl=*/nullptr, /*flags=*/0);
+  for (const auto& [kind, value] : content.extensions) {
+    const std::unique_ptr<X509_EXTENSION, openssl_deleter<X509_EXTENSION_free>> extension{
+        X509V3_EXT_nconf_nid(/*conf=*/nullptr, &context, kind, value.c_str())};
+    is_good &= extension && X509_add_ext(certificate, extension.get(), /*loc=*/-1) == 1;
+  }
+  if (!is_good || X509_sign(certificate, signer.key.get(), EVP_sha256()) <= 0) return failure;
+  return made;
+}
+
+result<void> write_pem(const std::filesystem::path& file, mode_t mode, const auto& encode) {
+  const owned_buffer buffer{BIO_new(BIO_s_mem())};
+  if (!buffer || encode(buffer.get()) != 1) return fail(errc::unavailable, "OpenSSL cannot write '{}'", file.string());
+  char* text = nullptr;
+  const auto size = BIO_ctrl(buffer.get(), BIO_CTRL_INFO, 0, static_cast<void*>(&text));
+  return create_new_file(file, {text, static_cast<std::size_t>(size)}, mode);
+}
+
+result<void> write_pem_certificate(const std::filesystem::path& file, const X509& certificate) {
+  return write_pem(file, public_file_mode, [&](BIO* out) { return PEM_write_bio_X509(out, &certificate); });
+}
+
+/// A key without its certificate is of no use, and would block the next attempt. So a failure removes it.
+result<void> write_key_pair(const key_pair& pair, const std::filesystem::path& folder,
+                            std::string_view certificate_name, std::string_view key_name) {
+  auto written = write_pem(folder / key_name, secret_file_mode, [&](BIO* out) {
+    return PEM_write_bio_PrivateKey(out, pair.key.get(), nullptr, nullptr, 0, nullptr, nullptr);
+  });
+  if (!written) return written;
+  written = write_pem_certificate(folder / certificate_name, *pair.certificate);
+  if (std::error_code ignored; !written) std::filesystem::remove(folder / key_name, ignored);
+  return written;
+}
+
+result<void> prepare_key_folder(const std::filesystem::path& folder, std::initializer_list<std::string_view> names) {
+  std::error_code failure;
+  for (const auto name : names) {
+    if (!std::filesystem::exists(std::filesystem::symlink_status(folder / name, failure))) continue;
+    return fail(errc::already_exists, "'{}' exists already, and is never replaced; choose another folder",
+                (folder / name).string());
+  }
+  std::filesystem::create_directories(folder, failure);
+  if (failure) return fail(errc::io_error, "cannot create the folder '{}': {}", folder.string(), failure.message());
+  return {};
+}
+
+result<key_pair> read_authority(const std::filesystem::path& folder) {
+  auto certificate = read_pem_certificate(folder / authority_file);
+  auto key = read_pem<owned_key>(folder / authority_key_file, PEM_read_bio_PrivateKey, "unencrypted key");
+  if (!certificate || !key) {
+    const auto& cause = certificate ? key.error() : certificate.error();
+    return fail(cause.code, "{}; `muster tls authority` makes an authority's folder", cause.message);
+  }
+  if (X509_check_ca(certificate->get()) == 0 || X509_check_private_key(certificate->get(), key->get()) != 1) {
+    return fail(errc::invalid_argument, "in '{}', {} is not an authority's certificate for the key {}", folder.string(),
+                authority_file, authority_key_file);
+  }
+  if (X509_cmp_current_time(X509_get0_notAfter(certificate->get())) <= 0) {
+    return fail(errc::invalid_argument, "the authority in '{}' has expired", folder.string());
+  }
+  return key_pair{*std::move(certificate), *std::move(key)};
+}
+
+bool is_plain_host_name(std::string_view name) {
+  constexpr std::string_view allowed = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_.";
+  constexpr std::size_t size_max = 253;
+  return !name.empty() && name.size() <= size_max && name.find_first_not_of(allowed) == std::string_view::npos &&
+         name.front() != '.' && name.front() != '-' && name.find("..") == std::string_view::npos;
+}
+
+/// One entry of `subjectAltName`.
+result<std::string> alternative_name_of(const std::string& host) {
+  if (const auto address = config::parse_ip_address(host); address && host != "localhost") {
+    return "IP:" + config::to_text(*address);
+  }
+  const bool is_bad_address =
+      host.find_first_not_of("0123456789.") == std::string::npos && host.find('.') != std::string::npos;
+  if (!is_bad_address && is_plain_host_name(host.starts_with("*.") ? host.substr(2) : host)) return "DNS:" + host;
+  return fail(errc::invalid_argument, "'{}' is neither an IP address nor a host name", host);
+}
+
+result<certificate_content> content_for(const certificate_order& order, const std::vector<std::string>& hosts) {
+  constexpr std::size_t name_size_max = 64;  // RFC 5280, ub-common-name
+  const auto& name = order.identity.name;
+  if (!is_plain_host_name(name) || name.size() > name_size_max) {
+    return fail(errc::invalid_argument, "a machine's name has 1 to 64 letters, digits and -_. as a host name does");
+  }
+  std::string alternative_names;
+  for (const auto& host : hosts) {
+    const auto entry = alternative_name_of(host);
+    if (!entry) return fail(entry.error());
+    alternative_names.append(alternative_names.empty() ? "" : ",").append(*entry);
+  }
+  return certificate_content{
+      .subject = {{NID_organizationalUnitName, std::string{to_string(order.identity.role)}}, {NID_commonName, name}},
+      .extensions = {{NID_basic_constraints, "critical,CA:FALSE"},
+                     {NID_key_usage, "critical,digitalSignature"},
+                     {NID_ext_key_usage, "serverAuth,clientAuth"},
+                     {NID_subject_key_identifier, "hash"},
+                     {NID_authority_key_identifier, "keyid,issuer"},
+                     {NID_subject_alt_name, alternative_names}},
+      .lifetime = order.lifetime};
+}
+
+/// The folder may have the authority's certificate already, as the authority's own folder does.
+result<void> copy_authority(const X509& authority, const std::filesystem::path& file) {
+  const auto present = read_pem_certificate(file);
+  if (!present) return write_pem_certificate(file, authority);
+  if (X509_cmp(present->get(), &authority) == 0) return {};
+  return fail(errc::already_exists, "'{}' belongs to another authority; choose another folder", file.string());
+}
+
+}  // namespace
+
+result<machine_identity> read_identity(const std::filesystem::path& certificate) {
+  const auto parsed = read_pem_certificate(certificate);
+  if (!parsed) return fail(parsed.error());
+  const auto names = subject_values(**parsed, NID_commonName);
+  const auto units = subject_values(**parsed, NID_organizationalUnitName);
+  for (const auto role : {machine_role::server, machine_role::agent}) {
+    // A peer takes the first CN of the RFC 2253 form, which lists the attributes in reverse.
+    if (!names.empty() && std::ranges::count(units, to_string(role)) != 0) return machine_identity{names.back(), role};
+  }
+  return fail(errc::invalid_argument,
+              "the certificate '{}' lacks a name (CN) or a role (OU=server or OU=agent); `muster tls certificate` "
+              "makes one with both",
+              certificate.string());
+}
+
+result<void> create_authority(const std::filesystem::path& folder, std::chrono::days lifetime) {
+  // Authorities have distinct names, so that a peer can trust an old and a new one at once.
+  std::array<unsigned char, 4> tag{};
+  if (RAND_bytes(tag.data(), tag.size()) != 1) return fail(errc::unavailable, "OpenSSL has no random numbers");
+  const auto made =
+      make_key_pair({.subject = {{NID_commonName, fmt::format("Muster authority {:02x}", fmt::join(tag, ""))}},
+                     .extensions = {{NID_basic_constraints, "critical,CA:TRUE,pathlen:0"},
+                                    {NID_key_usage, "critical,keyCertSign,cRLSign"},
+                                    {NID_subject_key_identifier, "hash"}},
+                     .lifetime = lifetime},
+                    /*issuer=*/nullptr);
+  if (!made) return fail(made.error());
+  if (auto prepared = prepare_key_folder(folder, {authority_key_file, authority_file}); !prepared) return prepared;
+  return write_key_pair(*made, folder, authority_file, authority_key_file);
+}
+
+result<issued_certificate> issue_certificate(const certificate_order& order) {
+  auto wanted_hosts = order.hosts;
+  wanted_hosts.insert(wanted_hosts.end(), {order.identity.name, "localhost", "127.0.0.1", "::1"});
+  std::vector<std::string> hosts;
+  for (auto& host : wanted_hosts) {
+    if (std::ranges::count(hosts, host) == 0) hosts.push_back(std::move(host));
+  }
+  const auto content = content_for(order, hosts);
+  if (!content) return fail(content.error());
+  const auto authority = read_authority(order.authority_folder);
+  if (!authority) return fail(authority.error());
+  const auto made = make_key_pair(*content, &*authority);
+  if (!made) return fail(made.error());
+  auto written = prepare_key_folder(order.folder, {key_file, certificate_file});
+  if (written) written = copy_authority(*authority->certificate, order.folder / authority_file);
+  if (written) written = write_key_pair(*made, order.folder, certificate_file, key_file);
+  if (!written) return fail(written.error());
+  std::tm end{};
+  ASN1_TIME_to_tm(X509_get0_notAfter(made->certificate.get()), &end);
+  return issued_certificate{std::move(hosts), fmt::format("{:%Y-%m-%d}", end)};
+}
+
+}  // namespace muster::os
