@@ -323,6 +323,7 @@ paths:
         - $ref: "#/components/parameters/ttl"
         - $ref: "#/components/parameters/http"
         - $ref: "#/components/parameters/tcp"
+        - $ref: "#/components/parameters/grpc"
         - $ref: "#/components/parameters/interval"
         - $ref: "#/components/parameters/remove-after"
       responses: {"200": {$ref: "#/components/responses/Edit"}, default: {$ref: "#/components/responses/Error"}}
@@ -470,9 +471,12 @@ components:
     tcp:
       {name: tcp, in: query, schema: {type: string},
        description: "It passes while this HOST:PORT accepts connections"}
+    grpc:
+      {name: grpc, in: query, schema: {type: string},
+       description: "It passes while gRPC's health protocol at HOST:PORT[/SERVICE] says SERVING; grpcs: in front means TLS"}
     interval:
       {name: interval, in: query, schema: {type: string},
-       description: "Between the checks of http or tcp; by default 10s"}
+       description: "Between the checks of http, tcp or grpc; by default 10s"}
     remove-after:
       {name: remove-after, in: query, schema: {type: string},
        description: "Remove it when it has failed for so long"}
@@ -844,7 +848,7 @@ components:
       required: [id, kind, target, interval, remove_after, health, notes, output]
       properties:
         id: {type: string}
-        kind: {enum: [ttl, http, tcp, maintenance]}
+        kind: {enum: [ttl, http, tcp, maintenance, grpc]}
         target: {type: [string, "null"]}
         interval: {type: [string, "null"]}
         remove_after: {type: [string, "null"]}

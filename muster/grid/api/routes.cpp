@@ -14,7 +14,7 @@ struct route {
   std::string_view path;  ///< `*` stands for a name
   route_needs needs;
   void (*handler)(const call&);
-  std::array<std::string_view, 10> parameters{};
+  std::array<std::string_view, 11> parameters{};
 };
 
 constexpr route_needs for_readers{right::read};
@@ -75,7 +75,7 @@ constexpr auto routes = std::to_array<route>({
      "/api/v1/services/*/register",
      for_registrants,
      register_instance,
-     {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "interval", "remove-after"}},
+     {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "grpc", "interval", "remove-after"}},
     {"DELETE", "/api/v1/instances/*", for_registrants, deregister_instance},
     {"POST", "/api/v1/instances/*/maintenance", for_registrants, set_maintenance, {"end", "reason"}},
     {"GET", "/api/v1/prometheus", for_readers, list_prometheus_targets, {"service", "tag", "passing"}},

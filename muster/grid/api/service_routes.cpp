@@ -89,9 +89,9 @@ result<std::int64_t> read_time_ms(const call& asked, std::string_view key, std::
 
 result<void> read_check(const call& asked, catalog::registration& record) {
   using enum catalog::check_kind;
-  for (const auto kind : {ttl, http, tcp}) {
+  for (const auto kind : {ttl, http, tcp, grpc}) {
     if (!asked.target.parameters.contains(to_string(kind))) continue;
-    if (!record.checks.empty()) return fail(errc::invalid_argument, "give only one of 'ttl', 'http' and 'tcp'");
+    if (!record.checks.empty()) return fail(errc::invalid_argument, "give only one of 'ttl', 'http', 'tcp' and 'grpc'");
     const auto interval = read_time_ms(asked, kind == ttl ? "ttl" : "interval", "10s");
     const auto remove_after = interval ? read_time_ms(asked, "remove-after", "0") : interval;
     if (!remove_after) return fail(remove_after.error());
@@ -101,9 +101,13 @@ result<void> read_check(const call& asked, catalog::registration& record) {
                               .interval_ms = *interval,
                               .remove_after_ms = *remove_after,
                               .target = std::string{kind == ttl ? "" : asked.parameter(to_string(kind))}}});
+    auto& check = record.checks.back().definition;
+    descriptor::move_login_to_header(check.target, check.headers);
+    const bool has_scheme = check.target.starts_with("grpc") && descriptor::parse_check_target(check.target);
+    if (kind == grpc && !has_scheme) check.target.insert(0, "grpc:");
   }
   if (record.checks.empty() && !(asked.parameter("interval").empty() && asked.parameter("remove-after").empty())) {
-    return fail(errc::invalid_argument, "'interval' and 'remove-after' need a check: 'ttl', 'http' or 'tcp'");
+    return fail(errc::invalid_argument, "'interval' and 'remove-after' need a check: 'ttl', 'http', 'tcp' or 'grpc'");
   }
   return {};
 }

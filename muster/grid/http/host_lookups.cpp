@@ -43,8 +43,9 @@ void host_lookups::start_queued() {
 
 void host_lookups::finish(const std::string& host, const addresses& found) {
   auto ended = std::move(lookups_.extract(host).mapped());
-  if (ended.resolver && idle_resolvers_.size() < idle_resolvers_max)
+  if (ended.resolver && idle_resolvers_.size() < idle_resolvers_max) {
     idle_resolvers_.push_back(std::move(ended.resolver));
+  }
   start_queued();
   for (const auto& waiter : ended.waiters) waiter(found);
 }
