@@ -1,13 +1,15 @@
 #include "muster/ice/base/certificate_name.hpp"
 
-#include <cctype>
+#include <algorithm>
 #include <charconv>
 #include <cstddef>
 #include <memory>
 #include <string_view>
 
+#include <Ice/Properties.h>
 #include <IceSSL/IceSSL.h>
 
+#include "muster/base/ascii.hpp"
 #include "muster/base/trim.hpp"
 
 namespace muster::ice {
@@ -65,20 +67,62 @@ std::shared_ptr<IceSSL::ConnectionInfo> tls_connection_info(const Ice::Connectio
   return nullptr;
 }
 
+// With `IceSSL.VerifyPeer=0`, Ice keeps a connection whose certificate no trusted authority has signed.
+bool is_verified(const Ice::ConnectionPtr& connection) {
+  try {
+    const auto tls = tls_connection_info(connection);
+    return tls && tls->verified;
+  } catch (const Ice::LocalException&) {
+    return false;
+  }
+}
+
 }  // namespace
 
-std::string common_name_of(const std::string& distinguished_name) {
+std::vector<std::string> attribute_values_of(const std::string& distinguished_name, std::string_view type) {
+  std::vector<std::string> values;
   std::string_view rest{distinguished_name};
   while (!rest.empty()) {
     const auto attribute = take_attribute(rest);
     const auto equals_sign = attribute.find('=');
-    if (equals_sign == std::string_view::npos) continue;
-    const auto type = trim(attribute.substr(0, equals_sign), " ");
-    if (type.size() == 2 && std::toupper(static_cast<unsigned char>(type[0])) == 'C' &&
-        std::toupper(static_cast<unsigned char>(type[1])) == 'N') {
-      return decode_attribute_value(trim(attribute.substr(equals_sign + 1), " "));
+    if (equals_sign != std::string_view::npos && in_lower_case(trim(attribute.substr(0, equals_sign), " ")) == type) {
+      values.push_back(decode_attribute_value(trim(attribute.substr(equals_sign + 1), " ")));
     }
   }
+  return values;
+}
+
+std::string common_name_of(const std::string& distinguished_name) {
+  const auto names = attribute_values_of(distinguished_name, "cn");
+  return names.empty() ? "" : names.front();
+}
+
+bool requires_roles(const Ice::Communicator& communicator) {
+  return communicator.getProperties()->getPropertyAsInt("Muster.Tls.RequireRoles") > 0;
+}
+
+result<void> check_role(const Ice::ConnectionPtr& connection, peer_kind kind,
+                        std::optional<std::string_view> claimed_name) {
+  const bool is_replica = kind == peer_kind::replica;
+  const auto refuse = [&](const std::string& reason) {
+    return fail(errc::permission_denied, "Muster.Tls.RequireRoles requires {} certificate of {}, but {}",
+                is_replica ? "a server's" : "an agent's or a server's",
+                claimed_name ? fmt::format("{} '{}'", is_replica ? "replica" : "node", *claimed_name) : "a replica",
+                reason);
+  };
+  const auto certificate = received_certificate(connection);
+  if (!certificate) return refuse(certificate.error().message);
+  if (!is_verified(connection)) return refuse("the peer's certificate is not verified; check IceSSL.VerifyPeer");
+  const auto subject = static_cast<std::string>((*certificate)->getSubjectDN());
+  const auto name = common_name_of(subject);
+  const auto units = attribute_values_of(subject, "ou");
+  if (std::ranges::count(units, "server") == 0) {
+    if (std::ranges::count(units, "agent") == 0) {
+      return refuse(fmt::format("the certificate of '{}' has no role", name));
+    }
+    if (is_replica) return refuse(fmt::format("the certificate of '{}' was made for an agent", name));
+  }
+  if (claimed_name && *claimed_name != name) return refuse(fmt::format("its certificate was made for '{}'", name));
   return {};
 }
 

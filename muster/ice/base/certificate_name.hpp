@@ -1,7 +1,12 @@
 #pragma once
 
+#include <cstdint>
+#include <optional>
 #include <string>
+#include <string_view>
+#include <vector>
 
+#include <Ice/Communicator.h>
 #include <Ice/Connection.h>
 #include <IceSSL/IceSSL.h>
 
@@ -27,5 +32,20 @@ namespace muster::ice {
 /// Returns "Master" for "CN=Master,O=Test". The argument has the syntax of RFC 2253, which IceSSL uses. Empty if
 /// there is no CN. Honours escapes and quotes, so "CN=" inside the value of another attribute is not taken for the CN.
 [[nodiscard]] std::string common_name_of(const std::string& distinguished_name);
+
+/// All values of one attribute of such a name. `type` is in lower case, such as "ou".
+[[nodiscard]] std::vector<std::string> attribute_values_of(const std::string& distinguished_name,
+                                                           std::string_view type);
+
+/// Whether `Muster.Tls.RequireRoles` is set.
+[[nodiscard]] bool requires_roles(const Ice::Communicator& communicator);
+
+/// A replica needs the role `server` as an OU of its certificate. A node needs that, or `agent`.
+enum class peer_kind : std::uint8_t { node, replica };
+
+/// Checks that the peer's certificate is verified, has a role for that kind of peer, and has `claimed_name` as its CN.
+/// Fails with `permission_denied` and a sentence for the log.
+[[nodiscard]] result<void> check_role(const Ice::ConnectionPtr& connection, peer_kind kind,
+                                      std::optional<std::string_view> claimed_name);
 
 }  // namespace muster::ice

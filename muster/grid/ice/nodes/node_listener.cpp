@@ -12,6 +12,7 @@ namespace muster::ice {
 node_listener::node_listener(const Ice::ObjectAdapterPtr& internal, const config::registry_settings& settings,
                              registry::node_registry& nodes, event_log& log)
     : requires_certificate_name_{settings.require_node_certificate_name},
+      requires_roles_{settings.requires_roles},
       verifies_peers_{
           internal->getCommunicator()->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
       nodes_{nodes},
@@ -52,6 +53,7 @@ void node_listener::receive(node_protocol::link_id link, const Ice::ConnectionPt
 }
 
 result<void> node_listener::check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const {
+  if (requires_roles_) return check_role(connection, peer_kind::node, node);
   if (!requires_certificate_name_) {
     // With `IceSSL.VerifyPeer=1`, Ice accepts TLS connections without a certificate. Nodes must still send one.
     if (!verifies_peers_ || !is_anonymous(connection)) return {};

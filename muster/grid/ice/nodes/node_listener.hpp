@@ -29,7 +29,8 @@ class node_listener final : public registry::node_transport {
   [[nodiscard]] result<void> check_certificate(const Ice::ConnectionPtr& connection, const std::string& node) const;
 
   const bool requires_certificate_name_;  ///< the common name in a node's certificate must be the node's name
-  const bool verifies_peers_;             ///< IceSSL.VerifyPeer is not 0
+  const bool requires_roles_;
+  const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
   registry::node_registry& nodes_;
   event_log& log_;
   std::atomic<std::uint64_t> last_link_id_{0};

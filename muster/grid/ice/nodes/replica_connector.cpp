@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
@@ -16,6 +17,7 @@ constexpr int link_timeout_ms = 10'000;
 replica_connector::replica_connector(Ice::CommunicatorPtr communicator, const options& settings, handlers callbacks)
     : communicator_{std::move(communicator)},
       requires_tls_{settings.requires_tls},
+      requires_roles_{requires_roles(*communicator_)},
       handlers_{std::move(callbacks)},
       links_{settings.instance_name,
              {.received = std::bind_front(&replica_connector::receive, this), .closed = handlers_.closed}},
@@ -51,6 +53,12 @@ void replica_connector::open(const grid_node::new_link& request) {
 }
 
 void replica_connector::handle_connected(link_id link, const Ice::ConnectionPtr& connection) {
+  // Without the adapter, the peer can call nothing here.
+  if (const auto trusted = requires_roles_ ? check_role(connection, peer_kind::replica, std::nullopt) : result<void>{};
+      !trusted) {
+    connection->close(Ice::ConnectionClose::Forcefully);
+    return handlers_.closed(link, trusted.error().message);
+  }
   try {
     connection->setAdapter(adapter_);
   } catch (const Ice::LocalException&) {
@@ -76,9 +84,13 @@ void replica_connector::close(link_id link) {
   links_.close(link);
 }
 
-void replica_connector::receive(link_id link, const Ice::ConnectionPtr& /*connection*/, byte_view encoded) {
+void replica_connector::receive(link_id link, const Ice::ConnectionPtr& connection, byte_view encoded) {
   auto message = node_protocol::decode_to_node(encoded);
   if (!message) return links_.close(link, message.error().message);
+  if (const auto* welcome = std::get_if<node_protocol::welcome>(&*message); welcome != nullptr && requires_roles_) {
+    const auto trusted = check_role(connection, peer_kind::replica, welcome->replica);
+    if (!trusted) return links_.close(link, trusted.error().message);
+  }
   handlers_.received(link, *std::move(message));
 }
 

@@ -41,6 +41,7 @@ class replica_connector {
 
   const Ice::CommunicatorPtr communicator_;
   const bool requires_tls_;
+  const bool requires_roles_;
   const handlers handlers_;
   link_table links_;
   const Ice::ObjectAdapterPtr adapter_;

@@ -52,6 +52,7 @@ replica_transport::replica_transport(Ice::CommunicatorPtr communicator, replica_
     : communicator_{std::move(communicator)},
       options_{std::move(options)},
       verifies_peers_{communicator_->getProperties()->getPropertyAsIntWithDefault("IceSSL.VerifyPeer", 2) > 0},
+      requires_roles_{requires_roles(*communicator_)},
       log_{log} {}
 
 replica_transport::~replica_transport() = default;
@@ -192,6 +193,11 @@ void replica_transport::handle_closed(const Ice::ConnectionPtr& connection) {
 
 std::optional<std::string> replica_transport::certificate_problem(const Ice::ConnectionPtr& connection,
                                                                   const replication::self_description& sender) const {
+  if (requires_roles_) {
+    if (const auto trusted = check_role(connection, peer_kind::replica, sender.name); !trusted) {
+      return trusted.error().message;
+    }
+  }
   if (!options_.requires_certificate_name) {
     // An operator sets `IceSSL.VerifyPeer=1` to admit clients without a certificate, but the property applies to all
     // endpoints of the process. Replicas must still have a certificate, so check that here.

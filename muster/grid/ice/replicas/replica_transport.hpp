@@ -113,6 +113,7 @@ class replica_transport final : public registry::transport, public std::enable_s
   const Ice::CommunicatorPtr communicator_;
   const replica_transport_options options_;
   const bool verifies_peers_;  ///< IceSSL.VerifyPeer is not 0
+  const bool requires_roles_;
   event_log& log_;
   registry::service* service_{nullptr};
   api::forwarder routes_;
