@@ -58,6 +58,27 @@ paths:
       summary: The Ice sessions with this replica
       x-right: read
       responses: {"200": {$ref: "#/components/responses/Sessions"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/tokens:
+    get:
+      operationId: listTokens
+      summary: The tokens in the database, without their secrets
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Tokens"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/tokens/{name}:
+    parameters: [{$ref: "#/components/parameters/name"}]
+    post:
+      operationId: createToken
+      summary: Make a token that all replicas accept; only this answer shows it
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/right"
+        - $ref: "#/components/parameters/hash"
+      responses: {"200": {$ref: "#/components/responses/Token"}, default: {$ref: "#/components/responses/Error"}}
+    delete:
+      operationId: removeToken
+      summary: Revoke a token, and list the others
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Tokens"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/replicas:
     get:
       operationId: listReplicas
@@ -386,6 +407,10 @@ components:
 
   parameters:
     name: {name: name, in: path, required: true, schema: {type: string}}
+    right: {name: right, in: query, schema: {enum: [read, register, admin], default: read}}
+    hash:
+      {name: hash, in: query, schema: {type: string},
+       description: "The SHA-256 of a token that the caller has made, in hexadecimal digits"}
     since:
       {name: since, in: query, schema: {type: string},
        description: "Only events from this UTC time on, such as 2026-01-31T14:30"}
@@ -553,6 +578,12 @@ components:
     Status:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Status"}}}
+    Token:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Token"}}}
+    Tokens:
+      description: A list
+      content: {application/json: {schema: {type: array, items: {$ref: "#/components/schemas/Token"}}}}
     Caller:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Caller"}}}
@@ -585,6 +616,7 @@ components:
       properties:
         error: {type: string}
         code: {type: string}
+        token_file: {type: string, description: "As in Caller, if the request has no token"}
     Route:
       type: object
       required: [method, path, right, parameters]
@@ -801,6 +833,17 @@ components:
         right: {enum: [read, register, admin]}
         instance: {type: string}
         replica: {type: string}
+        master: {type: [string, "null"]}
+        locator: {type: [string, "null"], description: "The proxy for Ice.Default.Locator"}
+        token_file: {type: [string, "null"], description: "For callers on loopback, Muster.Registry.FirstTokenFile"}
+        ca_file: {type: [string, "null"], description: "For callers on loopback, IceSSL.CAs"}
+    Token:
+      type: object
+      required: [name, right]
+      properties:
+        name: {type: string}
+        right: {enum: [read, register, admin]}
+        token: {type: [string, "null"], description: "Only when it is made, and null if the caller has given a hash"}
     Counters:
       type: object
       required: [time, locates, changes]

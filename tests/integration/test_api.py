@@ -46,6 +46,9 @@ class ApiTest(OperatorTest):
         for target in ("/caller", "/counters", "/services?tag=a", "/services/web", "/services/group", "/prometheus"):
             self.assertTrue(api.get(target), target)
         api.call("DELETE", "/instances/web")
+        api.post("/tokens/web?right=register")
+        self.assertEqual(api.get("/tokens"), [{"name": "web", "right": "register"}])
+        self.assertEqual(api.call("DELETE", "/tokens/web"), [])
         self.assertEqual(api.post("/nodes/node1/resume")["state"], "up")
         self.assertEqual(api.post("/applications/validate", XML), {"name": "app", "warnings": []})
         self.assertTrue(api.post("/applications/diff", XML)["changes"])

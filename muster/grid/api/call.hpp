@@ -53,7 +53,6 @@ struct call {
 void with_replicas(const call& asked, std::function<void(json::array)> use);
 
 // grid_routes.cpp
-void get_caller(const call& asked);
 void get_counters(const call& asked);
 void get_status(const call& asked);
 void list_problems(const call& asked);
@@ -90,6 +89,12 @@ void list_prometheus_targets(const call& asked);
 void list_members(const call& asked);
 void list_keys(const call& asked);
 void list_singletons(const call& asked);
+
+// token_routes.cpp
+void get_caller(const call& asked);
+void list_tokens(const call& asked);
+void create_token(const call& asked);
+void remove_token(const call& asked);
 
 // node_routes.cpp
 void list_nodes(const call& asked);

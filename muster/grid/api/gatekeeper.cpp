@@ -25,14 +25,15 @@ void gatekeeper::admit(const credentials& sender, right needed, admission_done d
   }
   auto parsed = parse_authorization(sender.authorization);
   if (!parsed) return deny("the header Authorization must have a Basic login or a Bearer token", status_unauthorized);
-  if (parsed->user) {
+  // A token is also accepted as the password of any user.
+  const auto owner = ports_.find_token(parsed->secret);
+  if (parsed->user && !owner) {
     auto& attempts = source_at(sender.address).attempts;
     attempts.push_back({*std::move(parsed), sender.is_local, std::move(done)});
     if (attempts.size() == 1) verify_next(sender.address);
     return;
   }
   // A token cannot be guessed, so the failures of others behind the same address do not keep its owner out.
-  const auto owner = ports_.find_token(parsed->secret);
   if (!owner) {
     const auto key = sender.address + " with tokens";  // nor does a script with a revoked token keep logins out
     const auto delay = delay_of(source_at(key));

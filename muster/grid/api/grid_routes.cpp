@@ -82,13 +82,6 @@ json::array problems_of(const call& asked, std::string_view subject_type) {
   return out;
 }
 
-void get_caller(const call& asked) {
-  asked.answer(json::object{{"name", text(asked.caller.user)},
-                            {"right", to_string(asked.granted)},
-                            {"instance", text(asked.replica.settings.instance_name)},
-                            {"replica", text(asked.replica.settings.replica_name)}});
-}
-
 void get_counters(const call& asked) {
   std::uint64_t locates = 0;
   const auto& by_kind = asked.replica.metrics.locates;

@@ -21,6 +21,11 @@ struct event_page {
   bool has_gap{false};  ///< events before these were deleted unread
 };
 
+struct new_token {
+  std::string secret{};
+  std::string hash{};
+};
+
 /// One replica, as the routes see it.
 struct backend {
   const config::registry_settings& settings;
@@ -31,6 +36,10 @@ struct backend {
   /// An empty cursor means the oldest event, and `recent` about the last thousand.
   std::function<result<event_page>(std::string_view cursor)> read_events;
   const metrics::registry_metrics& metrics;
+  // Only the door for HTTP sets the rest.
+  std::function<new_token()> make_token{};
+  std::string first_token_file{};  ///< absolute, for commands on this machine
+  std::string authority_file{};    ///< likewise
 };
 
 enum class route_kind : std::uint8_t {
@@ -59,6 +68,10 @@ struct route_needs {
 /// Lists can be long, and events are read from files, so do not call it on a dispatch thread or the replica's strand.
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
             responder done);
+
+/// Adds the path of the first token to the gatekeeper's refusal, if the sender is on this machine and has sent no
+/// token.
+[[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
 
 /// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
 [[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);

@@ -1,5 +1,6 @@
 #include "muster/grid/front_end/http_door.hpp"
 
+#include "muster/grid/front_end/grid_tokens.hpp"
 #include "muster/grid/http/bearer_token.hpp"
 
 namespace muster::front_end {
@@ -32,7 +33,7 @@ api::credentials credentials_of(const os::http_request& request) {
 
 http_door::http_door(const std::function<api::backend(executor&)>& backend_on, const std::string& machine_name,
                      api::forwarder to_master, event_log& log)
-    : replica_{backend_on(strand_)},
+    : replica_{with_token_support(backend_on(strand_))},
       to_master_{std::move(to_master)},
       log_{log},
       tokens_{replica_.settings.access.token_file, log},
@@ -42,7 +43,7 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, c
                    .find_token =
                        [this](std::string_view token) {
                          tokens_.refresh();
-                         return tokens_.owner_of(os::hash_of_token(token));
+                         return owner_of(os::hash_of_token(token));
                        },
                    .verify = std::bind_front(&http_door::verify, this)}} {
   if (const auto& http = replica_.settings.http) {
@@ -57,6 +58,7 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, c
     }
     strand_.wake_at(std::min(consul_.turn(), feed_.turn()));
   });
+  first_token_.start();
 }
 
 void http_door::wake() {
@@ -105,7 +107,9 @@ void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto& request = exchange->request();
   const auto needs = api::needs_of({request.method, request.target});
   gatekeeper_.admit(credentials_of(request), needs.right, [this, exchange, needs](const auto& admission) {
-    if (!admission) return responder_of(exchange)(admission.error());
+    if (!admission) {
+      return responder_of(exchange)(with_token_file(admission.error(), replica_, credentials_of(exchange->request())));
+    }
     if (needs.kind == api::route_kind::stream) return open_stream(exchange);
     if (needs.right == api::right::read) return serve(exchange, *admission, /*body=*/{});
     exchange->read_body([this, exchange, user = *admission](std::string body) {
@@ -144,10 +148,17 @@ void http_door::take_forwarded(const api::credentials& sender, const api::reques
 
 void http_door::open_stream(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto sender = api::parse_authorization(exchange->request().header("authorization"));
-  const auto token_hash = sender && !sender->user ? os::hash_of_token(sender->secret) : "";
+  auto token_hash = sender ? os::hash_of_token(sender->secret) : "";
+  if (sender && sender->user && !owner_of(token_hash)) token_hash.clear();  // a verifier has accepted the login
   feed_.subscribe([this, exchange, token_hash](const api::live_feed::event_text& event) {
-    return (token_hash.empty() || tokens_.owner_of(token_hash)) && exchange->send_event(event);
+    return (token_hash.empty() || owner_of(token_hash)) && exchange->send_event(event);
   });
+}
+
+std::optional<api::principal> http_door::owner_of(const std::string& token_hash) const {
+  const auto state = replica_.service.current();
+  const auto* stored = state->view.state.tokens().get(token_hash);
+  return stored != nullptr ? principal_of(stored->content) : tokens_.owner_of(token_hash);
 }
 
 void http_door::verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done) {

@@ -10,6 +10,7 @@
 #include "muster/grid/api/gatekeeper.hpp"
 #include "muster/grid/api/live_feed.hpp"
 #include "muster/grid/front_end/consul_door.hpp"
+#include "muster/grid/front_end/first_token.hpp"
 #include "muster/grid/front_end/token_file.hpp"
 #include "muster/grid/http/http_exchange.hpp"
 #include "muster/os/strand.hpp"
@@ -47,6 +48,8 @@ class http_door {
   void admit(const std::shared_ptr<os::http_exchange>& exchange);
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::principal& user, std::string body);
   void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
+  /// Looks in the file and in the database.
+  [[nodiscard]] std::optional<api::principal> owner_of(const std::string& token_hash) const;
   void verify(const api::authorization& login, bool is_local, const std::function<void(result<bool>)>& done);
 
   os::strand strand_{{.name = "http routes", .turn_tasks_max = 64}};
@@ -56,6 +59,7 @@ class http_door {
   std::vector<std::string> own_names_;
   std::atomic<bool> is_stopping_{false};
   token_file tokens_;
+  first_token first_token_{replica_, strand_, log_};
   std::optional<password_verifier> verifier_;
   api::gatekeeper gatekeeper_;
   api::live_feed feed_{replica_};

@@ -91,6 +91,12 @@ class administration : public std::enable_shared_from_this<administration> {
   void remove_object(const requester& caller, const Ice::Identity& id, done answer);
   void remove_adapter(const requester& caller, const std::string& id, done answer);
 
+  // --- Tokens ---
+
+  void add_token(const requester& caller, catalog::access_token token, done answer);
+  /// With `Muster.Registry.FirstTokenFile`, it refuses to remove the last token, or the last one of an administrator.
+  void remove_token(const requester& caller, const std::string& name, done answer);
+
   // --- Applications ---
 
   /// Takes the update lock: until it is released, other sessions cannot change applications. Waits until all changes
@@ -214,6 +220,7 @@ class administration : public std::enable_shared_from_this<administration> {
   const config::registry_settings& settings_;
   const ports ports_;
   change_queue queue_;                                               ///< belongs to the strand
+  change_queue token_removals_;                                      ///< likewise
   std::map<std::uint64_t, std::weak_ptr<rolling_update>> rollouts_;  ///< likewise; by the row key of the application
 };
 

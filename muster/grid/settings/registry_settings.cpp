@@ -134,6 +134,12 @@ std::optional<http_settings> read_http(value_reader& reader) {
   return http;
 }
 
+std::string read_authority_file(value_reader& reader) {
+  const std::string file{reader.raw("IceSSL.CAs")};
+  const std::string folder{reader.raw("IceSSL.DefaultDir")};
+  return file.empty() || file.starts_with('/') || folder.empty() ? file : folder + '/' + file;
+}
+
 severity parse_level(std::string_view name) {
   for (const severity level : {severity::trace, severity::debug, severity::warning, severity::error}) {
     if (to_string(level) == name) return level;
@@ -210,7 +216,7 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.requests = read_requests(reader);
   settings.http = read_http(reader);
   settings.access = {reader.text("Muster.Registry.Http.Tokens"), reader.text("Muster.Registry.Http.Anonymous"),
-                     reader.text("Muster.Registry.FirstTokenFile")};
+                     reader.text("Muster.Registry.FirstTokenFile"), read_authority_file(reader)};
   settings.log = read_log(reader);
   settings.start = start;
   const auto services = read_service_settings(reader);

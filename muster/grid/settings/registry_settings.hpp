@@ -133,6 +133,7 @@ struct access_settings {
   std::string token_file;
   std::string anonymous_right;
   std::string first_token_file{};  ///< gets an administrator's token while the database has no token
+  std::string authority_file{};    ///< IceSSL.CAs, which commands on this machine are told
   friend bool operator==(const access_settings&, const access_settings&) = default;
 };
 

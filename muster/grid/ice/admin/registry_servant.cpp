@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/http/bearer_token.hpp"
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 
@@ -45,9 +46,22 @@ void registry_servant::createSessionAsync(std::string user, std::string password
 
 void registry_servant::createAdminSessionAsync(std::string user, std::string password, admin_session_reply response,
                                                exception_callback exception, const Ice::Current& current) {
-  open_by_password(session::session_kind::admin, verifiers_.admin, user, password,
-                   reply_as<IceGrid::AdminSessionPrx>(std::move(response)),
-                   host_->with_denial_trace(session::session_kind::admin, user, std::move(exception)), current);
+  constexpr auto kind = session::session_kind::admin;
+  auto on_opened = reply_as<IceGrid::AdminSessionPrx>(std::move(response));
+  auto on_failed = host_->with_denial_trace(kind, user, std::move(exception));
+  const auto state = host_->service().current();
+  const auto& tokens = state->view.state.tokens();
+  if (verifiers_.admin || tokens.size() == 0) {
+    return open_by_password(kind, verifiers_.admin, user, password, std::move(on_opened), std::move(on_failed),
+                            current);
+  }
+  const auto* token = tokens.get(os::hash_of_token(password));
+  if (token == nullptr || token->content.right != "admin") {
+    return on_failed(to_permission_denied("the password must be a token with the right 'admin'"));
+  }
+  // The caller can claim any user name, so the session gets the token's.
+  host_->open({kind, token->content.name, adapter_, /*owner=*/{current.con, /*certificate=*/{}}}, std::move(on_opened),
+              std::move(on_failed));
 }
 
 void registry_servant::createSessionFromSecureConnectionAsync(client_session_reply response,

@@ -1,0 +1,74 @@
+#include "muster/grid/front_end/first_token.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "muster/base/trim.hpp"
+#include "muster/grid/daemon/new_file.hpp"
+#include "muster/grid/daemon/text_file.hpp"
+#include "muster/grid/http/bearer_token.hpp"
+
+namespace muster::front_end {
+namespace {
+
+constexpr std::string_view first_token_name = "admin";
+/// Short, because a script calls its first command as soon as the replica serves.
+constexpr duration first_token_poll_at_start = std::chrono::milliseconds{5};
+constexpr duration first_token_retry_delay = std::chrono::milliseconds{250};
+
+result<std::string> read_or_create_token(const std::string& file) {
+  const auto text = os::read_text_file(file, first_token_bytes_max);
+  if (text) {
+    if (auto token = parse_first_token(*text)) return *std::move(token);
+    return fail(errc::invalid_argument, "'{}' has no token of at least 32 characters; remove the file", file);
+  }
+  if (text.error().code != errc::not_found) return fail(text.error());
+  const auto token = os::make_bearer_token();
+  return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
+}
+
+}  // namespace
+
+std::optional<std::string> parse_first_token(std::string_view text) {
+  constexpr std::size_t size_min = 32;
+  const auto token = trim(text, " \t\r\n");
+  const bool is_word = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
+  if (!is_word || token.size() < size_min || text.size() > first_token_bytes_max) return std::nullopt;
+  return std::string{token};
+}
+
+void first_token::start() {
+  if (!replica_.first_token_file.empty()) strand_.post([this] { attempt(); });
+}
+
+void first_token::attempt() {
+  const auto state = replica_.service.current();
+  if (!state->is_serving) {
+    const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
+    return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
+  }
+  if (state->view.state.tokens().size() != 0) return;
+  if (!state->accepts_changes) return attempt_in(first_token_retry_delay);
+  const auto token = read_or_create_token(replica_.first_token_file);
+  if (!token) return handle_outcome(fail(token.error()));
+  replica_.administration->add_token(
+      {.user = "muster"}, {std::string{first_token_name}, "admin", os::hash_of_token(*token)},
+      [this](const registry::admin_result<void>& outcome) {
+        strand_.post([this, outcome] { outcome ? handle_outcome({}) : handle_outcome(fail(outcome.error().cause)); });
+      });
+}
+
+void first_token::handle_outcome(const result<void>& outcome) {
+  if (outcome) return log_.write(event{severity::info, "first_token_stored"}.with("file", replica_.first_token_file));
+  if (const auto& message = outcome.error().message; std::exchange(logged_failure_, message) != message) {
+    log_.write(event{severity::warning, "first_token_failed"}.with("message", message));
+  }
+  attempt_in(first_token_retry_delay);
+}
+
+void first_token::attempt_in(duration delay) {
+  strand_.at(strand_.now() + delay, [this] { attempt(); });
+}
+
+}  // namespace muster::front_end

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstddef>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/api/routes.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::front_end {
+
+inline constexpr std::size_t first_token_bytes_max = 512;
+
+/// The token in the text of a first token's file: one word of at least 32 ASCII characters.
+[[nodiscard]] std::optional<std::string> parse_first_token(std::string_view text);
+
+/// Gives a database without tokens its first one, whenever this replica is the master. The token is in
+/// `backend::first_token_file` before its hash is proposed, so no crash leaves a grid with a token that is lost.
+///
+/// It runs on `strand`, which must stop before this object is destroyed.
+class first_token {
+ public:
+  first_token(const api::backend& replica, os::strand& strand, event_log& log)
+      : replica_{replica}, strand_{strand}, log_{log} {}
+
+  /// Does nothing if no file is configured. Any thread may call it.
+  void start();
+
+ private:
+  void attempt();
+  void handle_outcome(const result<void>& outcome);
+  void attempt_in(duration delay);
+
+  const api::backend& replica_;
+  os::strand& strand_;
+  event_log& log_;
+  const instant started_at_{strand_.now()};
+  std::string logged_failure_;
+};
+
+}  // namespace muster::front_end
