@@ -22,7 +22,7 @@ Usage: muster VERB [ARGUMENTS]
   cluster         list the members, keys and singletons of the joined cluster
   app             check, deploy, compare and show applications
   events          show who changed what, and when
-  token           make a bearer token for the HTTP interface
+  token           create, list and remove bearer tokens
   tls             make an authority, and the certificates of machines
   receptionist    run a cluster node that registers and finds actors, controlled from standard input
   db backup       copy a database while its replica runs
@@ -69,7 +69,9 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "app") return command{run_app{{rest.begin(), rest.end()}}};
   if (verb_name == "events") return command{run_events{{rest.begin(), rest.end()}}};
   if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
-  if (is_operate_command(verb_name)) return command{run_operate{{arguments.begin(), arguments.end()}}};
+  if (is_operate_command(verb_name) || is_token_verb(arguments)) {
+    return command{run_operate{{arguments.begin(), arguments.end()}}};
+  }
   if (verb_name == "completion") {
     return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
   }

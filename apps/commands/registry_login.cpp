@@ -1,13 +1,13 @@
 #include "apps/commands/registry_login.hpp"
 
-#include "apps/common/configuration.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 
 namespace muster::apps {
 
 result<ice::admin_client> registry_login::log_in() {
-  auto properties = load_tool_properties("muster", properties_);
+  if (!address()) return fail(address().error());
+  auto properties = address()->for_ice();
   if (!properties) return fail(properties.error());
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail(usable.error());
   // Allow messages of 256 MiB, because a large application can exceed Ice's default limit of 1 MiB.
@@ -20,7 +20,20 @@ result<ice::admin_client> registry_login::log_in() {
   if (!communicator_->getDefaultLocator()) {
     return fail(errc::invalid_argument, "no registry is specified; give --locator or the property Ice.Default.Locator");
   }
-  return ice::admin_client::log_in(communicator_.communicator(), purpose_);
+  auto client = ice::admin_client::log_in(communicator_.communicator(), purpose_);
+  if (!client && client.error().code == errc::permission_denied && address()->agent &&
+      !address()->properties.contains("IceGridAdmin.Password")) {
+    return fail(
+        errc::permission_denied,
+        "this command needs an administrator: set MUSTER_TOKEN to a token from `muster token create NAME --right "
+        "admin`, or give --username and --password if the registry has a permissions verifier");
+  }
+  return client;
+}
+
+const result<grid_address>& registry_login::address() {
+  if (!address_) address_.emplace(find_grid("muster", properties_));
+  return *address_;
 }
 
 const result<ice::admin_client>& registry_login::client() {

@@ -7,6 +7,7 @@
 
 #include <Ice/Ice.h>
 
+#include "apps/commands/agent_client.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 
 namespace muster::apps {
@@ -18,6 +19,8 @@ class registry_login {
                  ice::admin_client::purpose session_purpose)
       : properties_{std::move(properties)}, purpose_{session_purpose} {}
 
+  /// Looks for the grid at the first call.
+  [[nodiscard]] const result<grid_address>& address();
   /// Logs in at the first call. If that fails, later calls return the same error.
   [[nodiscard]] const result<ice::admin_client>& client();
 
@@ -26,6 +29,7 @@ class registry_login {
 
   std::vector<std::pair<std::string, std::string>> properties_;
   ice::admin_client::purpose purpose_;
+  std::optional<result<grid_address>> address_;
   Ice::CommunicatorHolder communicator_;
   std::optional<result<ice::admin_client>> client_;
 };

@@ -40,7 +40,18 @@ result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::Ap
   }
 }
 
+void add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
+  const auto set_property = [&properties](const std::string& url) { properties.emplace_back(agent_property, url); };
+  parser
+      .add_option_function<std::string>(
+          "--agent", set_property,
+          "Without a locator, ask this agent (default: MUSTER_ADDR, or http://127.0.0.1:8500).")
+      ->type_name("URL")
+      ->check([](const std::string& url) { return url.empty() ? "expected a URL" : ""; });
+}
+
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
+  add_agent_option(parser, properties);
   const auto add_property_option = [&](const char* option, const char* type_name, const char* property,
                                        const char* description) {
     const auto set_property = [&properties, property](const std::string& value) {

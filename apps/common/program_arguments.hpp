@@ -27,6 +27,9 @@ namespace muster::config {
   return argument == "-h" || argument == "--help";
 }
 
+/// Adds `--agent`, which appends `agent_property`.
+void add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
+
 /// Adds the options that say where and as whom to log in. Each appends its property.
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 

@@ -6,6 +6,9 @@
 
 namespace muster::config {
 
+/// Carries the option `--agent` among a command's properties.
+inline constexpr const char* agent_property = "Muster.Command.Agent";
+
 /// Reads a property from an argument `--Name=Value`. As in Ice, `--Name` alone means 1. Returns nullopt for an option
 /// such as `--daemon`: every property has a dot in its name, and no option does.
 [[nodiscard]] inline std::optional<std::pair<std::string, std::string>> as_property(const std::string& argument) {

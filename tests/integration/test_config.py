@@ -413,12 +413,12 @@ class ExitStatusTest(DirectoryTest):
     def test_wrong_usage_of_a_tool_exits_with_2(self):
         ping = ["ping", "--locator", f"X/Locator:tcp -h 127.0.0.1 -p {free_port()}"]
         for arguments in (["nope"], ["--bogus"], ["db", "nope"], ["db", "backup", "a"], ["db", "stat"],
-                          ["db", "stat", "a", "b"], ["db", "check", "--bogus", "a"], ["db", "diverged"], ["ping"],
+                          ["db", "stat", "a", "b"], ["db", "check", "--bogus", "a"], ["db", "diverged"],
                           [*ping, "--bogus"], [*ping, "--timeout", "0"]):
             self.assert_exit(2, *arguments, error_text=arguments[0])
         self.assert_exit(2, "ping", "--locator", "a b c", error_text="'a b c'")
         self.assert_exit(2, "ping", "--locator", "X/Locator", error_text="no endpoint")
-        self.assert_exit(2, "ping", error_text="Ice.Default.Locator")
+        self.assert_exit(2, "ping", "--Ice.Config=/dev/null", error_text="Ice.Default.Locator")
 
     def test_the_exit_status_reports_output_that_cannot_be_written(self):
         for arguments, redirection in ((["registry", "--foo"], "2>&-"), (["registry", "--foo"], "2>/dev/full"),

@@ -5,15 +5,16 @@
 namespace muster::config {
 namespace {
 
-// Verbs and options come from the help texts, and names from the registry that ICE_CONFIG leads to.
+// Verbs and options come from the help texts, and names from the local agent, or from where ICE_CONFIG leads.
 constexpr const char* candidates_function = R"sh(# _muster_candidates WORD PREVIOUS PROGRAM [VERB [VERB]]
 _muster_candidates() {
   case $2:$1:${4-}:${5-} in
     --node:*) timeout 2 "$3" nodes list --quiet ;;
     *:-*:*:*) "$3" ${4+"$4"} ${5+"$5"} --help | grep -oE -- '--[a-z][a-z-]+' ;;
-    *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:tls: | *:completion:)
+    *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:tls: | *:token: | *:completion:)
       "$3" ${4+"$4"} --help | sed -nE '/^  muster /d; s/^  ([a-z]+) .*/\1/p' ;;
-    *:servers:* | *:nodes:* | *:replicas:* | *:services:describe | *:services:watch) timeout 2 "$3" "$4" list --quiet ;;
+    *:servers:* | *:nodes:* | *:replicas:* | *:services:describe | *:services:watch | *:token:remove)
+      timeout 2 "$3" "$4" list --quiet ;;
   esac 2>/dev/null | sort -u
 }
 )sh";

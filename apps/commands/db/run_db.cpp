@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "apps/common/configuration.hpp"
+#include "apps/commands/agent_client.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/ice/admin/reapply.hpp"
@@ -122,7 +122,7 @@ int run(const config::show_diverged_tail& command) {
              tail->replica, tail->master_term);
   if (!command.should_apply) return 0;
 
-  const auto properties = load_tool_properties("muster db diverged", command.properties);
+  const auto properties = find_grid("muster db diverged", command.properties).and_then(&grid_address::for_ice);
   if (!properties) return fail_db_command("diverged", properties.error());
   const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& old_proxy) {
     const std::string success_text =

@@ -98,9 +98,9 @@ int run(const config::run_events& command) {
     const auto properties = load_tool_properties("muster events", options->properties);
     if (!properties) return fail_events_command(properties.error().message, /*exit_code=*/1);
     options->database = config::value_of(*properties, "IceGrid.Registry.LMDB.Path");
-    if (options->database.empty() && !config::value_of(*properties, "Ice.Default.Locator").empty()) {
-      return print_remote_events(*options);
-    }
+    const bool has_peer = !config::value_of(*properties, "Ice.Default.Locator").empty() ||
+                          !is_configured_for_ice(options->properties, *properties);
+    if (options->database.empty() && has_peer) return print_remote_events(*options);
   }
   if (options->database.empty()) {
     return fail_events_command(

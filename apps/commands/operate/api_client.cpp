@@ -7,14 +7,19 @@
 
 namespace muster::apps::operate {
 
-result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
-                                     const pairs& parameters) const {
-  if (!client_) return fail(client_.error());
-  return call_route(*client_, method, path, parameters);
+namespace {
+
+/// An agent does not choose the replica that answers. A master promotes any replica.
+bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose use) {
+  if (!grid.agent) return false;
+  const auto replica = config::value_of(grid.properties, "IceGridAdmin.Replica");
+  const auto& peer = grid.agent->peer();
+  return replica.empty() || replica == peer.replica ||
+         (use == ice::admin_client::purpose::for_promoting && !peer.master.empty());
 }
 
-result<json::value> call_route(const ice::admin_client& client, const std::string& method,
-                               std::initializer_list<std::string_view> path, const pairs& parameters) {
+result<json::value> call_route_at(const auto& client, const std::string& method,
+                                  std::initializer_list<std::string_view> path, const pairs& parameters) {
   std::string target = "/api/v1";
   for (const auto segment : path) target.append("/").append(api::percent_encode(segment));
   char separator = '?';
@@ -28,6 +33,28 @@ result<json::value> call_route(const ice::admin_client& client, const std::strin
   if (damage) return fail(errc::corrupt, "the registry's answer is not JSON");
   if (answer->status != 200) return fail(errc::conflict, "{}", field(body, "error"));
   return body;
+}
+
+}  // namespace
+
+api_client::api_client(const pairs& properties, ice::admin_client::purpose use) : login_{properties, use} {
+  if (const auto& grid = login_.address(); grid && is_answered_at_agent(*grid, use)) {
+    agent_ = &*grid->agent;
+  } else {
+    session_ = &login_.client();
+  }
+}
+
+result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
+                                     const pairs& parameters) const {
+  if (agent_ != nullptr) return call_route_at(*agent_, method, path, parameters);
+  if (!*session_) return fail(session_->error());
+  return call_route(**session_, method, path, parameters);
+}
+
+result<json::value> call_route(const ice::admin_client& client, const std::string& method,
+                               std::initializer_list<std::string_view> path, const pairs& parameters) {
+  return call_route_at(client, method, path, parameters);
 }
 
 std::string field(const json::value& object, std::string_view name) {

@@ -13,12 +13,13 @@ namespace muster::apps::operate {
 namespace json = boost::json;
 using pairs = config::operate_command_line::pairs;
 
-/// Calls the routes of the master, or without one those of a slave. Several threads may call it at once.
+/// Calls the routes through an agent. With a locator, it calls those of the master, or without one those of a slave.
+/// Several threads may call it at once.
 class api_client {
  public:
   /// Logs in. If that fails, each call returns the error.
-  explicit api_client(const pairs& properties, ice::admin_client::purpose use = ice::admin_client::purpose::for_reading)
-      : login_{properties, use} {}
+  explicit api_client(const pairs& properties,
+                      ice::admin_client::purpose use = ice::admin_client::purpose::for_reading);
 
   /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
   /// refused; any other means that the session is of no further use.
@@ -27,7 +28,8 @@ class api_client {
 
  private:
   registry_login login_;
-  const result<ice::admin_client>& client_{login_.client()};
+  const agent_client* agent_{};
+  const result<ice::admin_client>* session_{};  ///< null if there is `agent_`
 };
 
 /// Like `api_client::call`, on any session.

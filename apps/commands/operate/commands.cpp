@@ -102,14 +102,15 @@ result<int> show_status(const command_line& line) {
 }
 
 result<int> list_items(const command_line& line, const api_client& registry) {
-  const auto items = registry.call("GET", {line.noun}, line.selection);
+  const auto route = line.noun == "token" ? "tokens" : line.noun;
+  const auto items = registry.call("GET", {route}, line.selection);
   if (!items) return fail(items.error());
   if (line.writes_names) {
     for (const auto& item : items->as_array()) {
       fmt::print("{}\n", printable(field(item, line.noun == "servers" ? "id" : "name")));
     }
   } else {
-    fmt::print("{}", line.writes_json ? json_line(*items) : list_view(line.noun, items->as_array()));
+    fmt::print("{}", line.writes_json ? json_line(*items) : list_view(route, items->as_array()));
   }
   return 0;
 }

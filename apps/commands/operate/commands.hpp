@@ -18,6 +18,8 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> command_service(const command_line& line, const api_client& registry);
 [[nodiscard]] result<int> watch_services(const command_line& line);
 [[nodiscard]] result<int> show_cluster(const command_line& line, const api_client& registry);
+/// Defined in tokens.cpp.
+[[nodiscard]] result<int> command_token(const command_line& line, const api_client& registry);
 /// Defined in logs.cpp.
 [[nodiscard]] result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers);
 

@@ -47,6 +47,10 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"cluster", "members", "List the members of the cluster of actors that the registry has joined.", "--json"},
     {"cluster", "keys", "List its keys, with the nodes of their actors.", "--json"},
     {"cluster", "singletons", "List where its singletons run.", "--json"},
+    {"token", "create", "Print a new bearer token, and store its hash in the grid's database.",
+     "deployer --right admin"},
+    {"token", "list", "List the tokens in the database.", "--json"},
+    {"token", "remove", "Revoke a token of the database.", "deployer"},
 });
 
 std::string overview_of(std::string_view noun) {
@@ -128,13 +132,18 @@ void add_operate_options(CLI::App& parser, operate_command_line& line, std::vect
     add_server_options(parser, line, words);
   } else if (line.noun == "services") {
     add_service_options(parser, line);
-  } else if (line.verb == "promote" || line.verb == "forget" || (line.noun == "nodes" && line.verb != "list")) {
+  } else if (line.verb == "promote" || line.verb == "forget" ||
+             ((line.noun == "nodes" || line.noun == "token") && line.verb != "list")) {
     parser.add_option("NAME", line.name, "Its name.")->type_name("")->required();
   }
   if (line.verb == "promote") {
     parser.add_flag_callback(
         "--force", [&line] { line.parameters.emplace_back("force", "true"); },
         "Replace a dead master even if another replica has changes that are then lost.");
+  }
+  if (line.verb == "create") {
+    add_parameter(parser, line.parameters, "--right", "RIGHT", "read (default), register or admin.")
+        ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
   }
   if (line.verb == "drain") {
     add_parameter(parser, line.parameters, "--delay", "TIME", "How long clients may still call (default 5s).")
@@ -183,7 +192,17 @@ result<operate_command_line> parse_operate_verb(const operate_row& row, std::spa
 }  // namespace
 
 bool is_operate_command(std::string_view noun) {
-  return std::ranges::count(operate_rows, noun, &operate_row::noun) != 0;
+  return noun != "token" && std::ranges::count(operate_rows, noun, &operate_row::noun) != 0;
+}
+
+bool is_token_verb(std::span<const std::string> arguments) {
+  // `muster token NAME --file FILE` makes a token for a file, whatever the name is.
+  if (arguments.size() < 2 || arguments.front() != "token" ||
+      std::ranges::any_of(arguments, [](const auto& word) { return word.starts_with("--file"); })) {
+    return false;
+  }
+  return std::ranges::any_of(operate_rows,
+                             [&](const auto& row) { return row.noun == "token" && row.verb == arguments[1]; });
 }
 
 result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments) {

@@ -10,7 +10,7 @@
 
 namespace muster::config {
 
-/// The parsed command line of `muster status`, `servers`, `nodes`, `replicas`, `services` or `cluster`.
+/// The parsed command line of `muster status`, `servers`, `nodes`, `replicas`, `services`, `cluster` or `token`.
 struct operate_command_line {
   using pairs = std::vector<std::pair<std::string, std::string>>;
 
@@ -28,8 +28,10 @@ struct operate_command_line {
 };
 
 [[nodiscard]] bool is_operate_command(std::string_view noun);
+/// Whether the words are `token create`, `list` or `remove`, and not `token NAME`.
+[[nodiscard]] bool is_token_verb(std::span<const std::string> arguments);
 
-/// `arguments` begin with such a noun. Fails with `invalid_argument` and one sentence.
+/// `arguments` are such a command. Fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments);
 
 }  // namespace muster::config

@@ -12,6 +12,7 @@ result<int> run_operate_verb(const operate::command_line& line) {
   const operate::api_client registry{line.properties};
   if (line.verb == "list") return operate::list_items(line, registry);
   if (line.noun == "services") return operate::command_service(line, registry);
+  if (line.noun == "token") return operate::command_token(line, registry);
   if (line.noun == "cluster") return operate::show_cluster(line, registry);
   if (line.noun == "servers") return operate::command_servers(line, registry);
   if (line.noun == "nodes") return operate::command_node(line, registry);

@@ -89,6 +89,7 @@ std::string list_view(std::string_view noun, const json::array& items) {
       {"servers", {"id", "node", "state", "pid", "uptime", "restarts", "last failure"}},
       {"nodes", {"node", "state", "running", "servers", "load", "version", "host"}},
       {"services", {"service", "state", "passing", "warning", "critical", "idle", "sources", "tags"}},
+      {"tokens", {"name", "right"}},
       {"members", {"member", "state", "roles", "address"}},
       {"keys", {"key", "type", "actors", "nodes"}},
       {"singletons", {"key", "type", "nodes"}},

@@ -33,8 +33,9 @@ result<ping_command> parse_ping(std::span<const std::string> arguments) {
   double seconds = 5;
   parser.app()
       .add_option("--locator", out.locator,
-                  "Proxy of the locator, with its endpoints (default: the property Ice.Default.Locator).")
+                  "Proxy of the locator, with its endpoints (default: Ice.Default.Locator, or what the agent says).")
       ->type_name("PROXY");
+  add_agent_option(parser.app(), out.properties);
   parser.app()
       .add_option("--timeout", seconds, "Time limit in seconds (default 5).")
       ->type_name("SECONDS")

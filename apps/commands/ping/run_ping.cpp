@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "apps/commands/agent_client.hpp"
 #include "apps/common/configuration.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
@@ -28,7 +29,9 @@ int run(const config::ping_replica& command) {
     print_error("muster ping", cause.message);
     return 1;
   };
-  const auto properties = load_tool_properties("muster ping", command.properties);
+  const auto properties = command.locator.empty()
+                              ? find_grid("muster ping", command.properties).and_then(&grid_address::for_ice)
+                              : load_tool_properties("muster ping", command.properties);
   if (!properties) return fail_command(properties.error());
   if (const auto usable = os::check_encrypted_key(*properties); !usable) return fail_command(usable.error());
   const auto locator = command.locator.empty() ? config::value_of(*properties, "Ice.Default.Locator") : command.locator;

@@ -9,7 +9,8 @@
 namespace muster::config {
 
 result<token_command> parse_token(std::span<const std::string> arguments) {
-  verb_parser<token_command> parser{"token", "Prints a new bearer token for /api/v1/. Only its hash is stored."};
+  verb_parser<token_command> parser{
+      "token", "Prints a new bearer token for a replica's file of tokens. Only its hash is stored."};
   make_token out;
   parser.add_positional("NAME", out.name, "The user that the event log names: up to 64 letters, digits and -_.@");
   parser.app()
@@ -20,7 +21,13 @@ result<token_command> parse_token(std::span<const std::string> arguments) {
       .add_option("--file", out.file, "Add the hash to this file, which Muster.Registry.Http.Tokens names.")
       ->type_name("FILE");
   auto parsed = parser.parse(arguments, out, R"(
-EXAMPLE
+These verbs keep tokens in the grid's database instead, where all replicas and agents know them:
+  create NAME   Print a new token, and store its hash.
+  list          List the tokens.
+  remove NAME   Revoke a token.
+
+EXAMPLES
+  muster token create deployer --right admin
   muster token deployer --right admin --file /etc/muster/tokens
 )");
   if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;

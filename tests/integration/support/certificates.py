@@ -3,9 +3,21 @@
 import os
 import subprocess
 
+from support.commands import muster
+
 
 def _openssl(*arguments):
     subprocess.run(["openssl", *arguments], capture_output=True, text=True, timeout=60, check=True)
+
+
+def machine_properties(directory, name, role):
+    """Makes a machine's folder with `muster tls`, from the authority `ca` in the directory. Returns its properties."""
+    authority, folder = os.path.join(directory, "ca"), os.path.join(directory, f"tls-{name}-{role}")
+    if not os.path.exists(authority):
+        muster("tls", "authority", authority)
+    muster("tls", "certificate", name, "--ca", authority, "--out", folder, *(["--server"] if role == "server" else []))
+    return {"IceSSL.CAs": f"{folder}/ca.pem", "IceSSL.CertFile": f"{folder}/cert.pem",
+            "IceSSL.KeyFile": f"{folder}/key.pem", "IceSSL.VerifyPeer": 1}
 
 
 class Authority:

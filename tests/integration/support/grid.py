@@ -18,6 +18,9 @@ from support.ports import free_port
 MUSTER = os.environ["MUSTER_BINARY"]
 INSTANCE = "TestGrid"
 
+# A command without a locator must not reach an agent that runs on the developer's machine.
+os.environ.update(MUSTER_ADDR=f"127.0.0.1:{free_port()}", MUSTER_TOKEN="", MUSTER_CACERT="")
+
 # The default timeout of every wait. It is long, because sanitizers and a busy machine slow everything down. Only a
 # failing test waits that long.
 PATIENCE_S = float(os.environ.get("MUSTER_TEST_PATIENCE_S", "60"))

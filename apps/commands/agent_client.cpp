@@ -1,0 +1,187 @@
+#include "apps/commands/agent_client.hpp"
+
+#include <algorithm>
+#include <cstdlib>
+#include <utility>
+
+#include <boost/json/parse.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "apps/commands/local_token.hpp"
+#include "apps/commands/operate/api_client.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/common/property_argument.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/arbiter/http_client.hpp"
+#include "muster/base/base64.hpp"
+#include "muster/base/trim.hpp"
+#include "muster/base/url.hpp"
+#include "muster/config/ip_network.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/ice/base/tls_plugin.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::string_view default_agent_port = "8500";
+constexpr std::chrono::seconds agent_read_timeout{10};
+/// A replica may wait for servers before it answers a change.
+constexpr std::chrono::seconds agent_change_timeout{300};
+
+std::string environment_value(const char* name) {
+  const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+  return std::string{trim(value != nullptr ? value : "", " \t\r\n")};
+}
+
+/// Also takes `HOST` and `HOST:PORT`.
+result<std::string> agent_url_of(const config::property_map& properties) {
+  std::string url = config::value_of(properties, config::agent_property);
+  if (url.empty()) url = environment_value("MUSTER_ADDR");
+  if (url.empty()) url = "127.0.0.1";
+  if (url.find('/') == std::string::npos) {
+    url = split_authority(url).port ? "http://" + url : fmt::format("http://{}:{}", url, default_agent_port);
+  }
+  const auto parts = split_url(url);
+  if (parts && !parts->authority.empty() && url.find_first_of("@?# ") == std::string::npos) {
+    return std::string{trim_back(url, "/")};
+  }
+  return fail(errc::invalid_argument, "--agent and MUSTER_ADDR take a URL such as http://127.0.0.1:8500");
+}
+
+std::optional<std::int64_t> loopback_port_of(const std::string& url) {
+  const auto parts = split_url(url).value();
+  const auto authority = split_authority(parts.authority);
+  const auto address = config::parse_ip_address(authority.host);
+  if (!address || !address->is_loopback()) return std::nullopt;
+  return config::parse_integer(authority.port.value_or(parts.has_tls ? "443" : "80"));
+}
+
+std::string member_of_answer(const api::response& answer, std::string_view name) {
+  boost::json::error_code ignored;
+  return operate::field(boost::json::parse(answer.body, ignored), name);
+}
+
+bool has_ice_locator(const property_arguments& arguments, const config::property_map& properties) {
+  return std::ranges::count(arguments, "Ice.Default.Locator", &property_arguments::value_type::first) != 0 ||
+         properties.contains("Ice.Default.Locator") || properties.contains("Ice.Plugin.IceLocatorDiscovery");
+}
+
+}  // namespace
+
+result<agent_client> agent_client::connect(const config::property_map& properties) {
+  const auto url = agent_url_of(properties);
+  if (!url) return fail(url.error());
+  agent_client client;
+  client.url_ = *url;
+  client.authority_file_ = environment_value("MUSTER_CACERT");
+  client.token_ = environment_value("MUSTER_TOKEN");
+  if (!std::ranges::all_of(client.token_, [](char c) { return c > ' ' && c <= '~'; })) {
+    return fail(errc::invalid_argument, "MUSTER_TOKEN must be one word of ASCII characters");
+  }
+  if (const auto password = config::value_of(properties, "IceGridAdmin.Password"); !password.empty()) {
+    const auto user = config::value_of(properties, "IceGridAdmin.Username");
+    client.login_ = to_base64(fmt::format("{}:{}", user.empty() ? "muster" : user, password));
+  }
+  const auto answer = client.greet();
+  if (!answer) return fail(answer.error());
+  const auto refusal = operate::printable(member_of_answer(*answer, "error"));
+  if (answer->status == 200 ? client.peer_.replica.empty() : refusal.empty()) {
+    return fail(errc::incompatible, "what answers at {} is not Muster; name the agent with --agent or MUSTER_ADDR",
+                *url);
+  }
+  if (answer->status != 200) return fail(errc::unavailable, "the agent at {} refuses: {}", *url, refusal);
+  return client;
+}
+
+result<api::response> agent_client::greet() {
+  const api::request question{"GET", "/api/v1/caller"};
+  auto answer = call(question);
+  if (!answer) return answer;
+  const auto local_port = loopback_port_of(url_);
+  if (local_port && token_.empty() && login_.empty()) {
+    token_ = read_local_token(member_of_answer(*answer, "token_file"), *local_port);
+    // The token may have been removed from the grid. The command then goes on without one.
+    if (const auto as_owner = token_.empty() ? answer : call(question); as_owner && as_owner->status == 200) {
+      answer = as_owner;
+    } else {
+      token_.clear();
+    }
+  }
+  peer_ = {.replica = member_of_answer(*answer, "replica"),
+           .master = member_of_answer(*answer, "master"),
+           .locator = member_of_answer(*answer, "locator"),
+           .authority_file = local_port ? member_of_answer(*answer, "ca_file") : ""};
+  return answer;
+}
+
+result<api::response> agent_client::call(const api::request& asked) const {
+  arbiter::http_call request{.method = asked.method,
+                             .url = url_ + asked.target,
+                             .body = asked.body,
+                             .timeout = asked.method == "GET" ? agent_read_timeout : agent_change_timeout,
+                             .tls = {.ca_file = authority_file_}};
+  if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
+  if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
+  auto answer = arbiter::call_url(request);
+  if (!answer) {
+    const auto& [code, reason] = answer.error();
+    if (code == errc::invalid_argument) return fail(code, "cannot call the agent at {}: {}", url_, reason);
+    if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
+    if (reason.find("certificate") != std::string::npos) {
+      return fail(code, "the agent at {} is not trusted ({}); set MUSTER_CACERT to the grid's ca.pem", url_, reason);
+    }
+    return fail(code, "no agent answers at {} ({}); start one with `muster agent --dev`, or give --agent or --locator",
+                url_, reason);
+  }
+  api::response response{answer->status, std::move(answer->body)};
+  if (response.status != 401) return response;
+  boost::json::error_code ignored;
+  auto refusal = boost::json::parse(response.body, ignored);
+  if (const auto sentence = operate::field(refusal, "error"); !sentence.empty()) {
+    refusal.as_object()["error"] = sentence + "; MUSTER_TOKEN gives the command a token";
+    response.body = boost::json::serialize(refusal);
+  }
+  return response;
+}
+
+result<config::property_map> agent_client::complete_for_ice(config::property_map properties) const {
+  if (peer_.locator.empty()) {
+    return fail(errc::incompatible,
+                "this command needs Ice, and the replica behind {} names no locator; give --locator", url_);
+  }
+  properties["Ice.Default.Locator"] = peer_.locator;
+  if (!token_.empty()) properties.try_emplace("IceGridAdmin.Password", token_);
+  const auto is_for_tls = [](const auto& property) { return property.first.starts_with("IceSSL."); };
+  if (!ice::has_secure_endpoint(peer_.locator)) return properties;
+  if (const auto& file = authority_file_.empty() ? peer_.authority_file : authority_file_; !file.empty()) {
+    properties.try_emplace("IceSSL.CAs", file);
+  } else if (std::ranges::none_of(properties, is_for_tls)) {
+    return fail(errc::invalid_argument,
+                "this command calls a replica over TLS; set MUSTER_CACERT to the grid's ca.pem");
+  }
+  return properties;
+}
+
+bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties) {
+  const bool has_file = properties.contains("Ice.Config") ||
+                        std::ranges::count(arguments, "Ice.Config", &property_arguments::value_type::first) != 0;
+  return has_ice_locator(arguments, properties) || (has_file && !properties.contains(config::agent_property));
+}
+
+result<grid_address> find_grid(std::string_view program, const property_arguments& arguments) {
+  auto properties = load_tool_properties(program, arguments);
+  if (!properties) return fail(properties.error());
+  grid_address found{*std::move(properties), /*agent=*/std::nullopt};
+  if (is_configured_for_ice(arguments, found.properties)) {
+    if (found.properties.contains(config::agent_property)) {
+      print_warning(program, "--agent is ignored, because Ice's configuration or --locator names a registry");
+    }
+    return found;
+  }
+  auto agent = agent_client::connect(found.properties);
+  if (!agent) return fail(agent.error());
+  found.agent = *std::move(agent);
+  return found;
+}
+
+}  // namespace muster::apps

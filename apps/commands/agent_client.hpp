@@ -1,0 +1,61 @@
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "apps/common/configuration.hpp"
+#include "muster/grid/api/messages.hpp"
+
+namespace muster::apps {
+
+/// A command's way to `/api/v1/` at an agent, or at a replica's HTTP port. Several threads may call it at once.
+class agent_client {
+ public:
+  /// What `/api/v1/caller` has said.
+  struct greeting {
+    std::string replica;
+    std::string master;  ///< empty if there is none
+    std::string locator;
+    std::string authority_file;
+  };
+
+  /// Finds the address and the credentials (docs/grid/guide-commands.md), and asks who answers there.
+  [[nodiscard]] static result<agent_client> connect(const config::property_map& properties);
+
+  /// Blocks, within a timeout.
+  [[nodiscard]] result<api::response> call(const api::request& asked) const;
+  [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
+  /// Adds the locator, the login and the authority for a session over Ice. What `properties` has already stays.
+  [[nodiscard]] result<config::property_map> complete_for_ice(config::property_map properties) const;
+
+ private:
+  agent_client() = default;
+
+  [[nodiscard]] result<api::response> greet();
+
+  std::string url_;
+  std::string authority_file_;
+  std::string token_;
+  std::string login_;  ///< in Base64; it wins over the token
+  greeting peer_;
+};
+
+/// Where a command finds the grid.
+struct grid_address {
+  config::property_map properties;
+  std::optional<agent_client> agent;  ///< absent if Ice's configuration leads the way
+
+  [[nodiscard]] result<config::property_map> for_ice() const {
+    return agent ? agent->complete_for_ice(properties) : properties;
+  }
+};
+
+/// Whether the user has given a locator, or a configuration file without `--agent`. Such a command asks no agent, even
+/// if the locator is empty or the file has none: the local agent may belong to another grid.
+[[nodiscard]] bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties);
+
+/// Loads a command's properties, and connects to the agent unless they are configured for Ice.
+[[nodiscard]] result<grid_address> find_grid(std::string_view program, const property_arguments& arguments);
+
+}  // namespace muster::apps

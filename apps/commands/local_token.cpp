@@ -1,0 +1,49 @@
+#include "apps/commands/local_token.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <fstream>
+#include <sstream>
+
+#include "muster/grid/front_end/first_token.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// See proc_net(5). The kernel lists the listening sockets first.
+bool has_foreign_listener(std::int64_t port, uid_t owner) {
+  constexpr std::string_view listening = "0A";
+  for (const auto* path : {"/proc/net/tcp", "/proc/net/tcp6"}) {
+    std::ifstream table{path};
+    std::string line;
+    for (std::getline(table, line); std::getline(table, line);) {
+      std::array<std::string, 8> columns;
+      std::istringstream words{line};
+      for (auto& column : columns) words >> column;
+      const auto& [slot, local, remote, state, queues, timer, retransmits, user] = columns;
+      if (state != listening) break;
+      if (local.ends_with(fmt::format(":{:04X}", port)) && user != "0" && user != std::to_string(owner)) return true;
+    }
+  }
+  return false;
+}
+
+}  // namespace
+
+std::string read_local_token(const std::string& file, std::int64_t port) {
+  if (!file.starts_with('/') || !file.ends_with("/admin-token") || file.find('\0') != std::string::npos) return {};
+  const os::file_descriptor in{::open(file.c_str(), O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC)};
+  struct stat status {};
+  if (!in || ::fstat(in.get(), &status) != 0 || !S_ISREG(status.st_mode)) return {};
+  if ((::geteuid() != 0 && status.st_uid != ::geteuid()) || has_foreign_listener(port, status.st_uid)) return {};
+  std::array<char, front_end::first_token_bytes_max + 1> text{};
+  const auto size = ::read(in.get(), text.data(), text.size());
+  if (size <= 0) return {};
+  return front_end::parse_first_token({text.data(), static_cast<std::size_t>(size)}).value_or("");
+}
+
+}  // namespace muster::apps
