@@ -125,6 +125,12 @@ class HttpTest(ProtocolTest):
         self.assertEqual(site.requests["/"][1]["Authorization"], "Basic dTpzZWNyZXQ=")
         self.assertNotIn("secret", self.muster("services", "describe", "web"))
 
+    def test_a_refused_address_of_a_name_does_not_hide_an_allowed_one(self):
+        self.start_replicas(Muster__Registry__Services__CheckNetworks="127.0.0.1")
+        site = self.enterContext(Site({"/": OK}))
+        self.check("a", HTTP=f"http://localhost:{site.port}/")  # ::1 comes first
+        self.expect("a", "passing")
+
     def test_a_proxy_in_the_environment_is_not_used(self):
         self.start_replicas()
         site, proxy = self.enterContext(Site({"/": OK})), self.enterContext(Site({}))
