@@ -1,9 +1,12 @@
-"""The DNS server, as dig sees it."""
+"""The DNS server, as dig and HAProxy see it."""
 
+import re
 import socket
 import unittest
 
-from support.grid import PATIENCE_S
+from support.grid import PATIENCE_S, wait_until
+from support.ports import free_port
+from support.program import Program
 from support.services import ServiceTest, ttl
 
 
@@ -35,14 +38,82 @@ class DnsTest(ServiceTest):
         self.agent.put("check/pass/service:c")
         self.assertEqual(len({self.dig("+short", "web.service.consul") for _ in range(30)}), 2)
 
-    def test_a_long_answer_is_marked_as_cut_and_comes_whole_over_tcp(self):
+    def fill(self, name, count):
+        for number in range(count):
+            self.agent.register(f"{name}-{number}", Name=name, Address=f"127.1.{number // 250}.{number % 250 + 1}")
+
+    def outline(self, words):
+        """Whether the reply is truncated, and its numbers of answers and of additional records."""
+        flags, answers, additional = re.search(r";; flags:(.*);.*ANSWER: (\d+).*ADDITIONAL: (\d+)",
+                                               self.dig("+ignore", *words.split())).groups()
+        return "tc" in flags.split(), int(answers), int(additional)
+
+    def test_a_large_service_gives_a_changing_selection_of_addresses_and_all_srv_records(self):
         self.start_replicas()
-        for number in range(60):
-            self.agent.register(str(number), Address=f"192.0.2.{number}")
-        for kind in ("A", "SRV"):
-            self.assertRegex(self.dig("+noedns", "+ignore", "web.service.consul", kind), r"(?s) tc .*rcvd: [45]\d\d\n")
-            self.assertEqual(len(self.short("+noedns", "web.service.consul", kind)), 60)
-            self.assertEqual(len(self.short("+bufsize=8192", "+ignore", "web.service.consul", kind)), 60)
+        self.fill("web", 120)
+        for words, is_truncated, answers in (
+                ("+noedns A", False, 29), ("+bufsize=8192 A", False, 120), ("+tcp A", False, 120),
+                ("+noedns SRV", True, 10), ("+bufsize=512 SRV", False, 10), ("+tcp SRV", False, 120),
+                ("+dnssec A", False, 22), ("+dnssec +tcp SRV", False, 100)):
+            self.assertEqual(self.outline("web.service.consul " + words)[:2], (is_truncated, answers), words)
+        self.assertEqual(len(set(self.short("+noedns", *["web.service.consul"] * 100))), 120)
+        # HAProxy would lose all its servers if the selection jumped.
+        self.assertIn(len(set(self.short("+bufsize=512", *["web.service.consul", "SRV"] * 32))), (11, 12))
+
+    def test_additional_records_neither_displace_answers_nor_truncate_them(self):
+        self.start_replicas()
+        self.fill("few", 8)
+        self.fill("many", 1600)
+        self.assertEqual(self.outline("+noedns few.service.consul SRV"), (False, 8, 4))
+        self.assertEqual(self.outline("+noedns +tcp many.service.consul SRV"), (False, 1488, 0))
+
+    def test_haproxy_with_its_defaults_gets_servers_from_a_large_service(self):
+        self.start_replicas()
+        for count in (30, 1000):
+            self.fill(f"s{count}", count)
+        self.agent.register("alias", Name="alias", Address="s1000.service.consul")
+        names = ["s30.service.consul:80", "s1000.service.consul:80", "alias.service.consul:80",
+                 "_s30._tcp.service.consul", "_s1000._tcp.service.consul"]
+        file = self.grid.scratch / "haproxy.cfg"
+        file.write_text(f"""
+            global
+              maxconn 100
+            resolvers muster
+              nameserver master 127.0.0.1:{self.master.dns_port}
+            frontend unused
+              bind 127.0.0.1:{free_port()}\n""" + "".join(f"""
+            backend b{number}
+              server-template s 5 {name} resolvers muster init-addr none\n""" for number, name in enumerate(names)))
+        haproxy = self.enterContext(Program("/usr/sbin/haproxy", "-f", str(file)))
+        wait_until(lambda: len(set(re.findall(r"(b\d/s\d) changed its IP", str(haproxy.errors)))) == 5 * len(names),
+                   "each server has an address")
+
+    def test_an_alias_of_another_service_resolves(self):
+        self.start_replicas(Muster__Registry__Dns__Domain="example")
+        for name, address in (("web", "192.0.2.1"), ("one", "WEB.service.example."), ("two", "one.service.consul"),
+                              ("far", "host.test"), ("near", "far.service.consul"), ("lost", "x.service.consul"),
+                              ("loop", "loop.service.consul")):
+            self.agent.register(name, Name=name, Address=address)
+        self.assertEqual(self.dig("+short", "two.service.consul").lower().split(),
+                         ["one.service.consul.", "web.service.example.", "192.0.2.1"])
+        self.assertEqual(self.short("two.service.consul", "CNAME"), ["one.service.consul."])
+        self.assertEqual(self.short("near.service.consul"), ["far.service.consul.", "host.test."])
+        for words, pattern in (("two.service.consul AAAA", r"NOERROR.*ANSWER: 2.*\nexample\.\s.*SOA"),
+                               ("lost.service.consul", "NXDOMAIN.*CNAME.*SOA"), ("loop.service.consul", "SERVFAIL")):
+            self.assertRegex(self.dig(*words.split()), "(?s)" + pattern)
+        self.agent.register("more", Address="192.0.2.2")
+        self.assertIn("192.0.2.2", self.short("two.service.consul"))
+
+    def test_the_parent_of_a_name_with_dots_is_not_nxdomain(self):
+        self.start_replicas()
+        self.assertIn("NXDOMAIN", self.dig("Till.service.consul"))
+        self.agent.register("a", Name="till-1.Till", Address="192.0.2.1", Tags=["v1.2"])
+        for name in ("Till", "_prod", "Till._tcp", "2.till-1.Till"):
+            self.assertRegex(self.dig(name + ".service.consul"), "(?s)NOERROR.*ANSWER: 0.*SOA")
+        for name in ("ill", "x.Till", "1.till-1.Till", "_x._tcp"):
+            self.assertIn("NXDOMAIN", self.dig(name + ".service.consul"))
+        self.agent.put("service/deregister/a")
+        self.assertIn("NXDOMAIN", self.dig("Till.service.consul"))
 
     def test_only_the_allowed_networks_get_answers_from_the_address_that_they_ask(self):
         self.start_replicas(Muster__Registry__Dns__Networks="127.0.0.2").stop()

@@ -82,6 +82,14 @@ class HttpTest(unittest.TestCase):
         self.assertEqual(fetch(self.master, "/secret")[0], 404)
         self.assertEqual(fetch(self.master, "/metrics", "POST")[0], 405)
 
+    def test_a_405_of_the_api_says_which_methods_are_allowed(self):
+        self.master.start(**{"Muster.Registry.Http.Anonymous": "read"})
+        connection = http.client.HTTPConnection("127.0.0.1", self.master.http_port, timeout=10)
+        self.addCleanup(connection.close)
+        connection.request("OPTIONS", "/api/v1/applications/shop")
+        response = connection.getresponse()
+        self.assertEqual((response.status, response.headers["Allow"]), (405, "GET, HEAD, DELETE"))
+
     def test_silent_and_malformed_connections_do_not_block_others(self):
         self.master.start()
         connections = [socket.create_connection(("127.0.0.1", self.master.http_port)) for _ in range(8)]

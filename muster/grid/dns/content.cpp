@@ -89,7 +89,8 @@ void add_service(record_set& records, const zone_name& name, record_type type, c
 }
 
 void add_node(record_set& records, const zone_name& name, const services::view& view) {
-  // The view has no nodes yet.
+  if (const auto* host = view.find_host(name.prefix)) records.add_host(host->address);
+  if (!records.exists) records.exists = has_nodes_below(name.prefix, view);
 }
 
 }  // namespace

@@ -192,17 +192,20 @@ bytes write_reply(const question& asked, const reply& content, const reply_limit
   auto wire = write_sections(asked, content, chosen);
   if (wire.size() <= limits.bytes_max && !content.answers.empty()) {
     const auto size = select_answers(chosen, wire.size(), content, limits, first);
-    select_additional(chosen, limits.bytes_max - size);
+    // c-ares writes a message anew, with less compression, and fails if it then exceeds 64 KiB.
+    constexpr std::size_t additional_end_max = std::size_t{32} << 10U;
+    const auto room = std::max(size, std::min(limits.bytes_max, additional_end_max)) - size;
+    select_additional(chosen, room);
     wire = write_sections(asked, content, chosen);
     // The size of an additional record depends on how far ldns compresses its name.
-    while (wire.size() > limits.bytes_max && !chosen.additional.empty()) {
-      chosen.additional.resize(chosen.additional.size() * (limits.bytes_max - size) / (wire.size() - size));
+    while (wire.size() > size + room && !chosen.additional.empty()) {
+      chosen.additional.resize(chosen.additional.size() * room / (wire.size() - size));
       wire = write_sections(asked, content, chosen);
     }
   }
   return wire.size() <= limits.bytes_max ? wire : write_sections(asked, content, {.is_cut = true});
 }
 
-bool is_truncated(byte_view message) { return LDNS_TC_WIRE(message.data()) != 0; }
+std::size_t answer_count(byte_view message) { return LDNS_ANCOUNT(message.data()); }
 
 }  // namespace muster::dns

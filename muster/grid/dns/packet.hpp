@@ -83,6 +83,6 @@ struct reply_limits {
                                 std::size_t first = 0, std::span<const std::string> aliases = {});
 
 /// `message` must have a whole header.
-[[nodiscard]] bool is_truncated(byte_view message);
+[[nodiscard]] std::size_t answer_count(byte_view message);
 
 }  // namespace muster::dns

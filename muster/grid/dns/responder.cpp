@@ -31,14 +31,17 @@ reply_limits limits_of(const question& asked, carrier over) {
                            : std::clamp(asked.edns_bytes.value_or(0), plain_datagram_bytes, datagram_bytes_max);
   reply_limits limits{bytes_max};
   // HAProxy discards truncated addresses, and does not try TCP. It does use truncated SRV records, so these can send
-  // other clients to TCP for all instances.
+  // other clients to TCP for all instances. But dnsmasq empties them on the way, and HAProxy is known by its default:
+  // EDNS without more room.
   const bool is_srv = asked.type == record_type::srv;
-  if (!is_srv || over == carrier::tcp) limits.selection_bytes_max = bytes_max;
-  // Recursive resolvers always set this bit (RFC 4035, section 3.2.1). They would truncate more addresses for their
-  // own clients, and BIND fails on more than 100 records of a type.
+  const bool offers_no_more_room = asked.edns_bytes == plain_datagram_bytes && !asked.accepts_dnssec;
+  if (!is_srv || over == carrier::tcp || offers_no_more_room) limits.selection_bytes_max = bytes_max;
+  // Recursive resolvers always set this bit (RFC 4035, section 3.2.1). BIND fails on more than 100 records of a type.
+  // Addresses must still fit into a plain datagram after the resolver has put aliases before them.
   if (asked.accepts_dnssec) {
+    constexpr std::size_t aliases_bytes = 112;
     limits.selection_answers_max = 100;
-    if (!is_srv) limits.selection_bytes_max = plain_datagram_bytes;
+    if (!is_srv) limits.selection_bytes_max = plain_datagram_bytes - aliases_bytes;
   }
   return limits;
 }
@@ -117,8 +120,9 @@ const responder::kept_reply& responder::kept_for(std::string_view name, record_t
 bytes responder::reply_to(const question& asked, const config::ip_address& sender, carrier over,
                           const services::view& view) {
   const auto limits = limits_of(asked, over);
-  auto key = fmt::format("{} {} {:d}{:d}{:d}", static_cast<int>(asked.type), limits.bytes_max, asked.wants_recursion,
-                         asked.edns_bytes.has_value(), asked.accepts_dnssec);
+  auto key =
+      fmt::format("{} {} {:d}{:d}{:d}{:d}", static_cast<int>(asked.type), limits.bytes_max, asked.wants_recursion,
+                  asked.edns_bytes.has_value(), asked.accepts_dnssec, limits.selection_bytes_max > limits.bytes_max);
   key.append(asked.wire_name.begin(), asked.wire_name.end());
   auto& kept = kept_for(std::move(key), asked.name, asked.type, view);
   if (kept.content.is_alias() && follows_aliases(asked.type)) return follow_aliases(asked, kept.content, limits, view);
@@ -130,8 +134,9 @@ bytes responder::reply_to(const question& asked, const config::ip_address& sende
     }
     return wire;
   };
-  const bool is_cut = over == carrier::udp && is_truncated(wire_from(0));
-  return wire_from(is_cut ? first_for_truncated(kept, sender) : random_.below(kept.by_first.size()));
+  const bool is_partial_srv = asked.type == record_type::srv && over == carrier::udp &&
+                              answer_count(wire_from(0)) < kept.content.answers.size();
+  return wire_from(is_partial_srv ? first_for_sender(kept, sender) : random_.below(kept.by_first.size()));
 }
 
 bytes responder::follow_aliases(const question& asked, const reply& start, const reply_limits& limits,
@@ -152,8 +157,8 @@ bytes responder::follow_aliases(const question& asked, const reply& start, const
 
 /// HAProxy gives up a server as soon as its SRV record is missing, and needs further queries for the address of the
 /// next one. So a sender's selection moves on slowly. It starts at the same place on all replicas.
-std::size_t responder::first_for_truncated(kept_reply& kept, const config::ip_address& sender) {
-  constexpr std::size_t queries_per_step = 8;
+std::size_t responder::first_for_sender(kept_reply& kept, const config::ip_address& sender) {
+  constexpr std::size_t queries_per_step = 16;
   constexpr std::size_t sender_bytes = 64;
   const auto count = kept.by_first.size();
   const auto start = std::hash<std::string>{}({sender.octets.begin(), sender.octets.end()}) % count;

@@ -50,7 +50,7 @@ class responder {
     std::pair<std::uint64_t, std::uint64_t> indexes{};  ///< of the service and the catalog, when `content` was made
     reply content{};
     std::vector<bytes> by_first{};  ///< by the number of the first answer; written on demand
-    std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_truncated`
+    std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
   };
 
   /// Brings the entry up to date, or makes it.
@@ -63,7 +63,7 @@ class responder {
                                const services::view& view);
   [[nodiscard]] bytes follow_aliases(const question& asked, const reply& start, const reply_limits& limits,
                                      const services::view& view);
-  [[nodiscard]] std::size_t first_for_truncated(kept_reply& kept, const config::ip_address& sender);
+  [[nodiscard]] std::size_t first_for_sender(kept_reply& kept, const config::ip_address& sender);
 
   config::service_settings settings_;
   prng random_;

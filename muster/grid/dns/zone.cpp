@@ -27,6 +27,14 @@ std::size_t protocol_position(std::string_view prefix) {
   return prefix.starts_with('_') ? prefix.rfind("._") : prefix.npos;
 }
 
+template <typename Value>
+bool has_names_below(std::string_view parent, const catalog::named_map<Value>& names) {
+  for (const auto& entry : names) {
+    if (is_below(entry.id(), parent)) return true;
+  }
+  return false;
+}
+
 }  // namespace
 
 zone_name interpret(std::string_view name, const config::service_settings& settings) {
@@ -61,7 +69,7 @@ service_choice choose_service(std::string_view prefix, const services::view& vie
 std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view) {
   if (const auto split = protocol_position(prefix); split != prefix.npos) return {prefix.substr(1, split - 1)};
   std::vector<std::string_view> names{prefix};
-  while (view.find(names.back()) == nullptr && names.back().find('.') != prefix.npos) {
+  while (!view.has(names.back()) && names.back().find('.') != prefix.npos) {
     names.push_back(names.back().substr(names.back().find('.') + 1));
   }
   return names;
@@ -70,11 +78,14 @@ std::vector<std::string_view> service_names_in(std::string_view prefix, const se
 bool has_services_below(std::string_view prefix, const services::view& view) {
   const auto split = prefix.rfind("._");
   if (split == prefix.npos && prefix.starts_with('_')) return true;  // `_TAG`, for any tag
-  const auto parent = prefix.substr(0, split);
-  for (const auto& entry : view.by_name) {
-    if (is_below(entry.id(), prefix) || is_below(entry.id(), parent)) return true;
-  }
-  return false;
+  const auto is_parent = [&](std::string_view name) {
+    return has_names_below(name, view.by_name) || has_names_below(name, view.outlines);
+  };
+  return is_parent(prefix) || (split != prefix.npos && is_parent(prefix.substr(0, split)));
+}
+
+bool has_nodes_below(std::string_view prefix, const services::view& view) {
+  return has_names_below(prefix, view.hosts);
 }
 
 bool is_below(std::string_view name, std::string_view parent) {

@@ -37,12 +37,13 @@ struct service_choice {
 /// The ids of Ice adapters have dots, so the longest name of an existing service wins over a tag.
 [[nodiscard]] service_choice choose_service(std::string_view prefix, const services::view& view);
 
-/// The names that `choose_service` tries, up to the first one that `view` has.
+/// The names that `choose_service` tries, up to the first one that exists, if only as an outline.
 [[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
 
 /// Whether longer names of services end in `prefix`. Then it exists even without records, because NXDOMAIN would deny
 /// those names too (RFC 8020). The time is linear in the number of services.
 [[nodiscard]] bool has_services_below(std::string_view prefix, const services::view& view);
+[[nodiscard]] bool has_nodes_below(std::string_view prefix, const services::view& view);
 
 /// Whether `name` is `parent` with more labels before it. Ignores the case of `name`.
 [[nodiscard]] bool is_below(std::string_view name, std::string_view parent);

@@ -37,8 +37,8 @@ bool take_authority(http_request& request) {
   auto& target = request.target;
   const auto scheme_end = target.starts_with('/') ? target.npos : target.find("://");
   if (scheme_end == target.npos) return true;
-  if (const auto scheme = in_lower_case(target.substr(0, scheme_end)); scheme != "http" && scheme != "https")
-    return true;
+  const auto scheme = in_lower_case(target.substr(0, scheme_end));
+  if (scheme != "http" && scheme != "https") return true;
   const auto start = scheme_end + 3;
   const auto end = std::min(target.find_first_of("/?", start), target.size());
   const auto& host = request.headers["host"] = target.substr(start, end - start);
