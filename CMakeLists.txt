@@ -74,9 +74,9 @@ endif()
 if(MUSTER_REGISTRY)
   set(grid
       settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
-      observation services problems node registry api consul dns gateway transfer store http daemon processes)
+      observation services problems agents node registry api consul dns gateway transfer store http daemon processes)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins audit front_end probes)
+    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins audit front_end probes agent_runtime)
   endif()
   list(TRANSFORM grid PREPEND muster/grid/)
   list(APPEND folders ${grid})

@@ -25,7 +25,7 @@ add_library(muster_apps STATIC ${sources})
 muster_precompile(muster_apps <Ice/Ice.h>)
 target_compile_definitions(muster_apps PUBLIC MUSTER_VERSION="${PROJECT_VERSION}")
 muster_link_folders(muster_apps DEPENDS
-    grid/front_end grid/dns grid/audit grid/probes grid/gateway grid/plugins grid/ice/replicas grid/ice/nodes
+    grid/agent_runtime grid/audit grid/gateway grid/plugins grid/ice/replicas grid/ice/nodes
     grid/processes ice/runtime arbiter)
 target_link_libraries(muster_apps
     PUBLIC muster_command_lines muster_console_command muster_console_files PRIVATE muster_warnings)

@@ -23,6 +23,8 @@ static int run(const config::show_version&) {
 
 static int run(const config::run_registry& command) { return run_registry("muster registry", command.arguments); }
 
+static int run(const config::run_agent& command) { return run_agent("muster agent", command.arguments); }
+
 static int run(const config::run_node& command) { return run_node("muster node", command.arguments); }
 
 static int run_program(const std::string& program, const std::vector<std::string>& arguments) {

@@ -14,6 +14,7 @@ namespace muster::apps {
 /// `program` is the name to show in messages, as the user typed it, such as "muster registry" or "icegridregistry".
 [[nodiscard]] int run_registry(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
+[[nodiscard]] int run_agent(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run(const config::run_app& command);
 [[nodiscard]] int run(const config::run_events& command);
 /// `muster status` returns 3 if the grid has a problem.

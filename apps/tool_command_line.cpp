@@ -12,6 +12,7 @@ namespace {
 constexpr const char* overview = R"(muster: a service registry for C++ and Ice systems.
 Usage: muster VERB [ARGUMENTS]
 
+  agent           run this machine's agent, with or without a replica
   registry        run one replica of the registry, as master or as slave
   node            run one node, which starts and watches the servers of applications
   status          show the grid's problems, replicas, nodes and servers
@@ -39,6 +40,7 @@ Usage: muster VERB [ARGUMENTS]
   -v, --version   show the version
 
 To begin:
+  muster agent --dev                         a whole grid on this machine
   muster registry --help                     how to start a master and a slave
   muster registry --list-properties          every property, with its default
   muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
@@ -48,7 +50,7 @@ If you start muster through a link named icegridregistry or icegridnode, it beha
 
 EXIT STATUS
   0 success; 1 refused or failed (one line on standard error says why); 2 wrong usage.
-  The verbs registry, node and receptionist exit with 1 on wrong usage.
+  The verbs agent, registry, node and receptionist exit with 1 on wrong usage.
 )";
 
 template <typename Variant>
@@ -66,6 +68,7 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "-v" || verb_name == "--version") return command{show_version{}};
   if (verb_name == "registry") return command{run_registry{{rest.begin(), rest.end()}}};
   if (verb_name == "node") return command{run_node{{rest.begin(), rest.end()}}};
+  if (verb_name == "agent") return command{run_agent{{rest.begin(), rest.end()}}};
   if (verb_name == "app") return command{run_app{{rest.begin(), rest.end()}}};
   if (verb_name == "events") return command{run_events{{rest.begin(), rest.end()}}};
   if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
@@ -79,11 +82,12 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "token") return as_command(parse_token(rest));
   if (verb_name == "tls") return as_command(parse_tls(rest));
   if (verb_name == "ping") return as_command(parse_ping(rest));
-  return fail(errc::invalid_argument,
-              "muster {}: no such verb; the verbs are registry, node, status, servers, nodes, replicas, services, "
-              "cluster, app, events, "
-              "token, tls, receptionist, db, ping and completion; see muster --help",
-              verb_name);
+  return fail(
+      errc::invalid_argument,
+      "muster {}: no such verb; the verbs are agent, registry, node, status, servers, nodes, replicas, services, "
+      "cluster, app, events, "
+      "token, tls, receptionist, db, ping and completion; see muster --help",
+      verb_name);
 }
 
 }  // namespace muster::config

@@ -24,6 +24,10 @@ struct run_registry {
 struct run_node {
   std::vector<std::string> arguments;
 };
+/// `muster agent …`; the arguments are for parse_agent_command_line.
+struct run_agent {
+  std::vector<std::string> arguments;
+};
 /// `muster app …`; the arguments are for parse_app_command_line.
 struct run_app {
   std::vector<std::string> arguments;
@@ -43,7 +47,7 @@ struct run_receptionist {
 
 /// The parsed command line of `muster`.
 using command =
-    std::variant<show_text, show_version, run_registry, run_node, run_app, run_events, run_receptionist,
+    std::variant<show_text, show_version, run_registry, run_node, run_agent, run_app, run_events, run_receptionist,
                  backup_database, restore_database, export_database, import_database, show_database, check_database,
                  show_diverged_tail, ping_replica, run_operate, make_token, make_authority, make_certificate>;
 

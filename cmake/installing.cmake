@@ -18,8 +18,8 @@ string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
 
 # The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
-# Only the program has the DNS server, so that users of the registry's libraries need no ldns.
-list(REMOVE_ITEM libraries muster_dns)
+# Only the program has the DNS server and the agent, so that users of the registry's libraries need no ldns.
+list(REMOVE_ITEM libraries muster_dns muster_agent_runtime)
 
 # muster_install_module(<module> <last> [target...]): takes the targets up to <last> from `libraries`, and installs them
 # with their released names and the further targets, and with <module>.pc and <module>-targets.cmake. A program needs

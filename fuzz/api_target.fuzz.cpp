@@ -14,7 +14,8 @@ void run(const std::uint8_t* data, std::size_t size) {
   (void)parse_target(text);
   (void)parse_authorization(text);
   (void)parse_tokens(text);
-  (void)check_origin({text, text}, {}, /*uses_tls=*/false);
+  (void)check_origin({text, text}, /*uses_tls=*/false);
+  (void)check_host(text, {});
   (void)read_application_body(text);
 }
 

@@ -17,7 +17,7 @@ function library_of(path) {
 function kind_of(path) {
     sub(/^grid\//, "", path)
     sub(/\/.*/, "", path)
-    return path ~ /^(curl|arbiter|net|store|processes|daemon|http|front_end|audit|probes)$/ ? "os" : path
+    return path ~ /^(curl|arbiter|net|store|processes|daemon|http|front_end|audit|probes|agent_runtime)$/ ? "os" : path
 }
 
 BEGIN {
@@ -30,7 +30,7 @@ BEGIN {
     add_words("apps bench fuzz tests examples", program_folders)
 
     # Folders that may use the operating system or Ice's run time. "os" includes curl, arbiter, net, and the grid's
-    # store, processes, daemon, http, front_end, audit and probes.
+    # store, processes, daemon, http, front_end, audit, probes and agent_runtime.
     add_words("os plugins apps bench fuzz tests examples", system_folders)
     add_words("os ice runtime metrics plugins apps bench fuzz tests", lock_folders)
     add_words("ice plugins apps bench fuzz tests", runtime_folders)

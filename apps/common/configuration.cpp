@@ -113,9 +113,10 @@ void warn_of_unknown_ice_properties(configuration& loaded) {
 }  // namespace
 
 result<configuration> load_daemon_configuration(const property_arguments& arguments, config::daemon_kind kind,
-                                                const config::start_options& start) {
+                                                const config::start_options& start, const property_defaults& defaults) {
   auto loaded = load_configuration(arguments);
   if (!loaded) return loaded;
+  if (defaults) loaded->properties.merge(defaults(loaded->properties));
   warn_of_unknown_ice_properties(*loaded);
   config::warn_of_unused_properties(loaded->properties, loaded->warnings);
   auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -23,11 +24,15 @@ struct configuration {
   [[nodiscard]] std::string explain(const std::string& message) const { return sources.explain(message, properties); }
 };
 
+/// Returns the properties that apply unless they are among the given ones.
+using property_defaults = std::function<config::property_map(const config::property_map& given)>;
+
 /// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may
 /// read the database to do so.
 [[nodiscard]] result<configuration> load_daemon_configuration(const property_arguments& arguments,
                                                               config::daemon_kind kind,
-                                                              const config::start_options& start);
+                                                              const config::start_options& start,
+                                                              const property_defaults& defaults = {});
 
 /// Loads the properties of a tool, and warns of configuration lines that have no effect. Unknown property names cause
 /// no warning, because tools share their configuration files with other programs.

@@ -64,7 +64,7 @@ class daemon_process {
 
 struct daemon_description {
   std::string_view program;  ///< the command as the user typed it
-  std::string_view kind;     ///< a literal: "replica" or "node"
+  std::string_view kind;     ///< a literal: "replica", "node" or "agent"
   std::string name;
   config::daemon_request background;  ///< --daemon and related options
   config::log_settings log;

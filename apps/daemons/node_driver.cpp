@@ -9,6 +9,13 @@
 #include "muster/os/entropy.hpp"
 
 namespace muster::apps {
+namespace {
+
+error no_programs() {
+  return {errc::permission_denied, "this node runs no programs; start its agent with --run-programs"};
+}
+
+}  // namespace
 
 node_driver::node_driver(const config::node_settings& settings, inspector& inspections, lifetime& process_lifetime)
     : settings_{settings}, inspector_{inspections}, lifetime_{process_lifetime}, random_{os::seeded_prng()} {}
@@ -57,7 +64,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_servers = settings_.trace.server > 0 || settings_.trace.activator > 0,
           .traces_adapters = settings_.trace.adapter > 0,
           .traces_replicas = settings_.trace.replica > 0,
-          .is_drained = host_->is_drained()};
+          .is_drained = host_->is_drained(),
+          .is_agent = to_agent_ != nullptr};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -90,7 +98,7 @@ void node_driver::apply_effects() {
   auto effects = core_->poll_ready(strand_.now());
   for (const auto& entry : effects.events) log_.write(entry);
   for (auto& record : effects.records) host_->store(std::move(record));
-  for (auto& action : effects.actions) host_->perform(std::move(action));
+  for (auto& action : effects.actions) perform(std::move(action));
   for (const auto& message : effects.messages) links_->send(message);
   for (const auto& call : effects.calls) {
     call.changes_process() ? host_->after_queued(call.server, [this, call] { perform(call); }) : perform(call);
@@ -100,12 +108,26 @@ void node_driver::apply_effects() {
   for (const auto& link : effects.new_links) links_->open(link);
   if (!effects.strangers.empty()) search_->forget(effects.strangers);
   if (effects.wants_search) search_->ask(effects.connected_replicas);
+  for (auto& happened : effects.for_agent) to_agent_(std::move(happened));
   strand_.wake_at(core_->next_deadline());
 
   if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);
   if (!core_->has_stopped()) return;
   lifetime_.end(core_->failure());
   stopped_.set_value();
+}
+
+void node_driver::send_for_agent(node_protocol::link_id link, const bytes& content) {
+  strand_.post(
+      [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
+}
+
+void node_driver::perform(grid_node::host_action action) {
+  const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
+                            std::holds_alternative<grid_node::spawn_process>(action.content);
+  if (settings_.runs_programs || !runs_program) return host_->perform(std::move(action));
+  input_callback (&grid_node::node::handle_action_done)(
+      grid_node::action_done{action.server, action.ticket, no_programs()});
 }
 
 void node_driver::perform(const grid_node::remote_call& call) {
@@ -142,6 +164,8 @@ void node_driver::inspect(const grid_node::inspection_job& job) {
                      request = job.request](const result<node_protocol::inspection_result>& outcome) {
     deliver(grid_node::outgoing{link, node_protocol::make_reply(request, outcome)});
   };
+  // A descriptor may name any file as its log.
+  if (job.server && !settings_.runs_programs) return done(fail(no_programs()));
   inspector_.perform(job, settings_.allows_root, done);
 }
 

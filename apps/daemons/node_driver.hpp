@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <future>
 #include <memory>
 #include <optional>
@@ -31,6 +32,10 @@ class node_driver {
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, ice::own_certificate certificate);
+  /// Call it before `start`. `sink` is called on the strand, and must not block.
+  void share_sessions(std::function<void(node_protocol::session_event)> sink) { to_agent_ = std::move(sink); }
+  /// Sends an agent's message in a session that `sink` has heard of. Any thread may call it.
+  void send_for_agent(node_protocol::link_id link, const bytes& content);
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Leaves the servers running. A later `stop` does nothing.
@@ -52,6 +57,7 @@ class node_driver {
   void perform(const grid_node::check_port& call, const call_answer& finish);
   void perform(const grid_node::read_error_output& call, const call_answer& finish);
   void perform(const auto& call, const call_answer& finish) { calls_->perform(call, finish); }
+  void perform(grid_node::host_action action);
   void inspect(const grid_node::inspection_job& job);
 
   const config::node_settings& settings_;
@@ -60,6 +66,7 @@ class node_driver {
   lifetime& lifetime_;
   lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
+  std::function<void(node_protocol::session_event)> to_agent_;
 
   prng random_;
   std::optional<grid_node::node> core_;

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/common/application_file.hpp"
+#include "muster/grid/agent_runtime/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
@@ -36,12 +37,15 @@ node_process::node_process(config::node_settings settings, config::property_map 
       driver_{settings_, inspector_, process_lifetime} {}
 
 node_process::~node_process() {
+  if (agent_) agent_->driver().say_farewell();
   driver_.stop();
+  agent_.reset();
   inspector_.close();  // destroys the communicator
 }
 
 void node_process::hand_over() {
   driver_.hand_over();
+  agent_.reset();
   registry_.reset();
 }
 
@@ -58,6 +62,21 @@ result<void> node_process::open(std::function<void()> on_ready) {
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
   if (auto loaded = read_accounts(); !loaded) return loaded;
   if (auto opened = driver_.open(); !opened) return opened;
+  return open_registry().and_then([this] { return open_agent(); });
+}
+
+result<void> node_process::open_agent() {
+  if (!settings_.agent) return {};
+  agent_.emplace(settings_, registry_.get(), std::bind_front(&node_driver::send_for_agent, &driver_), log_);
+  if (auto opened = agent_->open(properties_, communicator_); !opened) {
+    agent_.reset();
+    return opened;
+  }
+  driver_.share_sessions(std::bind_front(&agent_runtime::agent_driver::handle_session, &agent_->driver()));
+  return {};
+}
+
+result<void> node_process::open_registry() {
   if (!settings_.registry) {
     return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   }
@@ -84,6 +103,7 @@ void node_process::start() {
   std::shared_ptr<Ice::LocatorPrx> collocated_locator;
   if (registry_) {
     registry_->start();
+    if (!lifetime_.wait(registry_ready_, install_timeout)) greet();
     if (!lifetime_.wait(registry_ready_)) return;
     collocated_locator = use_collocated_locator();
   } else if (const auto message = ice::own_certificate{properties_}.warning()) {
@@ -96,10 +116,19 @@ void node_process::start() {
     notify_ready();
   }
   if (!lifetime_.wait(driver_.servers_installed())) return;
+  await_first_token();
   if (deploy_) deploy();
   if (lifetime_.ends_within(/*timeout=*/{})) return;
   print_ready_lines();
   notify_ready();
+}
+
+void node_process::await_first_token() {
+  constexpr std::chrono::milliseconds poll_interval{2};
+  const auto deadline = os::now() + install_timeout;
+  while (registry_ && registry_->awaits_first_token() && os::now() < deadline) {
+    if (lifetime_.ends_within(poll_interval)) return;
+  }
 }
 
 void node_process::print_ready_lines() {
@@ -110,7 +139,14 @@ void node_process::print_ready_lines() {
   std::fflush(stdout);
 }
 
+void node_process::greet() {
+  if (lifetime_.ends_within(/*timeout=*/{})) return;
+  std::fputs(std::exchange(greeting_, {}).c_str(), stdout);
+  std::fflush(stdout);
+}
+
 void node_process::notify_ready() {
+  greet();
   if (on_ready_) std::exchange(on_ready_, nullptr)();
 }
 
@@ -150,6 +186,14 @@ void node_process::deploy() {
   for (const auto& warning : *outcome) {
     log_.write(event{severity::warning, "descriptor_warning"}.with("message", warning));
   }
+}
+
+result<void> check_node_configuration(const configuration& next, const config::start_options& start) {
+  const auto parsed = config::read_node_settings(next.properties, start);
+  if (!parsed) return fail(parsed.error());
+  const auto& agent = parsed->settings.agent;
+  if (!agent || agent->definitions_directory.empty()) return {};
+  return agent_runtime::read_definition_folder(agent->definitions_directory).map([](const auto&) {});
 }
 
 }  // namespace muster::apps

@@ -4,6 +4,7 @@
 #include <memory>
 #include <optional>
 
+#include "apps/daemons/agent_process.hpp"
 #include "apps/daemons/daemon.hpp"
 #include "apps/daemons/inspector.hpp"
 #include "apps/daemons/node_command_line.hpp"
@@ -14,13 +15,15 @@ namespace muster::apps {
 
 /// The daemon `muster node`. It can also run a registry replica in the same process. This collocated registry has its
 /// own communicator and threads, and the node reaches it like any other replica. The registry starts before the node
-/// and stops after it, so servers can always register their endpoints.
+/// and stops after it, so servers can always register their endpoints. The same holds for an agent.
 class node_process final : public daemon_process {
  public:
   node_process(config::node_settings settings, config::property_map properties,
                std::optional<config::deploy_request> deploy, event_log& log, lifetime& process_lifetime);
   ~node_process() override;
 
+  /// This text is printed once the daemon serves, or has waited some seconds for a replica.
+  void set_greeting(std::string text) { greeting_ = std::move(text); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
@@ -35,6 +38,11 @@ class node_process final : public daemon_process {
   /// Deploys the application file given with `--deploy`. Retries while no master is reachable or the update lock is
   /// taken. Any other failure is only logged, because the node's other applications must keep running.
   void deploy();
+  [[nodiscard]] result<void> open_registry();
+  [[nodiscard]] result<void> open_agent();
+  /// A script may use the token as soon as the daemon is ready. The wait is bounded.
+  void await_first_token();
+  void greet();
   void print_ready_lines();
   void notify_ready();
 
@@ -46,12 +54,17 @@ class node_process final : public daemon_process {
   lifetime& lifetime_;
   std::function<void()> on_ready_;
   bool has_printed_ready_{false};
+  std::string greeting_;
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;
   node_driver driver_;
+  std::optional<agent_process> agent_;
   Ice::CommunicatorPtr communicator_;
   ice::server_calls::accounts users_;
 };
+
+/// Before a reload: fails if a new process would refuse this configuration.
+[[nodiscard]] result<void> check_node_configuration(const configuration& next, const config::start_options& start);
 
 }  // namespace muster::apps

@@ -24,6 +24,7 @@
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/plugins/filter_threads.hpp"
 #include "muster/grid/plugins/plugin_libraries.hpp"
+#include "muster/grid/probes/own_machine.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
 #include "muster/grid/settings/common_settings.hpp"
@@ -261,7 +262,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                                     .replication_timeout = settings_.replication.acknowledge_timeout},
                                           .replica_trace = settings_.trace.replica,
                                           .observer_queue_max = settings_.sessions.observer_queue_max,
-                                          .services = settings_.services},
+                                          .services = settings_.services,
+                                          .arbiter_endpoints = arbiter::endpoints_of(settings_.arbiter),
+                                          .accepts_deployments = settings_.accepts_deployments},
                                          {.strand = *strand_,
                                           .store = *store_,
                                           .peers = *peers_,
@@ -321,9 +324,10 @@ void registry_process::open_administration() {
                                                  .wall_clock_ms = os::wall_clock_ms,
                                                  .make_uuid = [] { return Ice::generateUUID(); },
                                                  .read_templates = read_default_templates});
-  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), os::host_name(),
+  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), probes::own_machine,
                      std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
   peers_->offer_routes(std::bind_front(&front_end::http_door::take_forwarded, &*http_door_));
+  service_->agents().offer_routes(std::bind_front(&front_end::http_door::take_from_tunnel, &*http_door_));
 }
 
 api::backend registry_process::backend_on(executor& door) const {
@@ -358,25 +362,29 @@ std::string registry_process::map_warning() const {
              : fmt::format("the database has {}% of its largest size", percent);
 }
 
+os::http_routes registry_process::pages() {
+  auto out = console_pages();
+  out["/metrics"] = [this] {
+    return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
+  };
+  out["/health"] = [this] { return os::to_http(health()); };
+  out["/health?writable"] = [this] {
+    auto answer = os::to_http(health());
+    if (!service_->current()->is_writable()) answer.status = 503;
+    return answer;
+  };
+  return out;
+}
+
 result<void> registry_process::start_http() {
   if (!settings_.http) return {};
   auto* certificate = settings_.http->uses_tls ? ice::tls_context_of(communicator_) : nullptr;
   if (settings_.http->uses_tls && certificate == nullptr) {
     return fail(errc::invalid_argument, "Muster.Registry.Http.Tls=1: the plug-in IceSSL is not loaded");
   }
-  auto pages = console_pages();
-  pages["/metrics"] = [this] {
-    return os::http_response{200, std::string{metrics::prometheus_content_type}, metrics_text()};
-  };
-  pages["/health"] = [this] { return os::to_http(health()); };
-  pages["/health?writable"] = [this] {
-    auto answer = os::to_http(health());
-    if (!service_->current()->is_writable()) answer.status = 503;
-    return answer;
-  };
   auto server =
       os::http_server::start({.host = settings_.http->host, .port = settings_.http->port, .certificate = certificate},
-                             std::move(pages), std::bind_front(&front_end::http_door::take, &*http_door_));
+                             pages(), std::bind_front(&front_end::http_door::take, &*http_door_));
   if (!server) return fail(server.error().code, "Muster.Registry.Http.Endpoint: {}", server.error().message);
   http_ = std::move(*server);
   if (!https_files_) return {};
@@ -413,7 +421,7 @@ result<void> registry_process::start_dns() {
 }
 
 void registry_process::announce_services() {
-  if (settings_.http) http_door_->wake();
+  if (settings_.http || settings_.services.accepts_agents) http_door_->wake();
   if (const auto state = service_->current(); to_gateway_ && state->knows_services) to_gateway_(state->services);
 }
 
@@ -441,6 +449,11 @@ std::string registry_process::metrics_text() {
 std::string registry_process::locator() const {
   const auto proxy = host_->endpoints().published.client.with_identity({"Locator", settings_.instance_name});
   return ice::to_proxy(communicator_, proxy.content()).value()->ice_toString();
+}
+
+bool registry_process::awaits_first_token() const {
+  const auto state = service_->current();
+  return !settings_.access.first_token_file.empty() && state->accepts_changes && state->view.state.tokens().empty();
 }
 
 void registry_process::pass_role_on() {

@@ -53,6 +53,13 @@ class registry_process final : public daemon_process {
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
 
+  /// Whether this replica is about to store the first token of its grid.
+  [[nodiscard]] bool awaits_first_token() const;
+
+  /// For an agent in this process. Call them after `open`.
+  [[nodiscard]] os::http_routes pages();
+  [[nodiscard]] front_end::http_door& door() { return *http_door_; }
+
  private:
   class tail_directory;  // saves the end of the replication log when the replica has to discard it
 

@@ -31,9 +31,7 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
   };
   const auto check_configuration = [&] {
     return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start)
-        .and_then([&](const auto& next) {
-          return config::read_node_settings(next.properties, line->start).map([](const auto&) {});
-        });
+        .and_then([&](const configuration& next) { return check_node_configuration(next, line->start); });
   };
   return run_daemon({program, "node", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
                      parsed->warnings, make_process, check_configuration});

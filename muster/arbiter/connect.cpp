@@ -94,6 +94,10 @@ result<std::unique_ptr<port>> connect(const options& settings) {
   return std::make_unique<threaded_port>(*complete, std::move(clients));
 }
 
+std::vector<std::string> endpoints_of(const options& settings) {
+  return complete_options(settings, this_pod()).value_or(options{}).endpoints;
+}
+
 }  // namespace muster::arbiter
 
 muster::arbiter::connector muster_arbiter_connector() { return &muster::arbiter::connect; }

@@ -1,6 +1,8 @@
 #pragma once
 
 #include <memory>
+#include <string>
+#include <vector>
 
 #include "muster/base/arbiter.hpp"
 #include "muster/base/result.hpp"
@@ -18,5 +20,8 @@ namespace muster::arbiter {
 ///
 /// The port's destructor waits only for a running callback, so a callback must not destroy the port.
 [[nodiscard]] result<std::unique_ptr<port>> connect(const options& settings);
+
+/// The URLs that `connect` would call, which may come from the environment. Empty if it would fail.
+[[nodiscard]] std::vector<std::string> endpoints_of(const options& settings);
 
 }  // namespace muster::arbiter

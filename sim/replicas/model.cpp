@@ -5,16 +5,11 @@
 #include <IceGrid/Descriptor.h>
 #include <fmt/format.h>
 
+#include "muster/base/overloaded.hpp"
+
 namespace muster::sim::replicas {
 
 namespace {
-
-template <typename... Fs>
-struct overloaded : Fs... {
-  using Fs::operator()...;
-};
-template <typename... Fs>
-overloaded(Fs...) -> overloaded<Fs...>;  // clang 14 cannot deduce the arguments of an aggregate
 
 bytes content_of(const catalog::encoded_proxy& proxy) { return {proxy.content().begin(), proxy.content().end()}; }
 

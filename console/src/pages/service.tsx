@@ -19,8 +19,10 @@ function stateOf(one: Instance): string {
 }
 const addressOf = ({ address, port }: Instance): string | null =>
   address && `${address.includes(":") ? `[${address}]` : address}:${port}`;
-/** Two sources, or two nodes of a cluster, may use the same id. */
-const keyOf = ({ source, node, id }: Instance): string => `${source === "actors" ? node : source}/${id}`;
+/** Two sources, or two nodes, may use the same id. */
+const keyOf = ({ source, server, node, id }: Instance): string => `${server || !node ? source : node}/${id}`;
+/** Only its agent can change an instance that was registered there. */
+const isInDatabase = ({ source, node }: Instance): boolean => source === "registered" && !node;
 
 const columnsOf = (service: string): Column<Instance>[] => [
   {
@@ -109,7 +111,7 @@ function InstancePage({ instance, service }: { instance: Instance; service: stri
       parent={["services", service]}
       state={stateOf(instance)}
       about={capitalised(instance.reason ?? "")}
-      actions={source === "registered" && <InstanceActions instance={instance} service={service} />}
+      actions={isInDatabase(instance) && <InstanceActions instance={instance} service={service} />}
     >
       <div className="pair">
         <Card title="Instance">

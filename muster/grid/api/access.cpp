@@ -54,14 +54,22 @@ std::optional<authorization> parse_authorization(std::string_view header) {
   return authorization{login.substr(0, colon), login.substr(colon + 1)};
 }
 
-result<void> check_origin(const browser_headers& headers, std::span<const std::string> own_names, bool uses_tls) {
-  const auto host = in_lower_case(headers.host);
-  const auto name = host.substr(0, host.find(':'));
-  const bool is_fixed = host.starts_with('[') || has_only(name, "0123456789.") || name == "localhost";
-  if (!is_fixed && std::ranges::count(own_names, name, in_lower_case) == 0) {
-    return fail(errc::permission_denied, "this replica is not named '{}'; add the name to Muster.Registry.Http.Hosts",
-                name);
+result<void> check_host(std::string_view header, const host_rules& rules) {
+  const auto name = in_lower_case(header.substr(0, header.find(':')));
+  const auto is_below = [&](const std::string& domain) {
+    return !domain.empty() && (name.ends_with('.' + domain) || name.ends_with('.' + domain + '.'));
+  };
+  const bool is_address = name.starts_with('[') || has_only(name, "0123456789.");
+  if (is_address || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
+      std::ranges::count(rules.names, name, in_lower_case) != 0) {
+    return {};
   }
+  return fail(errc::permission_denied, "this server is not named '{}'; add the name to {}, or send a token", name,
+              rules.property);
+}
+
+result<void> check_origin(const browser_headers& headers, bool uses_tls) {
+  const auto host = in_lower_case(headers.host);
   // A proxy may add TLS.
   const auto origin = in_lower_case(headers.origin);
   const bool is_own = origin.empty() || origin == "https://" + host || (!uses_tls && origin == "http://" + host);

@@ -4,9 +4,9 @@
 #include <cstdint>
 #include <map>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "muster/base/result.hpp"
 
@@ -50,9 +50,17 @@ struct browser_headers {
   std::string_view fetch_site{};
 };
 
-/// Fails with `permission_denied` for a page of another origin, and for a host name that is not among `own_names`:
-/// the owner of that name could point it at this replica. An address and `localhost` cannot be rebound.
-[[nodiscard]] result<void> check_origin(const browser_headers& headers, std::span<const std::string> own_names,
-                                        bool uses_tls);
+/// Fails with `permission_denied` for a page of another origin.
+[[nodiscard]] result<void> check_origin(const browser_headers& headers, bool uses_tls);
+
+struct host_rules {
+  std::vector<std::string> names{};
+  std::string domain{};         ///< of the DNS server, which always answers `consul` too
+  std::string_view property{};  ///< a literal: the one that adds to `names`
+};
+
+/// Fails with `permission_denied` for a foreign name in the header `Host`: its owner could point it at this server.
+/// No stranger on the internet owns an address, a name without a dot, or one in the domain of Muster's DNS server.
+[[nodiscard]] result<void> check_host(std::string_view header, const host_rules& rules);
 
 }  // namespace muster::api

@@ -25,13 +25,13 @@ unsigned status_of(errc code) {
 
 }  // namespace
 
-std::string_view call::parameter(std::string_view key, std::string_view otherwise) const {
+std::string_view parameter_of(const parsed_target& target, std::string_view key, std::string_view otherwise) {
   const auto found = target.parameters.find(key);
   return found != target.parameters.end() ? found->second : otherwise;
 }
 
-result<bool> call::flag(std::string_view key) const {
-  const auto value = parameter(key, "false");
+result<bool> flag_of(const parsed_target& target, std::string_view key) {
+  const auto value = parameter_of(target, key, "false");
   if (value == "true" || value == "false") return value == "true";
   return fail(errc::invalid_argument, "the parameter '{}' must be true or false", key);
 }

@@ -6,6 +6,7 @@
 
 #include <boost/json/value.hpp>
 
+#include "muster/grid/api/instance_request.hpp"
 #include "muster/grid/api/routes.hpp"
 #include "muster/grid/api/texts.hpp"
 
@@ -13,6 +14,11 @@
 namespace muster::api {
 
 namespace json = boost::json;
+
+[[nodiscard]] std::string_view parameter_of(const parsed_target& target, std::string_view key,
+                                            std::string_view otherwise);
+/// A missing parameter is false.
+[[nodiscard]] result<bool> flag_of(const parsed_target& target, std::string_view key);
 
 /// One request. A handler answers it once, and copies it if that happens later.
 struct call {
@@ -26,9 +32,10 @@ struct call {
   std::string_view body{};  ///< valid until the handler returns
   responder done{};
 
-  [[nodiscard]] std::string_view parameter(std::string_view key, std::string_view otherwise = {}) const;
-  /// A missing parameter is false.
-  [[nodiscard]] result<bool> flag(std::string_view key) const;
+  [[nodiscard]] std::string_view parameter(std::string_view key, std::string_view otherwise = {}) const {
+    return parameter_of(target, key, otherwise);
+  }
+  [[nodiscard]] result<bool> flag(std::string_view key) const { return flag_of(target, key); }
   void answer(const json::value& content) const;
   void refuse(const error& cause) const;
   /// After an action: answers as `describe` does for the new state, unless the action has failed.
@@ -80,10 +87,11 @@ void list_objects(const call& asked);
 // service_routes.cpp
 void list_services(const call& asked);
 void describe_service(const call& asked);
-void register_instance(const call& asked);
-void deregister_instance(const call& asked);
-void set_maintenance(const call& asked);
 void list_prometheus_targets(const call& asked);
+// instance_routes.cpp
+void edit_instance(const call& asked);
+/// `target` is that of a route of `edit_instance`.
+[[nodiscard]] result<instance_request> instance_request_of(const std::string& name, const parsed_target& target);
 
 // cluster_routes.cpp
 void list_members(const call& asked);

@@ -19,7 +19,8 @@ void gatekeeper::admit(const credentials& sender, right needed, admission_done d
     done(tl::unexpected{to_response({errc::permission_denied, std::move(message)}, status)});
   };
   if (sender.authorization.empty()) {
-    if (anonymous_ >= needed) return done(principal{"anonymous", anonymous_});
+    const auto granted = std::max(anonymous_, std::min(sender.granted, right::register_services));
+    if (granted >= needed) return done(principal{"anonymous", granted});
     return deny(fmt::format("this needs a login, or a token with the right '{}'", to_string(needed)),
                 status_unauthorized);
   }

@@ -150,7 +150,8 @@ json::object live_feed::take_differences(json::array replicas) {
   }
   if (before->cluster != shown_->cluster) edit("members").replace_all(members_of(view), {"name"});
   observation::for_each_changed(before->services.by_name, shown_->services.by_name, [&](auto key, const auto* service) {
-    edit("services").set(key, service != nullptr ? json::value(summarise_service(service->value)) : nullptr);
+    const bool is_listed = service != nullptr && !service->value.is_built_in();
+    edit("services").set(key, is_listed ? json::value(summarise_service(service->value)) : nullptr);
   });
   return differences;
 }

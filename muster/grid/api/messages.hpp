@@ -4,6 +4,7 @@
 #include <string>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/api/access.hpp"
 
 /// The requests of operators, as paths below `/api/v1/` with answers in JSON. A *door* carries them to a replica, and
 /// knows who the caller is.
@@ -32,6 +33,8 @@ struct credentials {
   std::string address{};        ///< without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
   bool is_proxied{false};
+  right granted{right::none};  ///< by the agent that took the request; it counts only without `authorization`
+  std::string replica{};       ///< the slave that took the request, if the sender runs on its machine
 };
 
 /// Carries a change from a slave to the master. It must not block.

@@ -77,10 +77,10 @@ constexpr auto routes = std::to_array<route>({
     {"POST",
      "/api/v1/services/*/register",
      for_registrants,
-     register_instance,
+     edit_instance,
      {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "grpc", "interval", "remove-after"}},
-    {"DELETE", "/api/v1/instances/*", for_registrants, deregister_instance},
-    {"POST", "/api/v1/instances/*/maintenance", for_registrants, set_maintenance, {"end", "reason"}},
+    {"DELETE", "/api/v1/instances/*", for_registrants, edit_instance},
+    {"POST", "/api/v1/instances/*/maintenance", for_registrants, edit_instance, {"end", "reason"}},
     {"GET", "/api/v1/prometheus", for_readers, list_prometheus_targets, {"service", "tag", "passing"}},
     {"GET", "/api/v1/cluster/members", for_readers, list_members},
     {"GET", "/api/v1/cluster/keys", for_readers, list_keys, {"after", "limit"}},
@@ -147,6 +147,13 @@ std::string allowed_methods(std::string_view target) {
   std::vector<std::string_view> methods;
   for (const auto* row : routes_at(*parsed)) methods.push_back(row->method == "GET" ? "GET, HEAD" : row->method);
   return fmt::to_string(fmt::join(methods, ", "));
+}
+
+std::optional<result<instance_request>> read_instance_request(const request& asked) {
+  const auto target = parse_target(asked.target);
+  const auto found = target ? find_route(asked.method, *target) : fail(target.error());
+  if (!found || (*found)->handler != edit_instance) return std::nullopt;
+  return instance_request_of(target->segments.at(name_index), *target);
 }
 
 void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,

@@ -56,7 +56,7 @@ struct route_needs {
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
-  return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied};
+  return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied, .replica = sender.replica};
 }
 
 /// A request without a route needs the defaults, and `handle` then says what is wrong with it.

@@ -6,7 +6,6 @@
 #include <utility>
 #include <vector>
 #include "muster/base/duration_text.hpp"
-#include "muster/config/number_text.hpp"
 #include "muster/grid/api/call.hpp"
 #include "muster/grid/services/idle.hpp"
 
@@ -81,71 +80,6 @@ json::object prometheus_target(const services::service& service, const services:
           {"labels", std::move(labels)}};
 }
 
-result<std::int64_t> read_time_ms(const call& asked, std::string_view key, std::string_view otherwise) {
-  const auto time = parse_delay(asked.parameter(key, otherwise));
-  if (!time) return fail(errc::invalid_argument, "'{}' must be a time of up to 24h, such as 30s", key);
-  return *time / std::chrono::milliseconds{1};
-}
-
-result<void> read_check(const call& asked, catalog::registration& record) {
-  using enum catalog::check_kind;
-  for (const auto kind : {ttl, http, tcp, grpc}) {
-    if (!asked.target.parameters.contains(to_string(kind))) continue;
-    if (!record.checks.empty()) return fail(errc::invalid_argument, "give only one of 'ttl', 'http', 'tcp' and 'grpc'");
-    const auto interval = read_time_ms(asked, kind == ttl ? "ttl" : "interval", "10s");
-    const auto remove_after = interval ? read_time_ms(asked, "remove-after", "0") : interval;
-    if (!remove_after) return fail(remove_after.error());
-    record.checks.push_back({{.id = "service:" + record.instance.id,
-                              .name = std::string{to_string(kind)},
-                              .kind = kind,
-                              .interval_ms = *interval,
-                              .remove_after_ms = *remove_after,
-                              .target = std::string{kind == ttl ? "" : asked.parameter(to_string(kind))}}});
-    auto& check = record.checks.back().definition;
-    descriptor::move_login_to_header(check.target, check.headers);
-    const bool has_scheme = check.target.starts_with("grpc") && descriptor::parse_check_target(check.target);
-    if (kind == grpc && !has_scheme) check.target.insert(0, "grpc:");
-  }
-  if (record.checks.empty() && !(asked.parameter("interval").empty() && asked.parameter("remove-after").empty())) {
-    return fail(errc::invalid_argument, "'interval' and 'remove-after' need a check: 'ttl', 'http', 'tcp' or 'grpc'");
-  }
-  return {};
-}
-
-result<catalog::registration> read_registration(const call& asked) {
-  const auto port = config::parse_integer(asked.parameter("port")).value_or(-1);
-  if (!std::in_range<std::uint16_t>(port)) return fail(errc::invalid_argument, "the port must be from 0 to 65535");
-  catalog::registration record{{.name = asked.name,
-                                .port = static_cast<std::uint16_t>(port),
-                                .address = std::string{asked.parameter("address")},
-                                .id = std::string{asked.parameter("id", asked.name)},
-                                .tags = asked.target.values_of("tag")}};
-  for (const auto& pair : asked.target.values_of("meta")) {
-    const auto equals = pair.find('=');
-    if (equals == pair.npos) return fail(errc::invalid_argument, "metadata has the form KEY=VALUE");
-    record.instance.meta[pair.substr(0, equals)] = pair.substr(equals + 1);
-  }
-  if (const auto read = read_check(asked, record); !read) return fail(read.error());
-  return record;
-}
-
-registry::instance_registry::edit_done confirm(const call& asked, const std::string& id, std::string_view outcome) {
-  return [asked, id, outcome](const result<void>& edited) {
-    edited ? asked.answer(json::object{{"id", text(id)}, {"outcome", outcome}}) : asked.refuse(edited.error());
-  };
-}
-
-void edit_instance(const call& asked, catalog::service_edit edit, std::string_view outcome) {
-  const auto& stored = asked.state->view.state;
-  const bool is_deployed =
-      stored.find_deployed_adapter(asked.name) != nullptr || stored.find_server(asked.name) != nullptr;
-  if (is_deployed && stored.services().find_instance(asked.name) == nullptr) {
-    return asked.refuse(
-        {errc::conflict, fmt::format("'{}' is deployed, not registered; disable its server instead", asked.name)});
-  }
-  asked.replica.service.instances().edit(asked.caller, std::move(edit), confirm(asked, asked.name, outcome));
-}
-
 }  // namespace
 
 json::object summarise_service(const services::service& service) {
@@ -173,6 +107,7 @@ void list_services(const call& asked) {
   const auto tags = asked.target.values_of("tag");
   json::array out;
   for (const auto* service : asked.state->services.sorted()) {
+    if (service->is_built_in()) continue;
     auto next = service->instances.begin();
     while (next != std::default_sentinel && !next->value.has_tags(tags)) ++next;
     if (next != std::default_sentinel) out.emplace_back(summarise_service(*service));
@@ -189,33 +124,6 @@ void describe_service(const call& asked) {
   asked.answer(std::move(out));
 }
 
-void register_instance(const call& asked) {
-  const auto record = read_registration(asked);
-  if (!record) return asked.refuse(record.error());
-  auto& instances = asked.replica.service.instances();
-  auto done = confirm(asked, record->instance.id, "registered");
-  if (asked.target.parameters.contains("ttl")) {
-    // The call is a sign of life, so a script renews by repeating it.
-    done = [&instances, caller = asked.caller, check = record->checks.front().definition.id,
-            done](const result<void>& registered) {
-      registered ? instances.edit(caller, catalog::report_check{check}, done) : done(registered);
-    };
-  }
-  instances.edit(asked.caller, catalog::register_instance{*record, /*replaces_checks=*/true}, done);
-}
-
-void deregister_instance(const call& asked) {
-  edit_instance(asked, catalog::deregister_instance{asked.name}, "deregistered");
-}
-
-void set_maintenance(const call& asked) {
-  const auto ends = asked.flag("end");
-  if (!ends) return asked.refuse(ends.error());
-  catalog::set_maintenance edit{asked.name};
-  if (!*ends) edit.reason = asked.parameter("reason");
-  edit_instance(asked, edit, *ends ? "in service" : "in maintenance");
-}
-
 void list_prometheus_targets(const call& asked) {
   const auto only_passing = asked.flag("passing");
   if (!only_passing) return asked.refuse(only_passing.error());
@@ -224,6 +132,7 @@ void list_prometheus_targets(const call& asked) {
   const auto names = asked.target.values_of("service");
   const auto tags = asked.target.values_of("tag");
   auto selected = names.empty() ? view.sorted() : std::vector<const services::service*>{};
+  std::erase_if(selected, [](const auto* service) { return service->is_built_in(); });
   for (const auto& name : names) {
     const auto* service = view.find(name);
     if (service != nullptr && std::ranges::count(selected, service) == 0) selected.push_back(service);

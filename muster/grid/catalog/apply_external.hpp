@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/row.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
 
-/// Hosts without an agent, which somebody writes to the catalog with their instances and the states of their checks.
+/// Hosts without an agent, which a caller writes to the catalog with their instances and the states of their checks.
 namespace muster::catalog {
 
 struct change_context {

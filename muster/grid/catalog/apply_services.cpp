@@ -13,7 +13,6 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::size_t instances_max = 1'000'000;
-constexpr std::size_t agent_instances_max = 10'000;
 
 enum class keeper : std::uint8_t { database, agent };
 
@@ -66,8 +65,9 @@ struct service_applier {
     if (edit.wanted.instance.id.empty()) return check_rules(edit.wanted);
     const auto* existing = stored.find_instance(edit.wanted.instance.id);
     if (existing == nullptr) return store(edit.wanted);
-    if (kept_by == keeper::agent || machine_of(*existing) == machine_of(edit.wanted))
+    if (kept_by == keeper::agent || machine_of(*existing) == machine_of(edit.wanted)) {
       return store(merged(*existing, edit));
+    }
     if (has_failed(*existing)) return store(edit.wanted);
     return fail(errc::conflict,
                 "the id '{}' belongs to a live instance at {}; give each instance its own id, or deregister that one",
@@ -151,7 +151,8 @@ struct service_applier {
 
   static result<void> refuse_instance(std::string_view id) {
     if (id.empty()) {
-      return fail(errc::invalid_argument, "ServiceID must be given, because only an agent has checks of a whole node");
+      return fail(errc::invalid_argument,
+                  "only an agent has checks and maintenance of a whole node; name a service with ServiceID");
     }
     return fail(errc::not_found, "no instance is registered with the id '{}'", id);
   }

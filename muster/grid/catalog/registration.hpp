@@ -24,8 +24,8 @@ inline constexpr auto health_names = std::to_array<std::string_view>({"passing",
 }
 [[nodiscard]] std::optional<health> parse_health(std::string_view name);
 
-/// A check of the kind `maintenance` is always critical. Nobody runs or times an `external` one: its status is what was
-/// last written to the catalog.
+/// A check of the kind `maintenance` is always critical. Muster neither runs nor times an `external` one: its status is
+/// what was last written to the catalog.
 enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external };
 inline constexpr auto check_kind_names =
     std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external"});

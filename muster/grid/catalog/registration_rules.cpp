@@ -118,11 +118,7 @@ std::string maintenance_id_of(std::string_view instance_id) {
 service_check without_request(const service_check& check) {
   const auto& whole = check.definition;
   check_definition shown{whole.id, whole.name, whole.notes, whole.kind, whole.interval_ms, whole.remove_after_ms};
-  // A URL may hold a password, and its query a token.
-  if (const auto target = target_of(whole)) {
-    const auto* scheme = whole.kind == check_kind::http ? "http://" : whole.kind == check_kind::grpc ? "grpc:" : "";
-    shown.target = scheme + authority_of(target->host, target->port);
-  }
+  shown.target = whole.target.substr(0, whole.target.find('?'));
   return {std::move(shown), check.last};
 }
 

@@ -11,6 +11,7 @@
 namespace muster::catalog {
 
 inline constexpr std::size_t check_output_bytes_max = 4096;
+inline constexpr std::size_t agent_instances_max = 10'000;
 
 /// These fail with `invalid_argument`.
 [[nodiscard]] result<void> check_rules(const registration& wanted);
@@ -21,7 +22,7 @@ inline constexpr std::size_t check_output_bytes_max = 4096;
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
 [[nodiscard]] std::string maintenance_id_of(std::string_view instance_id);
 
-/// The check as other machines may see it: without the request, which may hold secrets.
+/// The check as other machines may see it: without the headers, the body and the query, which may hold secrets.
 [[nodiscard]] service_check without_request(const service_check& check);
 
 /// Makes any bytes a check's output: UTF-8, within the limit.

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <cstddef>
 #include <optional>
 #include <string_view>
+#include <vector>
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
@@ -9,9 +11,15 @@
 /// empty, because many clients send all fields that they know. Any input is safe.
 namespace muster::consul {
 
+inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
+
 [[nodiscard]] result<catalog::registration> read_service_body(std::string_view body);
 [[nodiscard]] result<catalog::put_check> read_check_body(std::string_view body);
 [[nodiscard]] result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body);
+[[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body);
+[[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body);
+/// Reads a file that defines services and checks for an agent.
+[[nodiscard]] result<std::vector<catalog::service_edit>> read_definitions(std::string_view text);
 
 /// Reads a time in Go's form, such as `1m30s`.
 [[nodiscard]] std::optional<duration> parse_go_duration(std::string_view text);

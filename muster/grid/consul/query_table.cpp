@@ -18,7 +18,7 @@ constexpr duration rest_per_byte = std::chrono::nanoseconds{100};
 
 bool query_table::handle_query(query asked, caller from, const state_pointer& state, instant now) {
   follow(state, now);
-  const bool is_wide = asked.scope != index_scope::service;
+  const bool is_wide = asked.scope > index_scope::service;
   const bool is_current = asked.known_index == index_of(asked);
   const bool rests = is_wide && asked.known_index != 0 && now < wide_rest_ends_;
   if (asked.scope == index_scope::none || !(is_current || rests)) {
@@ -27,7 +27,7 @@ bool query_table::handle_query(query asked, caller from, const state_pointer& st
   }
   has_wide_news_ |= !is_current;
   const waiter_id id{now + asked.wait, ++last_number_};
-  auto service = is_wide ? "" : in_lower_case(asked.wanted.name);
+  auto service = asked.scope == index_scope::service ? in_lower_case(asked.wanted.name) : "";
   by_service_[service].insert(id);
   waiters_.emplace(id, waiter{std::move(asked), std::move(from), std::move(service)});
   return true;
@@ -53,6 +53,10 @@ instant query_table::handle_turn(const state_pointer& state, instant now) {
 void query_table::follow(const state_pointer& state, instant now) {
   now_ = now;
   const auto previous = std::exchange(state_, state);
+  // An excluded instance changes no index, but is among the agent's own.
+  if (!previous->local.instances.is_same_as(state->local.instances)) {
+    kept_.erase(kept_.lower_bound({"agent/", {}}), kept_.lower_bound({"agent0", {}}));
+  }
   if (waiters_.empty() || previous->services.index == state->services.index) return;
   has_wide_news_ = true;
   observation::for_each_changed(previous->services.by_name, state->services.by_name,
@@ -79,12 +83,13 @@ query_table::waiter query_table::take(waiter_id id) {
 
 std::uint64_t query_table::index_of(const query& asked) const {
   const auto& view = state_->services;
+  if (asked.scope == index_scope::constant) return 1;
   if (asked.scope == index_scope::service) return view.index_of(asked.wanted.name);
   return asked.scope == index_scope::catalog ? view.catalog_index : view.index;
 }
 
 result<query_table::answer> query_table::answer_to(const query& asked) {
-  const bool knows_master = !state_->master_name.empty();
+  const bool knows_master = state_->knows_master;
   if (asked.needs_master && !knows_master) {
     return fail(errc::not_master, "this replica reaches no master, so its answer may be stale");
   }
@@ -94,18 +99,21 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
   }
   auto& kept = kept_[{asked.route, asked.wanted}];
   if (!kept.body) {
-    kept_bytes_ += asked.wanted.name.size();
-    for (const auto& tag : asked.wanted.tags) kept_bytes_ += sizeof(std::string) + tag.size();
+    kept_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size();
+    for (const auto* list : {&asked.wanted.tags, &asked.wanted.node_meta}) {
+      for (const auto& item : *list) kept_bytes_ += sizeof(std::string) + item.size();
+    }
   }
   if (const auto index = index_of(asked); kept.index != index || asked.scope == index_scope::none) {
-    auto text = asked.write({*state_, settings_, asked.wanted});
-    if (!text) return fail(text.error());
+    auto fresh = asked.write({*state_, self_, asked.wanted, asked.filter});
+    if (!fresh) return fail(fresh.error());
+    auto& text = fresh->body;
     const bool is_for_wide_watcher = asked.scope > index_scope::service && asked.known_index != 0;
-    if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(*text));
-    kept_bytes_ += text->size() - (kept.body ? kept.body->size() : 0);
-    kept = {std::make_shared<const std::string>(*std::move(text)), index};
+    if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(text));
+    kept_bytes_ += text.size() - (kept.body ? kept.body->size() : 0);
+    kept = {std::make_shared<const std::string>(std::move(text)), index, fresh->status};
   }
-  return answer{kept.body, kept.index, knows_master};
+  return answer{kept.body, kept.index, kept.status, knows_master};
 }
 
 }  // namespace muster::consul

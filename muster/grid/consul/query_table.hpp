@@ -20,15 +20,16 @@ class query_table {
   struct answer {
     std::shared_ptr<const std::string> body;
     std::uint64_t index{0};
+    unsigned status{200};
     bool knows_master{false};
   };
   struct caller {
     std::function<void(const result<answer>&)> respond;
     std::function<bool()> is_there;
   };
-  using state_pointer = std::shared_ptr<const registry::published_state>;
+  using state_pointer = std::shared_ptr<const services::picture>;
 
-  explicit query_table(const config::registry_settings& settings) : settings_{settings} {}
+  explicit query_table(const identity& self) : self_{self} {}
 
   /// Returns whether the caller waits.
   bool handle_query(query asked, caller from, const state_pointer& state, instant now);
@@ -40,7 +41,7 @@ class query_table {
   struct waiter {
     query asked;
     caller from;
-    std::string service;  ///< in lower case; empty if the query spans all
+    std::string service;  ///< in lower case; empty unless the query is for one
   };
 
   void follow(const state_pointer& state, instant now);
@@ -49,8 +50,8 @@ class query_table {
   [[nodiscard]] std::uint64_t index_of(const query& asked) const;
   [[nodiscard]] result<answer> answer_to(const query& asked);
 
-  const config::registry_settings& settings_;
-  state_pointer state_{std::make_shared<registry::published_state>()};
+  const identity& self_;
+  state_pointer state_{std::make_shared<services::picture>()};
   instant now_{};
   std::map<waiter_id, waiter> waiters_;
   std::map<std::string, std::set<waiter_id>> by_service_;

@@ -11,6 +11,7 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/consul/answers.hpp"
 #include "muster/grid/consul/bodies.hpp"
+#include "muster/grid/services/edits.hpp"
 
 namespace muster::consul {
 namespace {
@@ -63,51 +64,84 @@ edit_result register_check(const arguments&, std::string_view body) { return rea
 edit_result deregister_check(const arguments& given, std::string_view) { return catalog::remove_check{given.name}; }
 edit_result update_check(const arguments& given, std::string_view body) { return read_update_body(given.name, body); }
 
+edit_result register_in_catalog(const arguments&, std::string_view body) { return read_catalog_body(body); }
+edit_result deregister_in_catalog(const arguments&, std::string_view body) { return read_catalog_removal(body); }
+
 struct route_row {
   std::string_view path;  ///< a name follows a last slash
-  std::array<std::string_view, 3> parameters{};
+  std::array<std::string_view, 4> parameters{};
   edit_result (*edit)(const arguments&, std::string_view body){nullptr};
-  result<std::string> (*write)(const reading&){nullptr};
+  result<written> (*write)(const reading&){nullptr};
+  consul::extent extent{};
   index_scope scope{index_scope::none};
+
+  [[nodiscard]] std::string_view method() const { return write != nullptr ? "GET" : "PUT"; }
 };
 
-constexpr route_row read_row(std::string_view path, decltype(route_row::write) write,
-                             index_scope scope = index_scope::none, std::array<std::string_view, 3> parameters = {}) {
-  return {path, parameters, /*edit=*/nullptr, write, scope};
+constexpr route_row read_row(std::string_view path, decltype(route_row::write) write, extent needed,
+                             index_scope scope = index_scope::none, std::array<std::string_view, 4> parameters = {}) {
+  return {path, parameters, /*edit=*/nullptr, write, needed, scope};
 }
+
+constexpr std::string_view reload_path = "agent/reload";
+constexpr std::string_view key_path = "kv/";
 
 /// The first match counts.
 constexpr auto route_rows = std::to_array<route_row>({
     {"agent/service/register", {"replace-existing-checks"}, register_service},
     {"agent/service/deregister/", {}, deregister_service},
     {"agent/service/maintenance/", {"enable", "reason"}, maintain_service},
+    {"agent/maintenance", {"enable", "reason"}, maintain_service},
     {"agent/check/register", {}, register_check},
     {"agent/check/deregister/", {}, deregister_check},
     {"agent/check/pass/", {"note"}, renew_check<health::passing>},
     {"agent/check/warn/", {"note"}, renew_check<health::warning>},
     {"agent/check/fail/", {"note"}, renew_check<health::critical>},
     {"agent/check/update/", {}, update_check},
-    read_row("agent/self", agent_self),
-    read_row("agent/services", agent_services, index_scope::all),
-    read_row("agent/service/", agent_service),
-    read_row("agent/checks", agent_checks, index_scope::all),
-    read_row("catalog/datacenters", catalog_datacenters),
-    read_row("catalog/services", catalog_services, index_scope::catalog, {"node-meta"}),
-    read_row("catalog/service/", catalog_service, index_scope::service, {"node-meta", "tag"}),
-    read_row("catalog/nodes", catalog_nodes, index_scope::catalog, {"node-meta"}),
-    read_row("catalog/node/", catalog_node, index_scope::all),
-    read_row("health/service/", health_service, index_scope::service, {"node-meta", "tag", "passing"}),
-    read_row("health/checks/", health_checks, index_scope::service, {"node-meta"}),
-    read_row("health/node/", health_node, index_scope::all),
-    read_row("health/state/", health_state, index_scope::all, {"node-meta"}),
-    read_row("status/leader", status_leader),
-    read_row("status/peers", status_peers),
+    {"catalog/register", {}, register_in_catalog},
+    {"catalog/deregister", {}, deregister_in_catalog},
+    {reload_path},
+    read_row("agent/self", agent_self, extent::own),
+    read_row("agent/members", agent_members, extent::everything, index_scope::none, {"wan", "segment", "filter"}),
+    read_row("agent/services", agent_services, extent::own, index_scope::all, {"filter"}),
+    read_row("agent/service/", agent_service, extent::own),
+    read_row("agent/checks", agent_checks, extent::own, index_scope::all, {"filter"}),
+    read_row("agent/health/service/id/", agent_health_by_id, extent::own, index_scope::none, {"format"}),
+    read_row("agent/health/service/name/", agent_health_by_name, extent::own, index_scope::none, {"format"}),
+    read_row("catalog/datacenters", catalog_datacenters, extent::own),
+    read_row("catalog/services", catalog_services, extent::outlines, index_scope::catalog, {"filter", "node-meta"}),
+    read_row("catalog/service/", catalog_service, extent::service, index_scope::service,
+             {"filter", "node-meta", "tag"}),
+    read_row("catalog/nodes", catalog_nodes, extent::everything, index_scope::catalog, {"filter", "node-meta"}),
+    read_row("catalog/node/", catalog_node, extent::everything, index_scope::all, {"filter"}),
+    read_row("health/service/", health_service, extent::service, index_scope::service,
+             {"filter", "node-meta", "tag", "passing"}),
+    read_row("health/checks/", health_checks, extent::service, index_scope::service, {"filter", "node-meta"}),
+    read_row("health/node/", health_node, extent::everything, index_scope::all, {"filter"}),
+    read_row("health/state/", health_state, extent::everything, index_scope::all, {"filter", "node-meta"}),
+    read_row("status/leader", status_leader, extent::own),
+    read_row("status/peers", status_peers, extent::own),
+    read_row(key_path, missing_key, extent::own, index_scope::constant, {"recurse", "raw", "keys", "separator"}),
 });
+
+/// Null if Muster does not serve the path.
+const route_row* row_of(const std::string& path) {
+  const auto* found = std::ranges::find_if(route_rows, [&, with_slash = path + '/'](const route_row& candidate) {
+    return candidate.path.ends_with('/') ? with_slash.starts_with(candidate.path) : path == candidate.path;
+  });
+  return found != route_rows.end() ? found : nullptr;
+}
+
+result<api::parsed_target> parse_below_prefix(std::string_view target) {
+  return api::parse_target(target.substr(path_prefix.size() - 1));
+}
+
+std::string path_of(const api::parsed_target& target) { return fmt::format("{}", fmt::join(target.segments, "/")); }
 
 result<void> check_parameters(const route_row& row, const arguments& given) {
   constexpr auto common = std::to_array<std::string_view>(
       {"dc", "token", "index", "wait", "stale", "consistent", "cached", "pretty", "near"});
-  if (row.path.ends_with('/') && given.name.empty()) {
+  if (row.path.ends_with('/') && row.path != key_path && given.name.empty()) {
     return fail(errc::invalid_argument, "a name must follow /v1/{}", row.path);
   }
   for (const auto& [key, value] : given.target.parameters) {
@@ -128,8 +162,17 @@ result<query> read_query(const route_row& row, const arguments& given) {
   query out{row.path,
             row.write,
             row.scope,
-            {given.name, given.target.values_of("tag"), *passing, !given.value("node-meta").empty()}};
+            row.extent,
+            {given.name, given.target.values_of("tag"), *passing, given.target.values_of("node-meta"),
+             std::string{given.value("filter")}, given.value("format") == "text", given.flag("wan").value_or(false)}};
   std::erase(out.wanted.tags, "");
+  std::erase(out.wanted.node_meta, "");
+  if (!out.wanted.filter_text.empty()) {
+    auto parsed = filter::parse(out.wanted.filter_text);
+    if (!parsed) return fail(parsed.error());
+    out.filter = *std::move(parsed);
+  }
+  if (out.extent == extent::outlines && (out.filter || !out.wanted.node_meta.empty())) out.extent = extent::everything;
   if (const auto index = given.value("index");
       std::from_chars(index.begin(), index.end(), out.known_index).ptr != index.end()) {
     return fail(errc::invalid_argument, "the index must be the number in an earlier X-Consul-Index");
@@ -141,6 +184,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
   if (out.needs_master && parameters.contains("stale")) {
     return fail(errc::invalid_argument, "'stale' and 'consistent' exclude each other");
   }
+  if (row.scope == index_scope::constant) out.needs_master = false;
   return out;
 }
 
@@ -150,30 +194,25 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   const auto refuse = [](std::string message, unsigned status) {
     return tl::unexpected{api::to_response({errc::invalid_argument, std::move(message)}, status)};
   };
-  auto target = api::parse_target(std::string_view{asked.target}.substr(path_prefix.size() - 1));
+  auto target = parse_below_prefix(asked.target);
   if (!target) return refuse(target.error().message, 400);
-  const auto path = fmt::format("{}", fmt::join(target->segments, "/"));
-  const auto* row = std::ranges::find_if(route_rows, [&, with_slash = path + '/'](const route_row& candidate) {
-    return candidate.path.ends_with('/') ? with_slash.starts_with(candidate.path) : path == candidate.path;
-  });
-  if (row == route_rows.end()) {
-    return refuse(
-        "Muster serves only Consul's service discovery: it has no key-value store, sessions, mesh, ACLs or operations "
-        "on nodes",
-        501);
+  const auto path = path_of(*target);
+  const auto* row = row_of(path);
+  if (row == nullptr || (row->path == key_path && asked.method != "GET")) {
+    return refuse("Muster serves only Consul's service discovery: it has no key-value store, sessions, mesh or ACLs",
+                  501);
   }
-  const auto* method = row->edit != nullptr ? "PUT" : "GET";
-  if (asked.method != method) return refuse(fmt::format("this path takes only {}", method), 405);
+  if (asked.method != row->method()) return refuse(fmt::format("this path takes only {}", row->method()), 405);
   arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size()))};
   if (const auto valid = check_parameters(*row, given); !valid) return refuse(valid.error().message, 400);
   if (const auto wanted = given.value("dc"); !wanted.empty() && in_lower_case(wanted) != datacenter) {
-    return refuse(fmt::format("the only datacenter is '{}'; Muster.Registry.Services.Datacenter names it", datacenter),
-                  500);
+    return refuse(fmt::format("the only datacenter is '{}'; a property Services.Datacenter names it", datacenter), 500);
   }
   routed_request out{.token = std::string{given.value("token")}};
-  if (row->edit != nullptr) {
+  if (row->write == nullptr) {
     out.right = api::right::register_services;
-    out.edit_from = std::bind_front(row->edit, std::move(given));
+    out.is_reload = row->path == reload_path;
+    if (!out.is_reload) out.edit_from = std::bind_front(row->edit, std::move(given));
     return out;
   }
   auto read = read_query(*row, given);
@@ -183,12 +222,17 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   return out;
 }
 
+std::string_view allowed_methods(std::string_view target) {
+  const auto parsed = parse_below_prefix(target);
+  const auto* row = parsed ? row_of(path_of(*parsed)) : nullptr;
+  return row != nullptr && row->method() == "PUT" ? "PUT" : "GET, HEAD";
+}
+
 std::function<void(const result<void>&)> answer_with(api::responder done, const catalog::service_edit& edit) {
   // A program that stops may have expired already, or may repeat a request whose answer was lost.
-  const bool removes =
-      std::holds_alternative<catalog::deregister_instance>(edit) || std::holds_alternative<catalog::remove_check>(edit);
-  return [done = std::move(done), removes](const result<void>& outcome) {
-    done(outcome || (removes && outcome.error().code == errc::not_found) ? api::response{}
+  return [done = std::move(done), removes = services::is_removal(edit),
+          body = is_external(edit) ? "true" : ""](const result<void>& outcome) {
+    done(outcome || (removes && outcome.error().code == errc::not_found) ? api::response{.body = body}
                                                                          : refusal_of(outcome.error()));
   };
 }

@@ -20,10 +20,14 @@ struct routed_request {
   query read{};
   /// Empty for a read.
   std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
+  bool is_reload{false};
 };
 
 /// The error is the answer to send.
 [[nodiscard]] tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter);
+
+/// The value of the header `Allow` for a target that `route` has refused with 405.
+[[nodiscard]] std::string_view allowed_methods(std::string_view target);
 
 /// Makes the callback for the outcome of an edit.
 [[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,

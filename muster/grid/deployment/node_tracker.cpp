@@ -6,6 +6,8 @@
 namespace muster::deployment {
 namespace {
 
+using session_kind = node_protocol::session_event::kind;
+
 // How often the tracker looks for expired requests and rollouts. Their timeouts are seconds long, so this is enough.
 constexpr duration timeout_check_interval = std::chrono::milliseconds{250};
 
@@ -120,6 +122,8 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     if (const auto confirmed = assignments_.handle_applied(*node, *applied)) {
       rollouts_.handle_confirmation(*node, *confirmed);
     }
+  } else if (auto* data = std::get_if<node_protocol::agent_data>(&message)) {
+    shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
     grid_.expect(*node);
     sessions_.close_link(link, "it is being reloaded");
@@ -148,11 +152,14 @@ void node_tracker::handle_closed(node_protocol::link_id link, instant now) {
 void node_tracker::on_opened(const connecting_node& node) { grid_.handle_opened(node); }
 
 void node_tracker::on_silence_changed(const std::string& node, bool is_silent) {
+  shared_.effects.for_agents.push_back(
+      {.what = is_silent ? session_kind::silent : session_kind::responsive, .peer = node});
   grid_.handle_silence(node, is_silent);
   requests_.handle_presence_changed(node);
 }
 
 void node_tracker::on_ended(const std::string& node) {
+  shared_.effects.for_agents.push_back({.what = session_kind::closed, .peer = node});
   assignments_.unsubscribe(node);
   grid_.handle_ended(node);
   requests_.handle_presence_changed(node);

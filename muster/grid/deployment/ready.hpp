@@ -8,6 +8,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/deployment/outcomes.hpp"
+#include "muster/grid/node_protocol/session_event.hpp"
 
 namespace muster::deployment {
 
@@ -33,6 +34,7 @@ struct ready {
   std::vector<event> events;
   std::vector<std::pair<ticket, request_outcome>> answers;   ///< to `handle_request` and `handle_locate`
   std::vector<std::pair<ticket, rollout_outcome>> rollouts;  ///< the answers to `handle_await_applied`
+  std::vector<node_protocol::session_event> for_agents;
 
   // For metrics.
   std::vector<finished_activation> activations;

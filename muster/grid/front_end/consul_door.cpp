@@ -1,114 +1,107 @@
 #include "muster/grid/front_end/consul_door.hpp"
 
+#include <algorithm>
 #include <chrono>
+#include "muster/grid/front_end/exchanges.hpp"
 
 namespace muster::front_end {
+namespace {
+
+constexpr duration held_retry_interval = std::chrono::milliseconds{50};
+constexpr std::string_view plain_text_type = "text/plain; charset=utf-8";
+
+os::http_response to_http(const consul::query_table::answer& answer, const consul_backend::freshness& age,
+                          bool is_text) {
+  const auto since_contact = std::chrono::duration_cast<std::chrono::milliseconds>(age.since_contact);
+  // ppconsul needs exactly this spelling.
+  os::http_response out{answer.status,
+                        std::string{is_text ? plain_text_type : "application/json"},
+                        /*body=*/{},
+                        {{"X-Consul-Index", std::to_string(answer.index)},
+                         {"X-Consul-Knownleader", answer.knows_master ? "true" : "false"},
+                         {"X-Consul-Lastcontact", std::to_string(since_contact.count())}},
+                        answer.body};
+  if (age.is_stale) out.headers.emplace_back("X-Muster-Stale", "true");
+  return out;
+}
+
+}  // namespace
 
 api::responder consul_door::responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
   return [exchange](api::response answer) {
     auto plain = consul::as_plain_text(std::move(answer));
-    exchange->respond({plain.status, "text/plain; charset=utf-8", std::move(plain.body)});
+    const bool is_json = plain.status == 200 && !plain.body.empty();
+    os::http_response out{plain.status, std::string{is_json ? "application/json" : plain_text_type},
+                          std::move(plain.body)};
+    if (out.status == 405) out.headers = {{"Allow", std::string{consul::allowed_methods(exchange->request().target)}}};
+    exchange->respond(std::move(out));
   };
 }
 
-void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
+void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+                       const result<void>& host_check) {
   const auto& request = exchange->request();
-  auto routed = consul::route({request.method, request.target}, replica_.settings.services.datacenter);
+  auto routed = consul::route({request.method, request.target}, self_.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
   const auto needed = routed->right;
-  if (needed == api::right::none) return read_consistently(exchange, routed->read);
+  if (needed == api::right::none) return serve(exchange, sender, /*user=*/{}, *routed);
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
-  gatekeeper_.admit(
-      sender, needed, [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
-        if (!user) return responder_of(exchange)(user.error());
-        if (!known.edit_from) return read_consistently(exchange, known.read);
-        // From here on, an edit uses nothing that belongs to the strand.
-        exchange->read_body([this, exchange, sender, name = user->name, edit_from = known.edit_from](std::string body) {
+  if (const auto passed = pass_host_check(sender, host_check); !passed) {
+    return responder_of(exchange)(api::to_response(passed.error()));
+  }
+  backend_.admit(sender, needed,
+                 [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
+                   user ? serve(exchange, sender, user->name, known) : responder_of(exchange)(user.error());
+                 });
+}
+
+void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                        const std::string& user, const consul::routed_request& routed) {
+  if (routed.is_reload) return backend_.reload(responder_of(exchange));
+  if (routed.edit_from) {
+    // From here on, an edit uses nothing that belongs to the strand.
+    return exchange->read_body(
+        [&backend = backend_, exchange, sender, user, edit_from = routed.edit_from](std::string body) {
           const auto wanted = edit_from(body);
           const auto done = responder_of(exchange);
-          if (wanted && replica_.service.current()->role == replication::role::slave) {
-            return forward(sender, {exchange->request().method, exchange->request().target, std::move(body)}, *wanted,
-                           done);
-          }
-          edit(api::requester_of(name, sender), wanted, done);
+          if (!wanted) return done(consul::refusal_of(wanted.error()));
+          backend.edit(sender, user, {exchange->request().method, exchange->request().target, std::move(body)}, *wanted,
+                       done);
         });
-      });
-}
-
-void consul_door::take_forwarded(const registry::requester& caller, const api::request& asked,
-                                 const api::responder& done) const {
-  const auto routed = consul::route(asked, replica_.settings.services.datacenter);
-  if (!routed) return done(routed.error());
-  edit(caller,
-       routed->edit_from ? routed->edit_from(asked.body) : fail(errc::invalid_argument, "a slave answers reads itself"),
-       done);
-}
-
-void consul_door::confirm(const api::responder& done) const {
-  replica_.service.barrier([done](const result<replication::serial>& proof) {
-    done(proof ? api::response{} : consul::refusal_of(proof.error()));
-  });
-}
-
-void consul_door::read_consistently(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
-  if (!asked.needs_master) return read(exchange, asked);
-  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of
-  // release 0.2.0, which knows no such request, is a confirmation too.
-  const auto on_answer = [this, exchange, asked](const api::response& answer) {
-    if (answer.status != 200 && answer.status != 400 && answer.status != 403) return responder_of(exchange)(answer);
+  }
+  if (!routed.read.needs_master) return read(exchange, routed.read);
+  backend_.confirm([this, exchange, asked = routed.read](const api::response& answer) {
+    if (answer.status != 200) return responder_of(exchange)(answer);
     strand_.post([this, exchange, asked] { read(exchange, asked); });
-  };
-  if (replica_.service.current()->role == replication::role::master) return confirm(on_answer);
-  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, on_answer);
+  });
 }
 
 void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
-  const auto state = replica_.service.current();
-  if (!state->knows_services) {
-    strand_.at(strand_.now() + std::chrono::milliseconds{50}, [this, exchange, asked] { read(exchange, asked); });
+  const auto is_ready = backend_.can_answer(asked);
+  if (!is_ready) return responder_of(exchange)(consul::refusal_of(is_ready.error()));
+  if (!*is_ready) {
+    if (exchange->is_open()) held_.emplace_back(exchange, asked);
     return;
   }
-  auto respond = [exchange, &service = replica_.service](const result<consul::query_table::answer>& answer) {
+  auto respond = [exchange, &backend = backend_,
+                  is_text = asked.wanted.wants_text](const result<consul::query_table::answer>& answer) {
     if (!answer) return responder_of(exchange)(consul::refusal_of(answer.error()));
-    const auto staleness = std::chrono::duration_cast<std::chrono::milliseconds>(service.staleness());
-    // ppconsul needs exactly this spelling.
-    exchange->respond({200,
-                       "application/json",
-                       /*body=*/{},
-                       {{"X-Consul-Index", std::to_string(answer->index)},
-                        {"X-Consul-Knownleader", answer->knows_master ? "true" : "false"},
-                        {"X-Consul-Lastcontact", std::to_string(staleness.count())}},
-                       answer->body});
+    exchange->respond(to_http(*answer, backend.age(), is_text));
   };
   consul::query_table::caller from{std::move(respond), [client = exchange.get()] { return client->is_open(); }};
-  if (queries_.handle_query(asked, std::move(from), state, strand_.now())) exchange->watch_client();
+  if (queries_.handle_query(asked, std::move(from), backend_.current(), strand_.now())) exchange->watch_client();
 }
 
-void consul_door::edit(const registry::requester& caller, const result<catalog::service_edit>& wanted,
-                       const api::responder& done) const {
-  if (!wanted) return done(consul::refusal_of(wanted.error()));
-  replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
-}
-
-void consul_door::forward(const api::credentials& sender, const api::request& asked,
-                          const catalog::service_edit& wanted, const api::responder& done) const {
-  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
-  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives
-  // would let the check expire. An exchange takes only its first response.
-  const auto answer_alone = [&service = replica_.service, done] {
-    done(service.current()->is_cut_off
-             ? api::to_response({errc::unavailable, "this replica does not reach the master; renew at another one"})
-             : api::response{});
-  };
-  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
-  to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
-    strand_.cancel(patience);
-    // A master that cannot acknowledge changes still confirms renewals, unless the status is such a change.
-    const auto state = replica_.service.current();
-    const bool is_masters_word = state->phase == replication::phase::active && !state->is_writable();
-    answer.status < 500 || is_masters_word ? done(answer) : answer_alone();
-  });
+instant consul_door::turn() {
+  const auto now = strand_.now();
+  if (auto state = backend_.current(); !held_.empty() && (state != held_for_ || now >= retry_at_)) {
+    held_for_ = std::move(state);
+    retry_at_ = now + held_retry_interval;
+    for (const auto& [exchange, asked] : std::exchange(held_, {})) read(exchange, asked);
+  }
+  if (held_.empty()) held_for_.reset();
+  return std::min(queries_.handle_turn(backend_.current(), now), held_.empty() ? instant_never : retry_at_);
 }
 
 }  // namespace muster::front_end

@@ -1,6 +1,8 @@
 #include "muster/grid/front_end/http_door.hpp"
 
+#include "muster/grid/front_end/exchanges.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
+#include "muster/grid/front_end/tunnel_exchange.hpp"
 #include "muster/grid/http/bearer_token.hpp"
 
 namespace muster::front_end {
@@ -8,34 +10,20 @@ namespace {
 
 constexpr duration queue_time_max = std::chrono::seconds{10};
 
-api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
-  return [exchange](api::response answer) {
-    os::http_response response{answer.status, "application/json", std::move(answer.body) + '\n'};
-    if (answer.status == 401) {
-      response.headers = {{"WWW-Authenticate", R"(Basic realm="Muster", charset="UTF-8")"},
-                          {"WWW-Authenticate", R"(Bearer realm="Muster")"}};
-    }
-    if (answer.status == 405) response.headers = {{"Allow", api::allowed_methods(exchange->request().target)}};
-    exchange->respond(std::move(response));
-  };
-}
+bool is_for_consul(std::string_view target) { return target.starts_with(consul::path_prefix); }
 
-api::credentials credentials_of(const os::http_request& request) {
-  bool is_proxied = false;
-  for (const auto* name : {"forwarded", "x-forwarded-for", "x-real-ip", "via"}) {
-    is_proxied |= !request.header(name).empty();
-  }
-  return {std::string{request.header("authorization")}, request.address, request.is_from_loopback && !is_proxied,
-          is_proxied};
+api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+  return is_for_consul(exchange->request().target) ? consul_door::responder_of(exchange) : json_responder_of(exchange);
 }
 
 }  // namespace
 
-http_door::http_door(const std::function<api::backend(executor&)>& backend_on, const std::string& machine_name,
+http_door::http_door(const std::function<api::backend(executor&)>& backend_on, machine_source own_machine,
                      api::forwarder to_master, event_log& log)
     : replica_{with_token_support(backend_on(strand_))},
       to_master_{std::move(to_master)},
       log_{log},
+      own_machine_{std::move(own_machine)},
       tokens_{replica_.settings.access.token_file, log},
       gatekeeper_{api::parse_right(replica_.settings.access.anonymous_right).value(),
                   {.strand = strand_,
@@ -47,8 +35,8 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, c
                        },
                    .verify = std::bind_front(&http_door::verify, this)}} {
   if (const auto& http = replica_.settings.http) {
-    own_names_ = http->host_names;
-    own_names_.insert(own_names_.end(), {machine_name, http->host});
+    hosts_ = {http->host_names, replica_.settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
+    hosts_.names.insert(hosts_.names.end(), {own_machine_()->name, http->host});
   }
   strand_.at_turn_end([this] {
     is_awake_ = false;
@@ -85,42 +73,63 @@ void http_door::post(task work, const api::responder& done) {
 
 void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
   const auto& request = exchange->request();
-  const bool is_for_consul = request.target.starts_with(consul::path_prefix);
-  const auto done = is_for_consul ? consul_door::responder_of(exchange) : responder_of(exchange);
-  if (!is_for_consul && !request.target.starts_with("/api/")) {
-    return done(api::to_response({errc::not_found, "this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"}));
+  const auto refuse = [&](const error& cause) { responder_of(exchange)(api::to_response(cause)); };
+  if (!is_for_consul(request.target) && !request.target.starts_with("/api/")) {
+    return refuse({errc::not_found, "this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
-  const auto checked =
-      api::check_origin({request.header("host"), request.header("origin"), request.header("sec-fetch-site")},
-                        own_names_, replica_.settings.http->uses_tls);
-  if (!checked) return done(api::to_response(checked.error()));
+  const auto headers = browser_headers_of(request);
+  const auto checked = api::check_origin(headers, replica_.settings.http->uses_tls);
+  if (!checked) return refuse(checked.error());
+  auto sender = credentials_of(request);
+  if (request.method != "GET" && !sender.is_proxied &&
+      !services::origin_of(sender.address, *own_machine_()).machine.empty()) {
+    sender.replica = replica_.settings.replica_name;
+  }
+  enter(exchange, std::move(sender), api::check_host(headers.host, hosts_));
+}
+
+void http_door::take_from_agent(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+  enter(exchange, sender, /*host_check=*/{});
+}
+
+void http_door::take_from_tunnel(registry::agent_call call) {
+  const auto granted = api::parse_right(call.request.granted).value_or(api::right::none);
+  const auto exchange = exchange_of(std::move(call));
+  auto sender = credentials_of(exchange->request());
+  sender.granted = granted;
+  take_from_agent(exchange, sender);
+}
+
+void http_door::enter(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+                      const result<void>& host_check) {
+  const auto done = responder_of(exchange);
   if (!replica_.service.current()->is_serving) {
     return done(api::to_response({errc::unavailable, "this replica does not serve yet; /health says why"}));
   }
-  if (is_for_consul) {
-    return post([this, exchange] { consul_.take(exchange, credentials_of(exchange->request())); }, done);
+  if (is_for_consul(exchange->request().target)) {
+    return post([this, exchange, sender, host_check] { consul_.take(exchange, sender, host_check); }, done);
   }
-  post([this, exchange] { admit(exchange); }, done);
+  if (const auto passed = pass_host_check(sender, host_check); !passed) return done(api::to_response(passed.error()));
+  post([this, exchange, sender] { admit(exchange, sender); }, done);
 }
 
-void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange) {
+void http_door::admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
   const auto needs = api::needs_of({request.method, request.target});
-  gatekeeper_.admit(credentials_of(request), needs.right, [this, exchange, needs](const auto& admission) {
-    if (!admission) {
-      return responder_of(exchange)(with_token_file(admission.error(), replica_, credentials_of(exchange->request())));
-    }
+  gatekeeper_.admit(sender, needs.right, [this, exchange, sender, needs](const auto& admission) {
+    if (!admission) return responder_of(exchange)(with_token_file(admission.error(), replica_, sender));
     if (needs.kind == api::route_kind::stream) return open_stream(exchange);
-    if (needs.right == api::right::read) return serve(exchange, *admission, /*body=*/{});
-    exchange->read_body([this, exchange, user = *admission](std::string body) {
-      post([this, exchange, user, body = std::move(body)]() mutable { serve(exchange, user, std::move(body)); },
+    if (needs.right == api::right::read) return serve(exchange, sender, *admission, /*body=*/{});
+    exchange->read_body([this, exchange, sender, user = *admission](std::string body) {
+      post([this, exchange, sender, user,
+            body = std::move(body)]() mutable { serve(exchange, sender, user, std::move(body)); },
            responder_of(exchange));
     });
   });
 }
 
-void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::principal& user,
-                      std::string body) {
+void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                      const api::principal& user, std::string body) {
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
   const auto state = replica_.service.current();
@@ -128,21 +137,21 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const bool is_for_master =
       kind == api::route_kind::change || (kind == api::route_kind::promotion && !state->master_name.empty());
   if (is_for_master && state->role == replication::role::slave) {
-    return to_master_(credentials_of(request), asked, responder_of(exchange));
+    return to_master_(sender, asked, responder_of(exchange));
   }
-  api::handle(replica_, requester_of(user.name, credentials_of(request)), user.right, asked, responder_of(exchange));
+  api::handle(replica_, requester_of(user.name, sender), user.right, asked, responder_of(exchange));
 }
 
 void http_door::take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done) {
-  const bool is_for_consul = asked.target.starts_with(consul::path_prefix);
-  if (is_for_consul && asked.method == "GET") return consul_.confirm(done);
+  const bool is_edit = is_for_consul(asked.target);
+  if (is_edit && asked.method == "GET") return backend_.confirm_as_master(done);
   const auto answer = [=, this](const api::gatekeeper::admission& user) {
-    if (user && is_for_consul) return consul_.take_forwarded(requester_of(user->name, sender), asked, done);
+    if (user && is_edit) return backend_.take_forwarded(requester_of(user->name, sender), asked, done);
     if (user) return api::handle(replica_, requester_of(user->name, sender), user->right, asked, done);
     if (user.error().status != 401) return done(user.error());
     done(api::to_response({errc::permission_denied, "the master does not accept this login or token"}));
   };
-  const auto needed = is_for_consul ? api::right::register_services : api::needs_of(asked).right;
+  const auto needed = is_edit ? api::right::register_services : api::needs_of(asked).right;
   post([this, sender, needed, answer] { gatekeeper_.admit(sender, needed, answer); }, done);
 }
 

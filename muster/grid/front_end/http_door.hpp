@@ -5,12 +5,12 @@
 #include <memory>
 #include <optional>
 #include <string>
-#include <vector>
 
 #include "muster/grid/api/gatekeeper.hpp"
 #include "muster/grid/api/live_feed.hpp"
 #include "muster/grid/front_end/consul_door.hpp"
 #include "muster/grid/front_end/first_token.hpp"
+#include "muster/grid/front_end/replica_backend.hpp"
 #include "muster/grid/front_end/token_file.hpp"
 #include "muster/grid/http/http_exchange.hpp"
 #include "muster/os/strand.hpp"
@@ -30,12 +30,17 @@ struct password_verifier {
 /// HTTP cannot keep the command line waiting. Any thread may call it.
 class http_door {
  public:
-  http_door(const std::function<api::backend(executor&)>& backend_on, const std::string& machine_name,
+  using machine_source = std::function<std::shared_ptr<const services::machine>()>;
+
+  http_door(const std::function<api::backend(executor&)>& backend_on, machine_source own_machine,
             api::forwarder to_master, event_log& log);
 
   /// Until this call, only tokens get in.
   void set_verifier(password_verifier verifier);
   void take(const std::shared_ptr<os::http_exchange>& exchange);
+  /// Takes a request that an agent has checked for its origin and host: the agent in this process, or another.
+  void take_from_agent(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  void take_from_tunnel(registry::agent_call call);
   /// On a master: takes a request that a slave has passed on.
   void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
   /// Makes the waiting queries look at the services.
@@ -45,8 +50,11 @@ class http_door {
 
  private:
   void post(task work, const api::responder& done);
-  void admit(const std::shared_ptr<os::http_exchange>& exchange);
-  void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::principal& user, std::string body);
+  void enter(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
+             const result<void>& host_check);
+  void admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+             const api::principal& user, std::string body);
   void open_stream(const std::shared_ptr<os::http_exchange>& exchange);
   /// Looks in the file and in the database.
   [[nodiscard]] std::optional<api::principal> owner_of(const std::string& token_hash) const;
@@ -56,14 +64,16 @@ class http_door {
   const api::backend replica_;
   const api::forwarder to_master_;
   event_log& log_;
-  std::vector<std::string> own_names_;
+  const machine_source own_machine_;
+  api::host_rules hosts_;
   std::atomic<bool> is_stopping_{false};
   token_file tokens_;
   first_token first_token_{replica_, strand_, log_};
   std::optional<password_verifier> verifier_;
   api::gatekeeper gatekeeper_;
   api::live_feed feed_{replica_};
-  consul_door consul_{replica_, strand_, gatekeeper_, to_master_};
+  replica_backend backend_{replica_, strand_, gatekeeper_, to_master_};
+  consul_door consul_{backend_, backend_.identity(), strand_};
   std::atomic<bool> is_awake_{false};
   instant tokens_expire_{};
 };

@@ -34,6 +34,10 @@ struct context {
     return (now.time_since_epoch() + wall_clock_offset) / std::chrono::milliseconds{1};
   }
 
+  void tell_agent(node_protocol::session_event happened) {
+    if (settings.is_agent) effects.for_agent.push_back(std::move(happened));
+  }
+
   void answer(const caller& requester, const result<void>& outcome) {
     node_protocol::reply reply{requester.request};
     if (!outcome) reply.failure = outcome.error();

@@ -72,6 +72,11 @@ void node::receive(link_id link, node_protocol::update_notice& message) {
   if (sessions_.is_source(link)) announced_update_ = std::move(message);
 }
 
+void node::receive(link_id link, node_protocol::agent_data& message) {
+  shared_.tell_agent(
+      {.what = node_protocol::session_event::kind::data, .link = link, .content = std::move(message.content)});
+}
+
 void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
   const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};

@@ -86,6 +86,7 @@ class node {
   void receive(link_id link, const node_protocol::request& message);
   void receive(link_id link, const node_protocol::removal_notice& message);
   void receive(link_id link, node_protocol::update_notice& message);
+  void receive(link_id link, node_protocol::agent_data& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);

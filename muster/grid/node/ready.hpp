@@ -14,6 +14,7 @@
 #include "muster/grid/descriptor/health_check.hpp"
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node_protocol/session_event.hpp"
 
 namespace muster::grid_node {
 
@@ -120,6 +121,8 @@ struct ready {
   std::set<std::string> connected_replicas;
   /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
   std::set<std::string> strangers;
+  /// Only with `options::is_agent`. The driver sends the agent's own messages without the core.
+  std::vector<node_protocol::session_event> for_agent;
 };
 
 }  // namespace muster::grid_node

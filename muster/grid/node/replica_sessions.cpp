@@ -76,6 +76,13 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   warn_at_.reset();
   if (!master_wait_deadline_) master_wait_deadline_ = shared_.now + master_wait_timeout;
   shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
+  if (peer.version >= node_protocol::version_with_agents) {
+    shared_.tell_agent({node_protocol::session_event::kind::opened, link, peer.name});
+  } else if (shared_.settings.is_agent) {
+    shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
+                                         .with("replica", peer.name)
+                                         .with("message", "it does not show the services of agents; upgrade it"));
+  }
   handle_traffic(link);
   handle(link, message.status);
 }
@@ -96,6 +103,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
+  shared_.tell_agent({node_protocol::session_event::kind::pinged, link});
   replica_of(link).status.log_position = message.log_position;
 }
 
@@ -167,6 +175,7 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   }
   if (source_ == peer.link) source_.reset();
   shared_.effects.closed_links.push_back(*std::exchange(peer.link, std::nullopt));
+  shared_.tell_agent({node_protocol::session_event::kind::closed, shared_.effects.closed_links.back()});
   peer.is_open = peer.is_named = false;
   peer.status = {};
   peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);

@@ -23,12 +23,14 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 4;
+inline constexpr std::uint32_t version_newest = 5;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
 /// From this version on, reports carry conditions, and a node can be drained and reloaded.
 inline constexpr std::uint32_t version_with_conditions = 4;
+/// From this version on, a session also carries `agent_data`.
+inline constexpr std::uint32_t version_with_agents = 5;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -144,7 +146,13 @@ struct reply {
 /// for the node until it is back. Needs `version_with_conditions`.
 struct reload_notice {};
 
-using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice>;
+/// A message between an agent and a replica, in either direction; see `muster/grid/agents`. A replica sends one only to
+/// a node that has sent one.
+struct agent_data {
+  bytes content{};
+};
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data>;
 
 // --- From a replica to a node ---
 
@@ -299,7 +307,7 @@ struct request {
   command content{};
 };
 
-using to_node =
-    std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice>;
+using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
+                             agent_data>;
 
 }  // namespace muster::node_protocol

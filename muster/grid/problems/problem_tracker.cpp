@@ -47,7 +47,9 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
         if (before != nullptr && (after == nullptr || before->value.name != after->value.name)) {
           this->set_findings("service", before->value.name, {});
         }
-        if (after != nullptr) this->set_findings("service", after->value.name, examine_service(after->value));
+        if (after == nullptr) return;
+        this->set_findings("service", after->value.name,
+                           after->value.is_built_in() ? findings{} : examine_service(after->value));
       });
   return std::exchange(events_, {});
 }

@@ -1,1 +1,1 @@
-muster_folder(TOGETHER DEPENDS grid/settings grid/replication grid/session grid/problems grid/metrics PCH <Ice/Ice.h>)
+muster_folder(TOGETHER DEPENDS grid/settings grid/replication grid/session grid/problems grid/agents grid/metrics PCH <Ice/Ice.h>)

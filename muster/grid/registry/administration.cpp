@@ -69,7 +69,7 @@ void administration::propose(const requester& caller, catalog::change change, se
 }
 
 void administration::promote_replica(const requester& caller, const std::string& name, bool force, done answer) const {
-  if (settings_.require_replica_certificate_name && !config::may_be_master(settings_.master_names, name)) {
+  if (settings_.require_replica_certificate_name && std::ranges::count(settings_.master_names, name) == 0) {
     return answer(refuse({errc::conflict, fmt::format("the replicas would refuse the certificate of '{}' as a "
                                                       "master's; add it to Muster.Registry.MasterNames on each",
                                                       name)}));

@@ -2,6 +2,7 @@
 
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/services/edits.hpp"
 
 namespace muster::registry {
 namespace {
@@ -48,15 +49,9 @@ bool instance_registry::is_unsure_about(const catalog::service_edit& edit) const
 
 result<void> instance_registry::admit(const requester& caller, catalog::service_edit& wanted) const {
   if (auto* added = std::get_if<catalog::put_check>(&wanted)) return admit(caller, added->check.definition);
-  if (const auto* report = std::get_if<catalog::report_check>(&wanted)) {
-    const auto state = ports_.publisher.current();
-    const auto* owner = state->view.state.services().find_owner_of_check(report->id);
-    if (owner != nullptr && owner->find_check(report->id)->definition.kind == catalog::check_kind::ttl) return {};
-    // Several clients register again when they read exactly these words.
-    return fail(errc::not_found, R"(CheckID "{}" does not have associated TTL)", report->id);
-  }
+  if (is_external(wanted)) return admit_external(wanted);
   auto* registered = std::get_if<catalog::register_instance>(&wanted);
-  if (registered == nullptr) return {};
+  if (registered == nullptr) return services::check_report(ports_.publisher.current()->view.state, wanted);
   auto& record = registered->wanted;
   if (caller.is_proxied && record.instance.address.empty()) {
     return fail(errc::invalid_argument, "a proxy hides the caller's address, so the instance must give its own");
@@ -71,14 +66,41 @@ result<void> instance_registry::admit(const requester& caller, catalog::service_
   return {};
 }
 
+result<void> instance_registry::admit_external(catalog::service_edit& wanted) const {
+  const auto state = ports_.publisher.current();
+  if (auto* added = std::get_if<catalog::register_external>(&wanted)) {
+    if (!added->instance) return {};
+    added->instance->caller = added->host.address;
+    return state->services.claims.check(*added->instance);
+  }
+  const auto removed = std::get<catalog::deregister_external>(wanted);
+  const auto& stored = state->view.state.services();
+  if (stored.external_hosts.get(removed.host) != nullptr) return {};
+  // For Consul's clients, the node of an instance in the database is its address.
+  if (const auto* record = stored.find_instance(removed.instance);
+      record != nullptr && record->address() == removed.host) {
+    wanted = catalog::deregister_instance{removed.instance};
+  } else if (state->services.find_host(removed.host) != nullptr) {
+    return fail(errc::conflict, "node '{}' has an agent; deregister there, or stop that agent", removed.host);
+  }
+  return {};
+}
+
 result<void> instance_registry::admit(const requester& caller, catalog::check_definition& check) const {
   const auto target = target_of(check);
   if (!target) return {};
   if (ports_.prober == nullptr) return fail(errc::unsupported, "this replica runs no checks; use a TTL");
   const auto own = ports_.prober->own_machine();
-  check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);
   // A host name is judged at each run, by the addresses that it has then.
   const auto address = config::parse_ip_address(target->host);
+  const auto state = ports_.publisher.current();
+  check.origin = services::origin_of(caller.is_proxied ? "" : caller.host(), *own);
+  const auto* taker = state->replicas->find(caller.replica);
+  if (taker == nullptr && !check.origin.machine.empty()) taker = &ports_.publisher.own_endpoints();
+  if (taker != nullptr && address && address->is_loopback()) {
+    check.origin = loopback_checks::origin_at(*taker);
+    return services::may_call(*address, services::origin_of("127.0.0.1", *own), *own, settings_);
+  }
   if (!check.origin.machine.empty()) {
     // The next master may be elsewhere, and must still recognise the caller's machine.
     check.origin.address =
@@ -115,7 +137,7 @@ void instance_registry::perform_effects() {
   for (auto& proposed : effects.proposals) propose(/*caller=*/{}, std::move(proposed), /*done=*/{});
   if (ports_.prober == nullptr) return;
   for (const auto& wanted : effects.probes) {
-    ports_.prober->run(wanted, [this, &strand = ports_.strand, wanted](services::probe_outcome outcome) {
+    checks_.run(wanted, [this, &strand = ports_.strand, wanted](services::probe_outcome outcome) {
       strand.post([this, wanted, outcome = std::move(outcome)] {
         monitor_.handle_probe(wanted, outcome, ports_.strand.now());
         perform_effects();

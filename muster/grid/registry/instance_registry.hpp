@@ -8,24 +8,11 @@
 #include <utility>
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/registry/loopback_checks.hpp"
 #include "muster/grid/registry/publisher.hpp"
-#include "muster/grid/services/call_policy.hpp"
 #include "muster/grid/services/monitor.hpp"
 
 namespace muster::registry {
-
-/// Runs the master's checks of HTTP and TCP. It is called on the strand, and must not block.
-class prober {
- public:
-  prober() = default;
-  prober(const prober&) = delete;
-  prober& operator=(const prober&) = delete;
-  virtual ~prober() = default;
-
-  [[nodiscard]] virtual std::shared_ptr<const services::machine> own_machine() = 0;
-  /// Obeys `services::may_call`. Calls `done` once, on any thread.
-  virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
-};
 
 /// Takes the callers' edits of registered instances, and drives the `services::monitor`. Any thread may call `edit`;
 /// the rest belongs to the strand.
@@ -39,6 +26,7 @@ class instance_registry {
     std::function<void(const catalog::change&, replication_driver::change_done)> propose;
     std::function<void(replication_driver::change_done)> barrier;
     std::function<std::int64_t()> wall_clock_ms;
+    replica_inspections& inspections;
   };
   using edit_done = std::function<void(const result<void>&)>;
 
@@ -58,6 +46,7 @@ class instance_registry {
  private:
   [[nodiscard]] result<void> admit(const requester& caller, catalog::service_edit& wanted) const;
   [[nodiscard]] result<void> admit(const requester& caller, catalog::check_definition& check) const;
+  [[nodiscard]] result<void> admit_external(catalog::service_edit& wanted) const;
   void propose(const requester& caller, services::proposal proposed, edit_done done);
   /// Gives an answer that rests on the published state, once that has proved acknowledged and current.
   void answer_after_barrier(result<void> answer, const edit_done& done) const;
@@ -67,6 +56,7 @@ class instance_registry {
   const config::service_settings settings_;
   const ports ports_;
   services::monitor monitor_{settings_};
+  loopback_checks checks_{ports_.strand, ports_.publisher, ports_.inspections, ports_.prober};
   std::set<std::string> unsure_;  ///< the instances with a change that is stored here, but perhaps not acknowledged
 };
 

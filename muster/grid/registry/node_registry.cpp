@@ -28,11 +28,12 @@ void run_callback(Callbacks& callbacks, deployment::ticket ticket, Outcome outco
 }  // namespace
 
 node_registry::node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics,
-                             deployment::options options, grid_state_observer publish)
+                             deployment::options options, grid_state_observer publish, session_observer for_agents)
     : strand_{strand},
       log_{log},
       metrics_{metrics},
       publish_{std::move(publish)},
+      for_agents_{std::move(for_agents)},
       tracker_{std::make_unique<deployment::node_tracker>(std::move(options))} {}
 
 node_registry::~node_registry() = default;
@@ -121,6 +122,7 @@ void node_registry::perform(deployment::ready effects) {
   for (const auto& line : effects.events) log_.write(line);
   for (auto& [ticket, outcome] : effects.answers) run_callback(requests_, ticket, std::move(outcome));
   for (auto& [ticket, outcome] : effects.rollouts) run_callback(rollouts_, ticket, std::move(outcome));
+  for (const auto& happened : effects.for_agents) for_agents_(happened);
 }
 
 void node_registry::update_metrics(const deployment::ready& effects) {

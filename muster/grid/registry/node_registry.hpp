@@ -15,6 +15,7 @@
 #include "muster/grid/deployment/outcomes.hpp"
 #include "muster/grid/deployment/update_style.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/node_protocol/session_event.hpp"
 #include "muster/grid/registry/node_transport.hpp"
 #include "muster/grid/registry/published_state.hpp"
 
@@ -37,9 +38,12 @@ class node_registry {
   using rollout_done = std::function<void(deployment::rollout_outcome)>;
   using grid_state_observer = std::function<void(const deployment::grid_state&)>;
 
-  /// `publish` is called on the strand with each new state of the nodes and their servers.
+  using session_observer = std::function<void(const node_protocol::session_event&)>;
+
+  /// `publish` is called on the strand with each new state of the nodes and their servers, and `for_agents` with what
+  /// concerns agents.
   node_registry(executor& strand, event_log& log, metrics::registry_metrics& metrics, deployment::options options,
-                grid_state_observer publish);
+                grid_state_observer publish, session_observer for_agents);
   node_registry(const node_registry&) = delete;
   node_registry& operator=(const node_registry&) = delete;
   ~node_registry();
@@ -82,6 +86,8 @@ class node_registry {
   /// If enabled, the state of the nodes is published after each message from a node, so that observers miss no
   /// intermediate state. Otherwise it is published at most once per `turn`.
   void set_publishes_steps(bool is_enabled) noexcept { publishes_steps_ = is_enabled; }
+  /// A link that has closed is ignored.
+  void send_to_agent(node_protocol::link_id link, const node_protocol::to_node& data) { transport_->send(link, data); }
   /// Ends all sessions, refuses new ones, and answers all waiting callers.
   void close();
 
@@ -95,6 +101,7 @@ class node_registry {
   event_log& log_;
   metrics::registry_metrics& metrics_;
   grid_state_observer publish_;
+  session_observer for_agents_;
   node_transport* transport_{nullptr};
 
   std::unique_ptr<deployment::node_tracker> tracker_;

@@ -13,7 +13,7 @@
 #include "muster/grid/registry/replica_endpoints.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
-#include "muster/grid/services/view.hpp"
+#include "muster/grid/services/picture.hpp"
 #include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::registry {
@@ -87,5 +87,8 @@ struct published_state {
     return std::nullopt;
   }
 };
+
+/// The state as Consul's clients see it.
+[[nodiscard]] services::picture picture_of(const published_state& state);
 
 }  // namespace muster::registry

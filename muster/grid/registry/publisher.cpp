@@ -7,6 +7,21 @@
 #include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::registry {
+namespace {
+
+/// The service `consul`, by the replicas' names.
+std::map<std::string, service_instance> instances_of(const replica_list& list) {
+  std::map<std::string, service_instance> out;
+  for (const auto& replica : list.replicas) {
+    const auto endpoints = ip_endpoints_of(replica.published.client.view());
+    if (endpoints.empty()) continue;
+    out[replica.published.name] = {"consul", static_cast<std::uint16_t>(endpoints.front().port),
+                                   std::string{endpoints.front().host}, "consul"};
+  }
+  return out;
+}
+
+}  // namespace
 
 publisher::publisher(std::string instance_name, replica_endpoints endpoints, const replication_driver& driver,
                      event_log& log, std::function<std::int64_t()> wall_clock_ms,
@@ -59,7 +74,8 @@ void publisher::republish() {
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
   if (state->is_serving) {
-    services_.update({state->view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){}},
+    services_.update({state->view.state, nodes_, cluster_ ? cluster_->offers : decltype(cluster_->offers){}, agents_,
+                      replica_instances_},
                      wall_clock_ms_());
     for (const auto& entry : services_.poll_events()) log_.write(entry);
   }
@@ -164,6 +180,12 @@ void publisher::set_cluster(std::shared_ptr<const services::cluster_state> clust
   republish();
 }
 
+void publisher::set_agents(const catalog::named_map<catalog::hosted>& agents) {
+  if (agents.is_same_as(agents_)) return;
+  agents_ = agents;
+  republish();
+}
+
 void publisher::set_replicas(std::shared_ptr<const replication::replica_set> replicas) {
   replica_set_ = std::move(replicas);
   auto list = std::make_shared<replica_list>();
@@ -198,6 +220,7 @@ void publisher::set_replicas(std::shared_ptr<const replication::replica_set> rep
     list->replicas[static_cast<std::size_t>(own_entry - active_replicas.begin())] = std::move(own_copy);
   }
   replicas_ = std::move(list);
+  replica_instances_ = instances_of(*replicas_);
   const auto last_master = endpoints_of_last_master();
   builtins_ = locator::well_known::make(instance_name_, name_, active_replicas,
                                         last_master ? &last_master->published : nullptr);

@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -46,6 +47,7 @@ class publisher {
   /// Publishes a new state of the grid's nodes and their servers.
   void set_nodes(const deployment::grid_state& nodes);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
+  void set_agents(const catalog::named_map<catalog::hosted>& agents);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
   void confirm_services();
   /// For a master whose strand is stuck, so from any thread: leads clients to the replica that has taken over. Does
@@ -74,8 +76,10 @@ class publisher {
   std::shared_ptr<const replication::replica_set> replica_set_;
   std::shared_ptr<const locator::well_known> builtins_;  ///< the registry's own objects, such as its locator
   std::shared_ptr<const replica_list> replicas_;
+  std::map<std::string, service_instance> replica_instances_;  ///< the service `consul`
   deployment::grid_state nodes_;
   std::shared_ptr<const services::cluster_state> cluster_;
+  catalog::named_map<catalog::hosted> agents_;
   services::view_builder services_;
   bool knows_services_{false};
   application_problems problems_;

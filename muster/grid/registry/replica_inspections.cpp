@@ -19,8 +19,11 @@ void replica_inspections::inspect(const std::string& replica, node_protocol::ins
 void replica_inspections::handle_forwarded(replication::peer_id from, node_protocol::inspection request,
                                            const node_protocol::inspection_done& done) {
   auto answer = [this, from, request = std::move(request), done] {
-    if (driver_.replica().master_peer() == from) return inspect_self_(request, done);
-    done(fail(errc::permission_denied, "replica '{}' answers only its master", own_name_));
+    if (driver_.replica().master_peer() != from) {
+      return done(fail(errc::permission_denied, "replica '{}' answers only its master", own_name_));
+    }
+    const auto* call = std::get_if<node_protocol::facet_call>(&request);
+    call != nullptr && call->facet == check_facet ? run_check_(call->operation, done) : inspect_self_(request, done);
   };
   post(std::move(answer), done);
 }

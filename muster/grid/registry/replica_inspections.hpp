@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "muster/base/executor.hpp"
@@ -28,6 +29,12 @@ class replica_inspections {
   /// Call it once, before the first inspection of this replica.
   void attach(inspector inspect_self) { inspect_self_ = std::move(inspect_self); }
 
+  /// A master's call to this facet runs the check that the operation names; see `loopback_checks`.
+  static constexpr std::string_view check_facet = "Muster.Check";
+  using check_runner = std::function<void(const std::string& check_id, const node_protocol::inspection_done&)>;
+  /// Call it once, before the replica starts. `run` is called on the strand.
+  void offer_checks(check_runner run) { run_check_ = std::move(run); }
+
   void inspect(const std::string& replica, node_protocol::inspection request,
                const node_protocol::inspection_done& done);
   void handle_forwarded(replication::peer_id from, node_protocol::inspection request,
@@ -41,6 +48,7 @@ class replica_inspections {
   replication_driver& driver_;
   transport& peers_;
   inspector inspect_self_;
+  check_runner run_check_;
 };
 
 }  // namespace muster::registry

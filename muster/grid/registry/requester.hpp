@@ -13,6 +13,7 @@ struct requester {
   std::string user{};
   std::string address{};
   bool is_proxied{false};  ///< `address` is that of an HTTP proxy
+  std::string replica{};   ///< the slave that has taken the request, if the sender runs on its machine
 
   /// The IP address alone; empty if it is unknown.
   [[nodiscard]] std::string host() const {

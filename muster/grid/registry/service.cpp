@@ -27,6 +27,13 @@ replica_endpoints with_name(replica_endpoints endpoints, const std::string& name
   return endpoints;
 }
 
+bool deploys(const catalog::change& change) {
+  return std::holds_alternative<catalog::add_application>(change) ||
+         std::holds_alternative<catalog::sync_application>(change) ||
+         std::holds_alternative<catalog::update_application>(change) ||
+         std::holds_alternative<catalog::set_rollout>(change);
+}
+
 bool ends_process(replication::event_kind kind) {
   return kind == replication::event_kind::start_refused || kind == replication::event_kind::storage_failed;
 }
@@ -54,8 +61,12 @@ service::service(const service_options& options, const ports& dependencies, std:
                  dependencies.log,
                  dependencies.wall_clock_ms,
                  options.services},
-      nodes_{dependencies.strand, dependencies.log, dependencies.metrics, options.nodes,
-             [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); }},
+      nodes_{dependencies.strand,
+             dependencies.log,
+             dependencies.metrics,
+             options.nodes,
+             [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); },
+             [this](const node_protocol::session_event& happened) { agents_.handle_session(happened); }},
       registrar_{{name_, options.dynamic_registration},
                  {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
@@ -64,7 +75,9 @@ service::service(const service_options& options, const ports& dependencies, std:
       instances_{
           options.services,
           {dependencies.strand, publisher_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
-           std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms}} {}
+           std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms, inspections_}},
+      agents_{options.services, options.arbiter_endpoints, {dependencies.strand, dependencies.log, publisher_, nodes_}},
+      accepts_deployments_{options.accepts_deployments} {}
 
 service::~service() = default;
 
@@ -127,7 +140,10 @@ void service::turn() {
   publisher_.republish_if_trouble_changed();  // `trouble` is the text that tells the operator what is wrong
   follow_role(now);
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
-  if (starts_serving) publisher_.republish();
+  if (starts_serving) {
+    publisher_.republish();
+    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && current()->serial.value() == 0);
+  }
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.
   nodes_.turn(current(), driver_.replica().history());
@@ -140,9 +156,9 @@ void service::turn() {
   }
   serve_observers();
   audit_.tick(now);
-  strand_.wake_at(
-      std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
-                audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline()}));
+  strand_.wake_at(std::min({driver_.replica().next_deadline(), sessions_.next_deadline(), nodes_.next_deadline(),
+                            audit_.next_deadline(), allocations_->next_deadline(), instances_.monitor().next_deadline(),
+                            agents_.next_deadline()}));
 }
 
 void service::follow_role(instant now) {
@@ -169,7 +185,9 @@ duration service::staleness() const {
 }
 
 void service::follow_services() {
-  publisher_.confirm_services();
+  agents_.publish();
+  if (!agents_.awaits_agents()) publisher_.confirm_services();
+  agents_.serve();
   instances_.follow_state();
   if (instances_.monitor().pauses_removal() != publisher_.own_endpoints().pauses_removal) {
     auto endpoints = publisher_.own_endpoints();
@@ -215,6 +233,11 @@ void service::propose(catalog::change change, change_done done) {
 }
 
 void service::propose_here(const catalog::change& change, change_done done) {
+  if (!accepts_deployments_ && deploys(change)) {
+    return done(fail(errc::permission_denied,
+                     "this grid takes no deployments (Muster.Registry.Deployments=0); with `muster agent`, use --tls "
+                     "instead of --insecure"));
+  }
   const auto checked = check_all_run(std::string{catalog::version_needed_for(change)});
   if (!checked) return done(fail(checked.error()));
   driver_.propose(change, std::move(done));

@@ -10,6 +10,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/agent_registry.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/registry/instance_registry.hpp"
 #include "muster/grid/registry/node_registry.hpp"
@@ -36,6 +37,8 @@ struct service_options {
   int replica_trace{0};                    ///< selects which messages between replicas are logged (see `trace_of`)
   std::size_t observer_queue_max{50'000};  ///< limits each observer's queue (see `observation::feed`)
   config::service_settings services{};
+  std::vector<std::string> arbiter_endpoints{};  ///< URLs, which no agent's check may call
+  bool accepts_deployments{true};
 };
 
 /// Tells the process that runs the service when to admit clients and when to exit. The functions are called on the
@@ -117,6 +120,7 @@ class service {
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
   [[nodiscard]] instance_registry& instances() noexcept { return instances_; }
+  [[nodiscard]] agent_registry& agents() noexcept { return agents_; }
   /// Routes administrators' requests to call a replica's admin facet or to read one of its files.
   [[nodiscard]] replica_inspections& inspections() noexcept { return inspections_; }
   [[nodiscard]] observer_registry& observers() noexcept { return observers_; }
@@ -205,6 +209,8 @@ class service {
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
   instance_registry instances_;
+  agent_registry agents_;
+  bool accepts_deployments_;
   std::uint64_t announced_index_{0};  ///< of the services
 
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called

@@ -1,8 +1,33 @@
 #include "muster/grid/services/call_policy.hpp"
 
 #include <algorithm>
+#include <array>
+#include "muster/base/url.hpp"
 
 namespace muster::services {
+namespace {
+
+/// Clouds hand out credentials at such addresses. The last network is where one of them does so with IPv6.
+bool is_link_local(const config::ip_address& address) {
+  static const std::array networks{config::parse_ip_network("169.254.0.0/16").value(),
+                                   config::parse_ip_network("fe80::/10").value(),
+                                   config::parse_ip_network("fd00:ec2::/32").value()};
+  return is_in_any(networks, address);
+}
+
+/// A machine has many addresses and names, so a port of the arbiter's own is refused everywhere. It shares the ports of
+/// the web with too many others for that.
+bool is_arbiter_at(const std::string& url, const config::ip_address& target, std::uint16_t port) {
+  const auto parts = split_url(url);
+  if (!parts) return false;
+  const auto authority = split_authority(parts->authority);
+  if (authority.port.value_or(parts->has_tls ? "443" : "80") != std::to_string(port)) return false;
+  const auto address = config::parse_ip_address(authority.host);
+  const bool is_web_port = port == 80 || port == 443;
+  return !is_web_port || !address || *address == target || (address->is_loopback() && target.is_loopback());
+}
+
+}  // namespace
 
 bool machine::has(const config::ip_address& address) const {
   return address.is_loopback() || std::ranges::count(addresses, address) != 0;
@@ -18,14 +43,37 @@ result<void> may_call(const config::ip_address& target, const catalog::check_ori
   const bool shares_machine = !origin.machine.empty() && origin.machine == own.name;
   if (target.is_loopback() && !shares_machine) {
     return fail(errc::permission_denied,
-                "the master runs the checks, and is not on the caller's machine, so it cannot reach the loopback "
-                "address {}; give the instance's own address, or use a TTL",
+                "no replica runs on the caller's machine, so none can reach its loopback address {}; register at an "
+                "agent or a replica there, give the instance's own address, or use a TTL",
                 to_text(target));
   }
   const bool is_caller = target == config::parse_ip_address(origin.address) || (shares_machine && own.has(target));
   if ((is_caller && settings.checks_callers) || is_in_any(settings.check_networks, target)) return {};
   return fail(errc::permission_denied,
               "the master may not call {}; add its network to Muster.Registry.Services.CheckNetworks, or use a TTL",
+              to_text(target));
+}
+
+result<void> agent_may_call(const config::ip_address& target, std::uint16_t port, const catalog::check_origin& origin,
+                            const machine& own, const config::service_settings& settings,
+                            const forbidden_targets& forbidden) {
+  if (is_link_local(target)) {
+    return fail(errc::permission_denied, "a check may not call the link-local address {}", to_text(target));
+  }
+  if (std::ranges::any_of(forbidden.arbiter_urls, [&](const auto& url) { return is_arbiter_at(url, target, port); })) {
+    return fail(errc::permission_denied, "a check may not call port {}, where the arbiter listens", port);
+  }
+  if (own.has(target)) {
+    if (!origin.machine.empty()) return {};
+    if (target.is_loopback() || std::ranges::count(forbidden.own_ports, port) != 0) {
+      return fail(errc::permission_denied,
+                  "only a caller on the agent's machine may have it check {}; give the instance's own address",
+                  catalog::authority_of(to_text(target), port));
+    }
+  }
+  if (is_in_any(settings.check_networks, target)) return {};
+  return fail(errc::permission_denied,
+              "the agent may not call {}; add its network to Muster.Agent.Services.CheckNetworks, or use a TTL",
               to_text(target));
 }
 

@@ -6,7 +6,8 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/settings/service_settings.hpp"
 
-/// Which addresses the master calls. Without these rules, a registration could make it reach what its caller cannot.
+/// Which addresses the master and agents call for checks. Without these rules, a registration could make it reach what
+/// its caller cannot.
 namespace muster::services {
 
 /// The machine on which this replica runs.
@@ -23,5 +24,16 @@ struct machine {
 /// Fails with `permission_denied` and the reason.
 [[nodiscard]] result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin,
                                     const machine& own, const config::service_settings& settings);
+
+/// What an agent's checks must not call, even for a caller on its machine.
+struct forbidden_targets {
+  std::vector<std::string> arbiter_urls{};
+  std::vector<std::uint16_t> own_ports{};  ///< of HTTP; a check would have the rights of the agent's machine there
+};
+
+/// The same for an agent. `origin.machine` is set if the check was registered on the agent's machine.
+[[nodiscard]] result<void> agent_may_call(const config::ip_address& target, std::uint16_t port,
+                                          const catalog::check_origin& origin, const machine& own,
+                                          const config::service_settings& settings, const forbidden_targets& forbidden);
 
 }  // namespace muster::services

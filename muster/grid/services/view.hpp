@@ -7,6 +7,7 @@
 #include <span>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 #include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/catalog/registration.hpp"
@@ -71,6 +72,10 @@ struct service {
   int may_fail{0};
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
+  /// The service `consul`, which only Consul's clients and DNS expect in their lists.
+  [[nodiscard]] bool is_built_in() const {
+    return std::cmp_equal(by_source.at(static_cast<std::size_t>(source::replicas)), instances.size());
+  }
   [[nodiscard]] std::vector<std::string_view> sorted_tags() const;
   /// By id, and then by host.
   [[nodiscard]] std::vector<const instance*> sorted() const;

@@ -214,8 +214,9 @@ std::map<place, instance> view_builder::rivals_since(const claims& previous) con
     const auto* whole = before == nullptr ? current().by_name.get(after->name) : nullptr;
     if (whole == nullptr) return;
     for (const auto& entry : whole->instances) {
-      if (entry.value.server.empty() && entry.value.source != source::replicas)
+      if (entry.value.server.empty() && entry.value.source != source::replicas) {
         rivals.emplace(place{after->name, entry.name}, entry.value);
+      }
     }
   });
   const auto add = [&](std::string_view key, const instance& one) { rivals.emplace(place_of(one, key), one); };

@@ -49,7 +49,6 @@ struct node_settings {
   std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
   std::optional<agent_settings> agent{};
   bool runs_programs{true};
-  bool requires_roles{false};  ///< only a replica with a server's certificate may command this node
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };

@@ -174,10 +174,6 @@ log_settings read_log(value_reader& reader) {
 
 }  // namespace
 
-bool may_be_master(const std::vector<std::string>& master_names, std::string_view name) {
-  return std::ranges::count(master_names, name) != 0 || std::ranges::count(master_names, "*") != 0;
-}
-
 result<log_settings> read_log_settings(const property_map& properties) {
   value_reader reader{properties};
   auto out = read_log(reader);

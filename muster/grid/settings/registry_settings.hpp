@@ -200,9 +200,6 @@ struct registry_settings {
   friend bool operator==(const registry_settings&, const registry_settings&) = default;
 };
 
-/// Whether Muster.Registry.MasterNames lets this replica be master.
-[[nodiscard]] bool may_be_master(const std::vector<std::string>& master_names, std::string_view name);
-
 /// The settings, and warnings for the operator. A warning does not prevent the start. Each warning is one sentence,
 /// which names the property and its effect.
 struct settings_with_warnings {

@@ -50,7 +50,8 @@ result<void> check_arbiter(const registry_settings& settings) {
                 "Ice.Default.Locator is not set: with an arbiter each replica needs it to find the master; set it to "
                 "<instance>/Locator:<endpoints of the replicas>");
   }
-  if (settings.require_replica_certificate_name && !may_be_master(settings.master_names, settings.replica_name)) {
+  if (settings.require_replica_certificate_name &&
+      std::ranges::count(settings.master_names, settings.replica_name) == 0) {
     return fail(errc::invalid_argument,
                 "Muster.Registry.MasterNames={}: with an arbiter and IceGrid.Registry.RequireReplicaCertCN, it must "
                 "name {} too",

@@ -7,6 +7,7 @@
 #include <IceGrid/Admin.h>
 #include <IceGrid/Registry.h>
 
+#include "muster/base/overloaded.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 #include "muster/ice/base/client_communicator.hpp"
 #include "muster/ice/base/exceptions.hpp"
@@ -17,13 +18,6 @@ namespace {
 
 // How long the master may take to answer one request.
 constexpr int request_timeout_ms = 30'000;
-
-template <typename... Kinds>
-struct overloaded : Kinds... {
-  using Kinds::operator()...;
-};
-template <typename... Kinds>
-overloaded(Kinds...) -> overloaded<Kinds...>;
 
 class change_applier {
  public:

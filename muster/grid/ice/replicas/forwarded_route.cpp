@@ -8,6 +8,18 @@
 #include "muster/ice/base/remote_address.hpp"
 
 namespace muster::ice {
+namespace {
+
+/// What the operation's parameters lack. An older master ignores it.
+Ice::Context context_of(const api::credentials& sender) {
+  Ice::Context out;
+  if (sender.is_proxied) out["proxied"] = "1";
+  if (sender.granted != api::right::none) out["granted"] = to_string(sender.granted);
+  if (!sender.replica.empty()) out["replica"] = sender.replica;
+  return out;
+}
+
+}  // namespace
 
 void replica_transport::forward_route(const api::credentials& sender, const api::request& asked,
                                       const api::responder& done) {
@@ -30,9 +42,9 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
       return done(api::to_response({errc::not_master, "this replica reaches no master, so nothing can be changed"}));
     }
     try {
-      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(
-          sender.authorization, sender.address, sender.is_local, asked.method, asked.target, asked.body, on_reply,
-          on_failure, /*sent=*/nullptr, sender.is_proxied ? Ice::Context{{"proxied", "1"}} : Ice::Context{});
+      link->remote()->ice_invocationTimeout(-1)->callRouteAsync(sender.authorization, sender.address, sender.is_local,
+                                                                asked.method, asked.target, asked.body, on_reply,
+                                                                on_failure, /*sent=*/nullptr, context_of(sender));
     } catch (const Ice::LocalException&) {
       on_failure(std::current_exception());
     }
@@ -50,7 +62,10 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
   const auto link = transport && current.con ? transport->link_of(current.con) : nullptr;
   if (!link) return done(api::to_response({errc::unavailable, "the master is shutting down"}));
   api::credentials sender{std::move(authorization), std::move(address), is_local};
-  sender.is_proxied = current.ctx.contains("proxied");
+  auto context = current.ctx;
+  sender.is_proxied = context.contains("proxied");
+  sender.granted = api::parse_right(context["granted"]).value_or(api::right::none);
+  sender.replica = context["replica"];
   // A caller on the slave's loopback is on the slave's machine, which may not be this one.
   const auto is_loopback = [](std::string_view text) {
     const auto parsed = config::parse_ip_address(text);

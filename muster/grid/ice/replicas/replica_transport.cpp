@@ -216,7 +216,7 @@ std::optional<std::string> replica_transport::certificate_problem(const Ice::Con
         "them to be the same",
         sender.name, *name);
   }
-  if (sender.role == replication::role::master && !config::may_be_master(options_.master_names, sender.name)) {
+  if (sender.role == replication::role::master && std::ranges::count(options_.master_names, sender.name) == 0) {
     return fmt::format("the peer says that it is the master, but its certificate is for '{}', not for '{}'", *name,
                        fmt::join(options_.master_names, "' or '"));
   }

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "apps/daemons/registry_command_line.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+/// The options of `muster agent`, as they were given. An empty text is an option that was left out.
+struct agent_options {
+  bool is_dev{false};
+  bool is_server{false};
+  bool is_insecure{false};
+  bool runs_programs{false};
+  bool prints_config{false};
+  std::string name{};
+  std::string bind{};
+  std::string client{};
+  std::vector<std::string> join{};  ///< each `HOST` or `HOST:PORT`
+  std::string data{};
+  std::string tls{};
+  std::vector<std::string> etcd{};
+  std::string services{};
+  std::vector<std::string> meta{};  ///< each `KEY=VALUE`
+};
+
+struct agent_command_line : registry_command_line {
+  agent_options options;
+};
+
+/// Parses the arguments after the name of the subcommand. Fails with `invalid_argument` and one sentence about an
+/// invalid argument, or about options that exclude each other.
+[[nodiscard]] result<agent_command_line> parse_agent_command_line(std::string_view program,
+                                                                  std::span<const std::string> arguments);
+
+/// The output of --help, which ends with a line feed.
+[[nodiscard]] std::string agent_help(std::string_view program);
+
+}  // namespace muster::config

@@ -1,0 +1,272 @@
+#include "apps/daemons/agent_plan.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cstdlib>
+#include <memory>
+
+#include <fmt/ranges.h>
+
+#include "muster/base/ascii.hpp"
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/daemon/certificates.hpp"
+#include "muster/grid/probes/own_machine.hpp"
+#include "muster/grid/settings/common_settings.hpp"
+#include "muster/grid/settings/host_port.hpp"
+#include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::apps {
+namespace {
+
+constexpr std::uint16_t ice_client_port = 4061;
+constexpr std::uint16_t ice_server_port = 4062;
+constexpr std::uint16_t internal_port = 4063;
+constexpr std::uint16_t agent_http_port = 8500;
+constexpr std::uint16_t agent_dns_port = 8600;
+
+bool is_wildcard(const config::ip_address& address) {
+  return address == config::parse_ip_address("0.0.0.0") || address == config::parse_ip_address("::");
+}
+
+bool is_on_loopback(std::string_view host) {
+  const auto address = config::parse_ip_address(host);
+  return address && address->is_loopback() && !is_wildcard(*address);
+}
+
+result<agent_plan::server_address> read_server_address(const std::string& text) {
+  if (config::parse_ip_address(text) || (!text.empty() && is_word_with(".-_", text))) {
+    return agent_plan::server_address{text, ice_client_port};
+  }
+  const auto parsed = config::parse_host_port(text);
+  if (parsed && is_word_with(".-_:", parsed->host)) return agent_plan::server_address{parsed->host, parsed->port};
+  return fail(errc::invalid_argument, "--join {}: expected HOST or HOST:PORT", text);
+}
+
+/// The address from which this machine would reach `host`. Empty if it has no route. No packet is sent.
+std::string source_address_toward(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_DGRAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(host.c_str(), "4061", &hints, &found) != 0) return {};
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, ::freeaddrinfo};
+  const os::file_descriptor socket{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  sockaddr_storage own{};
+  socklen_t size = sizeof own;
+  auto* address = reinterpret_cast<sockaddr*>(&own);
+  std::array<char, NI_MAXHOST> text{};
+  const bool is_known = ::connect(socket.get(), found->ai_addr, found->ai_addrlen) == 0 &&
+                        ::getsockname(socket.get(), address, &size) == 0 &&
+                        ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) == 0;
+  return is_known ? text.data() : "";
+}
+
+result<std::string> default_bind_of(const std::vector<agent_plan::server_address>& servers) {
+  if (servers.empty()) return "127.0.0.1";
+  // With the same line on all servers, one of the addresses is this machine's.
+  for (const auto& server : servers) {
+    const auto address = config::parse_ip_address(server.host);
+    if (address && !address->is_loopback() && probes::own_machine()->has(*address)) return server.host;
+  }
+  for (const auto& server : servers) {
+    if (auto source = source_address_toward(server.host); !source.empty()) return source;
+  }
+  return fail(errc::invalid_argument, "--join {}: this machine finds no way there; give its own address with --bind",
+              servers.front().host);
+}
+
+result<void> plan_addresses(agent_plan& plan) {
+  auto& options = plan.options;
+  for (const auto& text : options.join) {
+    const auto server = read_server_address(text);
+    if (!server) return fail(server.error());
+    plan.servers.push_back(*server);
+  }
+  const auto bind = options.bind.empty() ? default_bind_of(plan.servers) : options.bind;
+  if (!bind) return fail(bind.error());
+  const auto own = config::parse_ip_address(*bind);
+  if (!own || is_wildcard(*own)) {
+    return fail(errc::invalid_argument, "--bind {}: expected the one IP address at which others reach this machine",
+                *bind);
+  }
+  const auto client = config::parse_ip_address(options.client.empty() ? "127.0.0.1" : options.client);
+  if (!client) {
+    return fail(errc::invalid_argument, "--client {}: expected an IP address, or 0.0.0.0 for all", options.client);
+  }
+  options.bind = to_text(*own);
+  options.client = to_text(*client);
+  const agent_plan::server_address self{options.bind, ice_client_port};
+  if (options.is_server && std::ranges::count(plan.servers, self) == 0) plan.servers.push_back(self);
+  plan.is_beyond_loopback = !is_on_loopback(options.bind) || !is_on_loopback(options.client) ||
+                            !std::ranges::all_of(plan.servers, is_on_loopback, &agent_plan::server_address::host);
+  if (plan.is_beyond_loopback && options.is_dev) {
+    return fail(errc::invalid_argument, "--dev listens only on loopback; use --server with --tls or --insecure");
+  }
+  if (plan.is_beyond_loopback && options.tls.empty() && !options.is_insecure) {
+    return fail(errc::invalid_argument,
+                "beyond loopback an agent needs --tls DIR (see `muster tls --help`), or --insecure to trust everybody "
+                "on the network");
+  }
+  return {};
+}
+
+result<void> plan_name(config::agent_options& options) {
+  if (options.tls.empty()) {
+    if (options.name.empty()) options.name = os::host_name();
+    return {};
+  }
+  const auto certified = os::read_identity(std::filesystem::path{options.tls} / os::certificate_file);
+  if (!certified) return fail(certified.error().code, "--tls: {}", certified.error().message);
+  if (options.name.empty()) options.name = certified->name;
+  if (options.name != certified->name) {
+    return fail(errc::invalid_argument, "--name {}: the certificate in '{}' was made for '{}'", options.name,
+                options.tls, certified->name);
+  }
+  if (!options.is_server || certified->role == os::machine_role::server) return {};
+  return fail(
+      errc::invalid_argument,
+      "--server: the certificate in '{}' was made for an agent; make one with `muster tls certificate --server`",
+      options.tls);
+}
+
+result<std::string> default_data_folder() {
+  if (::geteuid() == 0) return "/var/lib/muster-agent";
+  // No other thread runs yet.
+  const char* state = std::getenv("XDG_STATE_HOME");  // NOLINT(concurrency-mt-unsafe)
+  const char* home = std::getenv("HOME");             // NOLINT(concurrency-mt-unsafe)
+  if (state != nullptr && *state == '/') return fmt::format("{}/muster-agent", state);
+  if (home != nullptr && *home == '/') return fmt::format("{}/.local/state/muster-agent", home);
+  return fail(errc::invalid_argument, "this user has no home folder; give --data");
+}
+
+std::string ice_endpoint_of(const agent_plan& plan, const std::string& host, std::uint16_t port) {
+  return fmt::format("{} -h {} -p {}", plan.options.tls.empty() ? "tcp" : "ssl",
+                     host.find(':') == host.npos ? host : '"' + host + '"', port);
+}
+
+void add_server_properties(const agent_plan& plan, const config::property_map& given, config::property_map& out) {
+  const auto& options = plan.options;
+  out.insert({
+      {"IceGrid.Node.CollocateRegistry", "1"},
+      {"IceGrid.Registry.ReplicaName", options.name},
+      {"IceGrid.Registry.LMDB.Path", options.data + "/registry"},
+      {"IceGrid.Registry.Client.Endpoints", ice_endpoint_of(plan, options.bind, ice_client_port)},
+      {"IceGrid.Registry.Server.Endpoints", ice_endpoint_of(plan, options.bind, ice_server_port)},
+      {"IceGrid.Registry.Internal.Endpoints", ice_endpoint_of(plan, options.bind, internal_port)},
+      {"IceGrid.Registry.Discovery.Enabled", "0"},
+      {"IceGrid.Registry.DynamicRegistration", "1"},
+      {"IceGrid.Registry.NodeSessionTimeout", "10"},
+      {"Muster.Registry.Agents", "1"},
+      {"Muster.Registry.FirstRole", plan.starts_as_master ? "master" : "slave"},
+      {"Muster.Registry.FirstTokenFile", options.data + "/admin-token"},
+      {"Muster.Registry.Services.Exclusive", "1"},
+  });
+  if (plan.trusts_network()) out["Muster.Registry.Deployments"] = "0";
+  if (const auto datacenter = config::value_of(given, "Muster.Agent.Services.Datacenter"); !datacenter.empty()) {
+    out["Muster.Registry.Services.Datacenter"] = datacenter;
+  }
+  if (!options.etcd.empty()) {
+    out["Muster.Registry.Arbiter"] = "etcd";
+    out["Muster.Registry.Arbiter.Endpoints"] = fmt::format("{}", fmt::join(options.etcd, ","));
+  }
+  // Otherwise anybody could register an adapter.
+  if (!options.tls.empty()) out["IceSSL.TrustOnly.Server.IceGrid.Registry.Server"] = "OU=server;OU=agent";
+}
+
+}  // namespace
+
+result<agent_plan> plan_agent(const config::agent_command_line& line) {
+  agent_plan plan{line.options};
+  auto& options = plan.options;
+  options.is_server |= options.is_dev;
+  options.runs_programs |= options.is_dev;
+  plan.starts_as_master = options.etcd.empty() && (options.join.empty() || line.start.force || line.start.read_only);
+  if (auto planned = plan_addresses(plan).and_then([&] { return plan_name(options); }); !planned) {
+    return fail(planned.error());
+  }
+  if (options.data.empty() && !options.is_dev) {
+    const auto folder = default_data_folder();
+    if (!folder) return fail(folder.error());
+    options.data = *folder;
+  }
+  // A daemon changes its working directory.
+  for (auto* path : {&options.data, &options.tls, &options.services}) {
+    std::error_code ignored;
+    if (!path->empty()) *path = std::filesystem::absolute(*path, ignored).lexically_normal().string();
+  }
+  return plan;
+}
+
+config::property_map properties_of(const agent_plan& plan, const config::property_map& given) {
+  const auto& options = plan.options;
+  auto instance = config::value_of(given, "IceGrid.InstanceName");
+  if (instance.empty()) instance = config::default_instance_name;
+  auto locator = instance + "/Locator";
+  for (const auto& [host, port] : plan.servers) locator += ':' + ice_endpoint_of(plan, host, port);
+  config::property_map out{
+      {"Ice.Default.Locator", locator},
+      {"IceGrid.InstanceName", instance},
+      {"IceGrid.Node.Name", options.name},
+      {"IceGrid.Node.Data", options.data + "/node"},
+      {"IceGrid.Node.Output", options.data + "/output"},
+      {"Muster.Node.RunsPrograms", options.runs_programs && !plan.trusts_network() ? "1" : "0"},
+      {"Muster.Agent.Address", options.bind},
+      {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
+      {"Muster.Agent.Http.Anonymous", options.is_insecure ? "register" : "none"},
+      {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},
+  };
+  if (!options.services.empty()) out["Muster.Agent.Services.Directory"] = options.services;
+  for (const auto& pair : options.meta) {
+    out["Muster.Agent.Meta." + pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
+  }
+  if (!options.tls.empty()) {
+    out.insert({
+        {"Ice.Plugin.IceSSL", "IceSSL:createIceSSL"},
+        {"IceSSL.DefaultDir", options.tls},
+        {"IceSSL.CAs", std::string{os::authority_file}},
+        {"IceSSL.CertFile", std::string{os::certificate_file}},
+        {"IceSSL.KeyFile", std::string{os::key_file}},
+        {"IceSSL.VerifyPeer", "1"},
+        {"IceGrid.Node.Endpoints", "ssl"},
+        {"Muster.Tls.RequireRoles", "1"},
+    });
+  }
+  if (options.is_server) add_server_properties(plan, given, out);
+  return out;
+}
+
+std::string greeting_of(const agent_plan& plan, const config::node_settings& settings) {
+  const auto& agent = *settings.agent;
+  const auto& dns = agent.services.dns;
+  const auto listens_everywhere = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
+  const auto reachable = [&](const std::string& host) { return listens_everywhere(host) ? "127.0.0.1" : host; };
+  const auto url = "http://" + catalog::authority_of(reachable(agent.http.host), agent.http.port);
+  std::string out = fmt::format("Muster agent '{}' runs{}.\n", settings.name, settings.registry ? " as a server" : "");
+  const auto add = [&](std::string_view label, const std::string& text) {
+    out += fmt::format("  {:<9}{}\n", label, text);
+  };
+  add("HTTP", catalog::authority_of(agent.http.host, agent.http.port));
+  add("Console", url + "/ui/");
+  if (!dns.host.empty()) add("DNS", catalog::authority_of(dns.host, dns.port));
+  add("Locator", settings.locator.default_locator);
+  add("Data", plan.options.data + (plan.options.is_dev ? ", until the agent stops" : ""));
+  if (settings.registry && plan.options.join.empty()) add("Token", settings.registry->access.first_token_file);
+  if (plan.trusts_network()) {
+    out +=
+        "\nINSECURE: anybody on the network can register services, or pose as a replica or an agent.\n"
+        "So this grid takes no deployments, and this agent runs no programs.\n";
+  }
+  out += "\nTry:\n";
+  if (url != "http://127.0.0.1:8500") out += fmt::format("  export MUSTER_ADDR={}\n", url);
+  out += "  muster status\n  muster services register web --port 8080\n";
+  out += fmt::format("  curl {}/v1/health/service/web\n", url);
+  if (!dns.host.empty()) out += fmt::format("  dig @{} -p {} web.service.consul SRV\n", reachable(dns.host), dns.port);
+  return out;
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <string>
+#include <vector>
+
+#include "apps/daemons/agent_command_line.hpp"
+#include "muster/config/property_map.hpp"
+#include "muster/grid/settings/node_settings.hpp"
+
+namespace muster::apps {
+
+/// The options of `muster agent`, checked and with their defaults filled in.
+struct agent_plan {
+  struct server_address {
+    std::string host{};
+    std::uint16_t port{0};
+
+    friend bool operator==(const server_address&, const server_address&) = default;
+  };
+
+  config::agent_options options{};  ///< `name`, `bind` and `client` are set, and paths are absolute
+  std::vector<server_address> servers{};
+  bool is_beyond_loopback{false};
+  bool starts_as_master{false};
+
+  /// Anybody on the network could then pose as a replica, and have programs run.
+  [[nodiscard]] bool trusts_network() const noexcept { return options.is_insecure && is_beyond_loopback; }
+};
+
+/// Reads the certificate and looks at this machine's addresses, but changes nothing. With --dev, the caller sets the
+/// folder for the data. Fails with one sentence if the start would be unsafe.
+[[nodiscard]] result<agent_plan> plan_agent(const config::agent_command_line& line);
+
+/// The properties that the plan stands for. Some follow from those that the user has `given`.
+[[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
+
+/// Says where the agent listens, whom it trusts, and what to try next.
+[[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings);
+
+}  // namespace muster::apps

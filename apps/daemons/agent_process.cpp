@@ -1,0 +1,93 @@
+#include "apps/daemons/agent_process.hpp"
+
+#include <boost/json/serialize.hpp>
+#include <filesystem>
+#include <utility>
+
+#include "apps/daemons/console_pages.hpp"
+#include "muster/arbiter/connect.hpp"
+
+namespace muster::apps {
+namespace {
+
+agent_runtime::agent_driver::options driver_options_of(const config::node_settings& node) {
+  return {node.name, node.registry.has_value(), *node.agent,
+          std::filesystem::path{node.data_directory} / "muster" / "services",
+          node.registry ? arbiter::endpoints_of(node.registry->arbiter) : std::vector<std::string>{}};
+}
+
+agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
+  if (collocated == nullptr) return {};
+  return std::bind_front(&front_end::http_door::take_from_agent, &collocated->door());
+}
+
+}  // namespace
+
+agent_process::agent_process(const config::node_settings& settings, registry_process* collocated, sender send,
+                             event_log& log)
+    : name_{settings.name},
+      settings_{*settings.agent},
+      collocated_{collocated},
+      log_{log},
+      driver_{driver_options_of(settings),
+              {log, std::move(send),
+               [this] {
+                 door_.wake();
+                 resolver_.wake();
+               }}},
+      door_{driver_, name_, settings_, door_of(collocated)},
+      resolver_{driver_, settings_.services} {}
+
+agent_process::~agent_process() {
+  if (https_files_) https_files_->stop();
+  http_.reset();
+  https_.reset();
+  dns_.reset();
+  driver_.stop();  // it wakes the door and the resolver, so it ends first
+}
+
+result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator) {
+  if (auto opened = driver_.open(); !opened) return opened;
+  auto http = start_http(settings_.http, /*certificate=*/nullptr);
+  if (!http) return fail(http.error().code, "Muster.Agent.Http.Endpoint: {}", http.error().message);
+  http_ = *std::move(http);
+  if (auto started = start_https(properties, communicator); !started) {
+    return fail(started.error().code, "Muster.Agent.Https.Endpoint: {}", started.error().message);
+  }
+  const auto& wanted = settings_.services.dns;
+  if (wanted.host.empty()) return {};
+  const os::dns_server::postponing_handler answer = std::bind_front(&agent_runtime::agent_resolver::take, &resolver_);
+  auto dns = os::dns_server::start({wanted.host, wanted.port, wanted.networks}, answer);
+  if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
+  dns_ = *std::move(dns);
+  return {};
+}
+
+result<std::unique_ptr<os::http_server>> agent_process::start_http(const config::http_settings& wanted,
+                                                                   ssl_ctx_st* certificate) {
+  auto pages = collocated_ != nullptr ? collocated_->pages() : console_pages();
+  pages.try_emplace("/health", [this] { return health(); });
+  return os::http_server::start(
+      {.host = wanted.host, .port = wanted.port, .certificate = certificate}, std::move(pages),
+      [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });
+}
+
+result<void> agent_process::start_https(const config::property_map& properties,
+                                        const Ice::CommunicatorPtr& communicator) {
+  if (!settings_.https) return {};
+  auto* certificate = ice::tls_context_of(communicator);
+  if (certificate == nullptr) return fail(errc::invalid_argument, "the plug-in IceSSL is not loaded");
+  auto server = start_http(*settings_.https, certificate);
+  if (!server) return fail(server.error());
+  https_ = *std::move(server);
+  return https_files_.emplace(properties, net::tls_use::https, log_).start([this](const net::tls_context& renewed) {
+    return https_->replace_certificate(renewed.get());
+  });
+}
+
+os::http_response agent_process::health() const {
+  const boost::json::object out{{"node", name_}, {"stale", !driver_.current()->has_source}};
+  return {200, "application/json", boost::json::serialize(out) + '\n'};
+}
+
+}  // namespace muster::apps

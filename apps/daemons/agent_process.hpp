@@ -1,0 +1,52 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "apps/daemons/registry_process.hpp"
+#include "muster/grid/agent_runtime/agent_door.hpp"
+#include "muster/grid/agent_runtime/agent_resolver.hpp"
+#include "muster/grid/settings/node_settings.hpp"
+
+namespace muster::apps {
+
+/// The part of a node's process that makes it an agent, with its servers for HTTP and DNS. It needs neither the node's
+/// sessions nor a replica to begin serving. Only the main thread calls it.
+class agent_process {
+ public:
+  using sender = std::function<void(node_protocol::link_id, const bytes&)>;
+
+  /// `settings` have an agent. `collocated` is null, or an open replica that outlives this object.
+  agent_process(const config::node_settings& settings, registry_process* collocated, sender send, event_log& log);
+  agent_process(const agent_process&) = delete;
+  agent_process& operator=(const agent_process&) = delete;
+  ~agent_process();
+
+  /// The node must have locked its directory.
+  [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator);
+
+  [[nodiscard]] agent_runtime::agent_driver& driver() noexcept { return driver_; }
+
+ private:
+  [[nodiscard]] result<std::unique_ptr<os::http_server>> start_http(const config::http_settings& wanted,
+                                                                    ssl_ctx_st* certificate);
+  [[nodiscard]] result<void> start_https(const config::property_map& properties,
+                                         const Ice::CommunicatorPtr& communicator);
+  [[nodiscard]] os::http_response health() const;
+
+  const std::string name_;
+  const config::agent_settings& settings_;
+  registry_process* const collocated_;
+  event_log& log_;
+  agent_runtime::agent_driver driver_;
+  agent_runtime::agent_door door_;
+  agent_runtime::agent_resolver resolver_;
+  std::unique_ptr<os::http_server> http_;
+  std::unique_ptr<os::http_server> https_;
+  std::optional<net::tls_files> https_files_;  ///< renews the certificate of `https_`
+  std::unique_ptr<os::dns_server> dns_;
+};
+
+}  // namespace muster::apps

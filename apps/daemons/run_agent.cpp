@@ -1,0 +1,114 @@
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdlib>
+#include <filesystem>
+
+#include <fmt/format.h>
+
+#include "apps/daemons/agent_plan.hpp"
+#include "apps/daemons/node_process.hpp"
+#include "apps/subcommands.hpp"
+#include "muster/grid/settings/property_reference.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// A node that runs as root starts servers as other users, who must reach their folders below this one.
+constexpr mode_t data_folder_mode = 0755;
+
+/// The agent's folder, which it makes if necessary. With --dev it is a new one, which goes with this object.
+class data_folder {
+ public:
+  explicit data_folder(config::agent_options& options) : options_{options} {
+    std::error_code ignored;
+    if (options.is_dev) options.data = std::filesystem::temp_directory_path(ignored) / "muster-dev-XXXXXX";
+  }
+  data_folder(const data_folder&) = delete;
+  data_folder& operator=(const data_folder&) = delete;
+  ~data_folder() {
+    std::error_code ignored;
+    if (is_temporary_) std::filesystem::remove_all(options_.data, ignored);
+  }
+
+  [[nodiscard]] result<void> create() {
+    auto& path = options_.data;
+    std::error_code failure;
+    if (!options_.is_dev) {
+      std::filesystem::create_directories(path, failure);
+    } else if (::mkdtemp(path.data()) == nullptr || ::chmod(path.c_str(), data_folder_mode) != 0) {
+      failure.assign(errno, std::generic_category());
+    }
+    if (failure) return fail(errc::invalid_argument, "cannot create the folder '{}': {}", path, failure.message());
+    is_temporary_ = options_.is_dev;
+    return {};
+  }
+
+ private:
+  config::agent_options& options_;
+  bool is_temporary_{false};
+};
+
+/// In the syntax of Ice's configuration files.
+std::string escaped_value(std::string_view value) {
+  std::string out;
+  for (const char letter : value) out.append(letter == '#' || letter == '\\' ? "\\" : "").push_back(letter);
+  return out;
+}
+
+}  // namespace
+
+int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
+  auto line = config::parse_agent_command_line(program, arguments);
+  if (!line) return fail_start(program, line.error());
+  using action = config::agent_command_line::action;
+  switch (line->requested) {
+    case action::show_help: fmt::print("{}", config::agent_help(program)); return 0;
+    case action::show_version: print_version(program); return 0;
+    case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
+    case action::run: break;
+  }
+
+  auto plan = plan_agent(*line);
+  if (!plan) return fail_start(program, plan.error());
+  data_folder folder{plan->options};
+  // The properties name the temporary folder. Any other is made only once they have proved valid.
+  const bool needs_folder_first = plan->options.is_dev && !plan->options.prints_config;
+  if (const auto created = needs_folder_first ? folder.create() : result<void>{}; !created) {
+    return fail_start(program, created.error());
+  }
+  line->start.warns_of_security = false;  // the greeting says whom the agent trusts
+  const auto load = [&] {
+    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start,
+                                     std::bind_front(properties_of, *plan));
+  };
+  const auto loaded = load();
+  if (!loaded) return fail_start(program, loaded.error());
+  const auto parsed = config::read_node_settings(loaded->properties, line->start);
+  if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
+  if (plan->options.prints_config) {
+    for (const auto& [name, value] : loaded->properties) {
+      if (name != "Ice.Config" && name != "Ice.ProgramName") fmt::print("{}={}\n", name, escaped_value(value));
+    }
+    return 0;
+  }
+  if (const auto created = needs_folder_first ? result<void>{} : folder.create(); !created) {
+    return fail_start(program, created.error());
+  }
+
+  const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
+    auto process = std::make_unique<node_process>(parsed->settings, loaded->properties, /*deploy=*/std::nullopt, log,
+                                                  process_lifetime);
+    if (parsed->settings.agent) process->set_greeting(greeting_of(*plan, parsed->settings));
+    return process;
+  };
+  const auto check_configuration = [&]() -> result<void> {
+    if (plan->options.is_dev) return fail(errc::unsupported, "--dev keeps nothing, so it cannot be reloaded");
+    return load().and_then([&](const configuration& next) { return check_node_configuration(next, line->start); });
+  };
+  return run_daemon({program, "agent", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
+                     parsed->warnings, make_process, check_configuration});
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,15 @@
+#pragma once
+
+namespace muster {
+
+/// Makes one visitor for `std::visit` of several functions.
+template <typename... Functions>
+struct overloaded : Functions... {
+  using Functions::operator()...;
+};
+
+// clang 14 cannot deduce the arguments of an aggregate.
+template <typename... Functions>
+overloaded(Functions...) -> overloaded<Functions...>;
+
+}  // namespace muster

@@ -1,0 +1,89 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/event.hpp"
+#include "muster/base/strong.hpp"
+#include "muster/grid/catalog/state.hpp"
+#include "muster/grid/services/monitor.hpp"
+
+namespace muster::agents {
+
+/// Identifies an edit that is answered later. The caller chooses the number.
+using ticket = strong<struct agent_ticket_tag, std::uint64_t>;
+
+/// A write to the agent's disk. It stores `value` under the instance's id, or erases it if there is no value.
+struct stored_change {
+  std::string id;
+  std::optional<bytes> value;
+};
+
+/// What an agent finds on its disk.
+struct stored_services {
+  std::vector<catalog::registration> records{};
+  bool is_from_earlier_boot{false};  ///< the programs have ended since, so the results of their checks are void
+};
+
+/// The instances and checks that were registered at one agent, with their health. Sans-IO, and owned by one strand.
+///
+/// An edit shows at once, and is answered when it is on the disk. If the disk refuses, the edit is taken back. A change
+/// of health never waits for the disk, and is never taken back.
+class local_services {
+ public:
+  struct ready {
+    std::vector<event> events;
+    std::vector<services::probe> probes;
+    /// The driver stores them atomically, and then calls `handle_stored`.
+    std::vector<stored_change> to_store;
+    std::vector<std::pair<ticket, result<void>>> answers;
+  };
+
+  /// `own` has no checks.
+  local_services(catalog::host own, config::service_settings settings, const stored_services& found, instant now);
+
+  /// The edit's checks must have their origins. Fails like `catalog::apply_at_agent`, or with the disk's error.
+  void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
+  /// Replaces all that files have defined, or fails and changes nothing. Each edit registers an instance or a check.
+  [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
+                                                instant now);
+  void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
+  void handle_stored(const result<void>& outcome, instant now);
+
+  [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  /// As others may see it, and as of the last `poll_ready`.
+  [[nodiscard]] const catalog::hosted& shown() const noexcept { return shown_; }
+
+ private:
+  /// The edits that one write stores.
+  struct batch {
+    std::vector<ticket> callers;
+    /// By id, each edited instance as it was before. Null if it did not exist.
+    std::map<std::string, std::shared_ptr<const catalog::registration>> before;
+  };
+
+  [[nodiscard]] result<void> apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now);
+  void take_back(const batch& failed);
+  void begin_write(instant now);
+  void show_changes();
+
+  catalog::host own_;
+  catalog::state current_;
+  services::monitor monitor_;
+  catalog::state stored_;
+  std::optional<catalog::state> being_stored_;
+  batch writing_;
+  batch waiting_;
+  instant retry_at_{};  ///< after a failed write
+  bool has_disk_failed_{false};
+  catalog::state shown_state_;
+  catalog::hosted shown_;
+  ready ready_;
+};
+
+}  // namespace muster::agents

@@ -1,0 +1,42 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include "muster/base/instant.hpp"
+#include "muster/grid/api/gatekeeper.hpp"
+#include "muster/grid/consul/query.hpp"
+
+namespace muster::front_end {
+
+/// A replica or an agent, as the `consul_door` sees it. No function blocks, and any thread may call a responder.
+class consul_backend {
+ public:
+  struct freshness {
+    duration since_contact{};  ///< with the master, or for an agent with a replica
+    bool is_stale{false};      ///< an agent reaches no replica
+  };
+
+  consul_backend() = default;
+  consul_backend(const consul_backend&) = delete;
+  consul_backend& operator=(const consul_backend&) = delete;
+  virtual ~consul_backend() = default;
+
+  // The door calls these on its strand.
+  /// As `api::gatekeeper::admit`.
+  virtual void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) = 0;
+  /// Whether `current` has what the query needs. If not, it soon will. Fails if it cannot be had now.
+  [[nodiscard]] virtual result<bool> can_answer(const consul::query& asked) = 0;
+  /// Never null.
+  [[nodiscard]] virtual std::shared_ptr<const services::picture> current() = 0;
+  [[nodiscard]] virtual freshness age() const = 0;
+  /// Answers 200 once `current` has all that the database has acknowledged before this call.
+  virtual void confirm(const api::responder& done) = 0;
+  /// Reads the files that define services again.
+  virtual void reload(const api::responder& done) = 0;
+
+  /// Carries out `wanted`, which `asked` has been parsed into. Any thread may call it.
+  virtual void edit(const api::credentials& sender, const std::string& user, api::request asked,
+                    const catalog::service_edit& wanted, const api::responder& done) = 0;
+};
+
+}  // namespace muster::front_end

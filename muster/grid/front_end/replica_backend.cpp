@@ -1,0 +1,86 @@
+#include "muster/grid/front_end/replica_backend.hpp"
+
+#include <chrono>
+#include "muster/base/utf8.hpp"
+#include "muster/grid/consul/routes.hpp"
+
+namespace muster::front_end {
+
+consul::identity replica_backend::identity() const {
+  const auto& settings = replica_.settings;
+  const auto http = settings.http.value_or(config::http_settings{});
+  return {escape_invalid_utf8(settings.replica_name), settings.services.datacenter, http.host, http.port};
+}
+
+void replica_backend::admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) {
+  gatekeeper_.admit(sender, needed, std::move(done));
+}
+
+result<bool> replica_backend::can_answer(const consul::query& /*asked*/) {
+  return replica_.service.current()->knows_services;
+}
+
+std::shared_ptr<const services::picture> replica_backend::current() {
+  if (auto state = replica_.service.current(); state != pictured_) {
+    picture_ = std::make_shared<const services::picture>(picture_of(*state));
+    pictured_ = std::move(state);
+  }
+  return picture_;
+}
+
+void replica_backend::confirm(const api::responder& done) {
+  if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
+  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of
+  // release 0.2.0, which knows no such request, is a confirmation too.
+  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done](const api::response& answer) {
+    done(answer.status == 400 || answer.status == 403 ? api::response{} : answer);
+  });
+}
+
+void replica_backend::confirm_as_master(const api::responder& done) const {
+  replica_.service.barrier([done](const result<replication::serial>& proof) {
+    done(proof ? api::response{} : consul::refusal_of(proof.error()));
+  });
+}
+
+void replica_backend::reload(const api::responder& done) {
+  done(consul::refusal_of({errc::unsupported, "only an agent has files that define services"}));
+}
+
+void replica_backend::edit(const api::credentials& sender, const std::string& user, api::request asked,
+                           const catalog::service_edit& wanted, const api::responder& done) {
+  if (replica_.service.current()->role == replication::role::slave) return forward(sender, asked, wanted, done);
+  replica_.service.instances().edit(api::requester_of(user, sender), wanted, consul::answer_with(done, wanted));
+}
+
+void replica_backend::take_forwarded(const registry::requester& caller, const api::request& asked,
+                                     const api::responder& done) const {
+  const auto routed = consul::route(asked, replica_.settings.services.datacenter);
+  if (!routed) return done(routed.error());
+  const auto wanted =
+      routed->edit_from ? routed->edit_from(asked.body) : fail(errc::invalid_argument, "a slave answers reads itself");
+  if (!wanted) return done(consul::refusal_of(wanted.error()));
+  replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
+}
+
+void replica_backend::forward(const api::credentials& sender, const api::request& asked,
+                              const catalog::service_edit& wanted, const api::responder& done) const {
+  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
+  // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives
+  // would let the check expire. An exchange takes only its first response.
+  const auto answer_alone = [&service = replica_.service, done] {
+    done(service.current()->is_cut_off
+             ? api::to_response({errc::unavailable, "this replica does not reach the master; renew at another one"})
+             : api::response{});
+  };
+  const auto patience = strand_.at(strand_.now() + std::chrono::seconds{1}, answer_alone);
+  to_master_(sender, asked, [this, patience, answer_alone, done](const api::response& answer) {
+    strand_.cancel(patience);
+    // A master that cannot acknowledge changes still confirms renewals, unless the status is such a change.
+    const auto state = replica_.service.current();
+    const bool is_masters_word = state->phase == replication::phase::active && !state->is_writable();
+    answer.status < 500 || is_masters_word ? done(answer) : answer_alone();
+  });
+}
+
+}  // namespace muster::front_end

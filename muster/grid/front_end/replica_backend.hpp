@@ -1,0 +1,46 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/consul_backend.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::front_end {
+
+/// A replica behind Consul's interface. Its edits go to the database, and so to the master.
+class replica_backend final : public consul_backend {
+ public:
+  replica_backend(const api::backend& replica, os::strand& strand, api::gatekeeper& gatekeeper,
+                  api::forwarder to_master)
+      : replica_{replica}, strand_{strand}, gatekeeper_{gatekeeper}, to_master_{std::move(to_master)} {}
+
+  [[nodiscard]] consul::identity identity() const;
+
+  void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
+  [[nodiscard]] result<bool> can_answer(const consul::query& asked) override;
+  [[nodiscard]] std::shared_ptr<const services::picture> current() override;
+  [[nodiscard]] freshness age() const override { return {replica_.service.staleness()}; }
+  void confirm(const api::responder& done) override;
+  void reload(const api::responder& done) override;
+  void edit(const api::credentials& sender, const std::string& user, api::request asked,
+            const catalog::service_edit& wanted, const api::responder& done) override;
+
+  /// On a master: an edit of a caller with the right to register, which a slave has passed on.
+  void take_forwarded(const registry::requester& caller, const api::request& asked, const api::responder& done) const;
+  /// On a master: a slave asks whether it is still active under a current master, as it does for `?consistent`.
+  void confirm_as_master(const api::responder& done) const;
+
+ private:
+  void forward(const api::credentials& sender, const api::request& asked, const catalog::service_edit& wanted,
+               const api::responder& done) const;
+
+  const api::backend& replica_;
+  os::strand& strand_;
+  api::gatekeeper& gatekeeper_;
+  const api::forwarder to_master_;
+  std::shared_ptr<const registry::published_state> pictured_;
+  std::shared_ptr<const services::picture> picture_;
+};
+
+}  // namespace muster::front_end

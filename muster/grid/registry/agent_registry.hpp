@@ -1,0 +1,70 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/executor.hpp"
+#include "muster/grid/agents/hub.hpp"
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+
+namespace muster::registry {
+
+/// An HTTP request that an agent has passed on. Any thread may use it.
+struct agent_call {
+  agents::http_call request;
+  /// Takes events, and then one last answer. It does not block.
+  std::function<void(agents::http_answer)> answer;
+  std::shared_ptr<const std::atomic<bool>> is_open;  ///< false once the agent no longer awaits the answer
+};
+
+/// Drives the `agents::hub`. It belongs to the replica's strand.
+class agent_registry {
+ public:
+  struct ports {
+    executor& strand;
+    event_log& log;
+    registry::publisher& publisher;
+    node_registry& nodes;
+  };
+
+  agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints,
+                 const ports& dependencies);
+
+  /// Call it before the replica starts. `take` must not block.
+  void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
+
+  void handle_serving(bool is_new_grid) { hub_.handle_serving(is_new_grid, ports_.strand.now()); }
+  void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
+  /// Publishes what the agents have reported in this turn.
+  void publish();
+  /// Sends the agents what the published state has changed.
+  void serve();
+
+  [[nodiscard]] bool awaits_agents() const noexcept { return hub_.reports().awaits_agents(); }
+  [[nodiscard]] instant next_deadline() const noexcept { return hub_.next_deadline(); }
+
+ private:
+  using call_key = std::pair<agents::link_id, std::uint64_t>;
+
+  void update_facts(const published_state& state);
+  void begin_call(agents::link_id link, agents::http_call call);
+  void cancel_calls(agents::link_id link, std::uint64_t id);
+
+  const ports ports_;
+  agents::hub hub_;
+  agents::grid_facts facts_;
+  // `facts_` follows from these.
+  catalog::token_map tokens_;
+  std::shared_ptr<const replica_list> replicas_;
+  std::string master_name_;
+  std::function<void(agent_call)> routes_;
+  std::map<call_key, std::shared_ptr<std::atomic<bool>>> open_calls_;
+};
+
+}  // namespace muster::registry

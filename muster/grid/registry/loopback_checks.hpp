@@ -1,0 +1,42 @@
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/prober.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/replica_inspections.hpp"
+
+namespace muster::registry {
+
+/// A check of a loopback address means the machine of the replica that took it. The master times such a check like any
+/// other, but has that replica run it. This class belongs to the strand.
+class loopback_checks {
+ public:
+  using probe_done = std::function<void(services::probe_outcome)>;
+
+  /// `runner` may be null.
+  loopback_checks(executor& strand, const publisher& published, replica_inspections& inspections, prober* runner);
+
+  /// The origin that gives a check to this replica.
+  [[nodiscard]] static catalog::check_origin origin_at(const replica_endpoints& replica);
+
+  /// Runs any probe, here or at the replica that its origin names. Calls `done` once, on any thread.
+  void run(const services::probe& wanted, const probe_done& done);
+
+ private:
+  void run_at(const std::string& replica, const services::probe& wanted, const probe_done& done);
+  void run_without(const std::string& replica, const services::probe& wanted, const probe_done& done);
+  void run_for_master(const std::string& check_id, const node_protocol::inspection_done& done);
+  void run_here(services::probe wanted, const probe_done& done);
+
+  executor& strand_;
+  const publisher& publisher_;
+  replica_inspections& inspections_;
+  prober* prober_;
+  std::map<std::string, instant> missed_since_;  ///< by the names of replicas that have not answered
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include "muster/grid/services/call_policy.hpp"
+#include "muster/grid/services/probe.hpp"
+
+namespace muster::registry {
+
+/// Runs a replica's checks of HTTP, TCP and gRPC. It is called on the strand, and must not block.
+class prober {
+ public:
+  prober() = default;
+  prober(const prober&) = delete;
+  prober& operator=(const prober&) = delete;
+  virtual ~prober() = default;
+
+  [[nodiscard]] virtual std::shared_ptr<const services::machine> own_machine() = 0;
+  /// Obeys `services::may_call`. Calls `done` once, on any thread.
+  virtual void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) = 0;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,29 @@
+#include "muster/grid/services/edits.hpp"
+
+namespace muster::services {
+
+std::vector<catalog::check_definition*> checks_in(catalog::service_edit& edit) {
+  if (auto* added = std::get_if<catalog::put_check>(&edit)) return {&added->check.definition};
+  std::vector<catalog::check_definition*> out;
+  if (auto* added = std::get_if<catalog::register_instance>(&edit)) {
+    for (auto& check : added->wanted.checks) out.push_back(&check.definition);
+  }
+  return out;
+}
+
+result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit) {
+  const auto* report = std::get_if<catalog::report_check>(&edit);
+  if (report == nullptr) return {};
+  const auto* owner = stored.services().find_owner_of_check(report->id);
+  if (owner != nullptr && owner->find_check(report->id)->definition.kind == catalog::check_kind::ttl) return {};
+  // Several clients register again when they read exactly these words.
+  return fail(errc::not_found, R"(CheckID "{}" does not have associated TTL)", report->id);
+}
+
+bool is_removal(const catalog::service_edit& edit) {
+  return std::holds_alternative<catalog::deregister_instance>(edit) ||
+         std::holds_alternative<catalog::remove_check>(edit) ||
+         std::holds_alternative<catalog::deregister_external>(edit);
+}
+
+}  // namespace muster::services

@@ -1,0 +1,19 @@
+#pragma once
+
+#include <vector>
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/catalog/state.hpp"
+
+/// What replicas and agents alike ask about a caller's edit.
+namespace muster::services {
+
+/// The checks that the edit registers, except those of external hosts.
+[[nodiscard]] std::vector<catalog::check_definition*> checks_in(catalog::service_edit& edit);
+
+/// Fails with `not_found` if the edit reports on a check that has no TTL.
+[[nodiscard]] result<void> check_report(const catalog::state& stored, const catalog::service_edit& edit);
+
+/// Whether the edit has reached its goal if there is nothing to edit.
+[[nodiscard]] bool is_removal(const catalog::service_edit& edit);
+
+}  // namespace muster::services
