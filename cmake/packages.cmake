@@ -13,7 +13,7 @@ install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/grid/openapi.yaml
         DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
-install(FILES packaging/muster-registry@.service packaging/muster-node@.service
+install(FILES packaging/muster-agent.service packaging/muster-registry@.service packaging/muster-node@.service
         DESTINATION lib/systemd/system COMPONENT runtime)
 
 set(CPACK_GENERATOR DEB)

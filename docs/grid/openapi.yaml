@@ -862,7 +862,7 @@ components:
         critical: {type: integer}
         idle: {type: integer}
         starting: {type: integer, description: The idle instances whose server is starting or restarting.}
-        sources: {type: array, items: {enum: [registered, ice, deployed, actors]}}
+        sources: {type: array, items: {enum: [registered, ice, deployed, actors, replicas]}}
         tags: {type: array, items: {type: string}}
         index: {type: integer}
         instances: {type: array, items: {$ref: "#/components/schemas/Instance"}}
@@ -872,7 +872,7 @@ components:
                  history]
       properties:
         id: {type: string}
-        source: {enum: [registered, ice, deployed, actors]}
+        source: {enum: [registered, ice, deployed, actors, replicas]}
         address: {type: [string, "null"]}
         port: {type: integer}
         health: {enum: [passing, warning, critical]}
@@ -891,7 +891,7 @@ components:
       required: [id, kind, target, interval, remove_after, health, notes, output]
       properties:
         id: {type: string}
-        kind: {enum: [ttl, http, tcp, maintenance, grpc]}
+        kind: {enum: [ttl, http, tcp, maintenance, grpc, external]}
         target: {type: [string, "null"]}
         interval: {type: [string, "null"]}
         remove_after: {type: [string, "null"]}

@@ -82,6 +82,7 @@ class PackagesTest(unittest.TestCase):
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
         self.assertEqual(self.files("muster"), {
             "/usr/bin/muster": "-rwxr-xr-x",
+            "/usr/lib/systemd/system/muster-agent.service": "-rw-r--r--",
             "/usr/lib/systemd/system/muster-node@.service": "-rw-r--r--",
             "/usr/lib/systemd/system/muster-registry@.service": "-rw-r--r--",
             "/usr/share/doc/muster/copyright": "-rw-r--r--",
@@ -113,7 +114,8 @@ class PackagesTest(unittest.TestCase):
         self.assertEqual(calls("prerm", "upgrade") + calls("postrm", "upgrade"), [])
         self.assertEqual(calls("postinst", "configure"), ["daemon-reload"])
         self.assertEqual(calls("prerm", "remove") + calls("postrm", "remove"),
-                         ["stop muster-node@*.service", "stop muster-registry@*.service", "daemon-reload"])
+                         ["stop muster-node@*.service", "stop muster-agent.service", "stop muster-registry@*.service",
+                          "daemon-reload"])
         self.assertEqual(calls("prerm", "remove", root=folder + "/without-systemd"), [])
 
     def test_the_examples_do_not_open_the_internal_endpoints_to_all_interfaces(self):
