@@ -116,7 +116,9 @@ result<configuration> load_daemon_configuration(const property_arguments& argume
                                                 const config::start_options& start, const property_defaults& defaults) {
   auto loaded = load_configuration(arguments);
   if (!loaded) return loaded;
-  if (defaults) loaded->properties.merge(defaults(loaded->properties));
+  auto added = defaults ? defaults(loaded->properties) : config::property_map{};
+  if (!added) return fail(added.error().code, "{}", loaded->explain(added.error().message));
+  loaded->properties.merge(*added);
   warn_of_unknown_ice_properties(*loaded);
   config::warn_of_unused_properties(loaded->properties, loaded->warnings);
   auto checked = config::check_process_properties(loaded->properties, start, loaded->warnings);

@@ -25,7 +25,7 @@ struct configuration {
 };
 
 /// Returns the properties that apply unless they are among the given ones.
-using property_defaults = std::function<config::property_map(const config::property_map& given)>;
+using property_defaults = std::function<result<config::property_map>(const config::property_map& given)>;
 
 /// Loads and checks the properties of a daemon. If a master has no instance name, this function chooses one, and may
 /// read the database to do so.

@@ -12,6 +12,7 @@
 #include <fmt/ranges.h>
 
 #include "muster/base/ascii.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/certificates.hpp"
@@ -80,6 +81,17 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
               servers.front().host);
 }
 
+result<void> check_reach(const agent_plan& plan) {
+  if (!plan.is_beyond_loopback) return {};
+  if (plan.options.is_dev) {
+    return fail(errc::invalid_argument, "--dev listens only on loopback; use --server with --tls or --insecure");
+  }
+  if (!plan.options.tls.empty() || plan.options.is_insecure) return {};
+  return fail(errc::invalid_argument,
+              "beyond loopback an agent needs --tls DIR (see `muster tls --help`), or --insecure to trust everybody on "
+              "the network");
+}
+
 result<void> plan_addresses(agent_plan& plan) {
   auto& options = plan.options;
   for (const auto& text : options.join) {
@@ -104,15 +116,25 @@ result<void> plan_addresses(agent_plan& plan) {
   if (options.is_server && std::ranges::count(plan.servers, self) == 0) plan.servers.push_back(self);
   plan.is_beyond_loopback = !is_on_loopback(options.bind) || !is_on_loopback(options.client) ||
                             !std::ranges::all_of(plan.servers, is_on_loopback, &agent_plan::server_address::host);
-  if (plan.is_beyond_loopback && options.is_dev) {
-    return fail(errc::invalid_argument, "--dev listens only on loopback; use --server with --tls or --insecure");
+  return check_reach(plan);
+}
+
+/// Whether the property makes the agent listen, or look for replicas, beyond loopback.
+bool leaves_loopback(const std::string& name, const std::string& value, const config::property_map& given) {
+  if (name.starts_with("Muster.") && name.ends_with(".Endpoint")) {
+    const auto address = config::parse_host_port(value);
+    return address && !is_on_loopback(address->host);
   }
-  if (plan.is_beyond_loopback && options.tls.empty() && !options.is_insecure) {
-    return fail(errc::invalid_argument,
-                "beyond loopback an agent needs --tls DIR (see `muster tls --help`), or --insecure to trust everybody "
-                "on the network");
+  std::vector<config::endpoint_text> endpoints;
+  if (name == "Ice.Default.Locator") {
+    endpoints = config::parse_proxy(value).value_or(config::proxy_text{}).endpoints;
+  } else if ((name.starts_with("IceGrid.Registry.") || name.starts_with("Ice.Admin.")) &&
+             name.ends_with(".Endpoints")) {
+    endpoints = config::parse_endpoints(value).value_or(endpoints);
   }
-  return {};
+  return std::ranges::any_of(endpoints, [&](const config::endpoint_text& endpoint) {
+    return !is_on_loopback(endpoint.host.value_or(config::value_of(given, "Ice.Default.Host")));
+  });
 }
 
 result<void> plan_name(config::agent_options& options) {
@@ -202,6 +224,17 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
   return plan;
 }
 
+result<void> consider_properties(agent_plan& plan, const config::property_map& given) {
+  for (const auto& [name, value] : given) {
+    if (!leaves_loopback(name, value, given)) continue;
+    plan.is_beyond_loopback = true;
+    if (const auto allowed = check_reach(plan); !allowed) {
+      return fail(allowed.error().code, "{}={}: {}", name, value, allowed.error().message);
+    }
+  }
+  return {};
+}
+
 config::property_map properties_of(const agent_plan& plan, const config::property_map& given) {
   const auto& options = plan.options;
   auto instance = config::value_of(given, "IceGrid.InstanceName");
@@ -260,6 +293,8 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
     out +=
         "\nINSECURE: anybody on the network can register services, or pose as a replica or an agent.\n"
         "So this grid takes no deployments, and this agent runs no programs.\n";
+  } else if (plan.options.tls.empty()) {
+    out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
   }
   out += "\nTry:\n";
   if (url != "http://127.0.0.1:8500") out += fmt::format("  export MUSTER_ADDR={}\n", url);

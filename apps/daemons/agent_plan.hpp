@@ -33,6 +33,9 @@ struct agent_plan {
 /// folder for the data. Fails with one sentence if the start would be unsafe.
 [[nodiscard]] result<agent_plan> plan_agent(const config::agent_command_line& line);
 
+/// Notes whether the `given` properties take the agent beyond loopback, and fails if the options do not allow that.
+[[nodiscard]] result<void> consider_properties(agent_plan& plan, const config::property_map& given);
+
 /// The properties that the plan stands for. Some follow from those that the user has `given`.
 [[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
 

@@ -18,19 +18,21 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
 
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
-  return std::bind_front(&front_end::http_door::take_from_agent, &collocated->door());
+  return {std::bind_front(&front_end::http_door::take_from_agent, &collocated->door()),
+          collocated->pages().at("/metrics")};
 }
 
 }  // namespace
 
-agent_process::agent_process(const config::node_settings& settings, registry_process* collocated, sender send,
+agent_process::agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node,
                              event_log& log)
     : name_{settings.name},
       settings_{*settings.agent},
       collocated_{collocated},
       log_{log},
       driver_{driver_options_of(settings),
-              {log, std::move(send),
+              {log, std::bind_front(&node_driver::send_for_agent, &node),
+               std::bind_front(&node_driver::close_for_agent, &node),
                [this] {
                  door_.wake();
                  resolver_.wake();
@@ -66,6 +68,7 @@ result<void> agent_process::open(const config::property_map& properties, const I
 result<std::unique_ptr<os::http_server>> agent_process::start_http(const config::http_settings& wanted,
                                                                    ssl_ctx_st* certificate) {
   auto pages = collocated_ != nullptr ? collocated_->pages() : console_pages();
+  pages.erase("/metrics");  // the door asks who calls
   pages.try_emplace("/health", [this] { return health(); });
   return os::http_server::start(
       {.host = wanted.host, .port = wanted.port, .certificate = certificate}, std::move(pages),

@@ -1,10 +1,10 @@
 #pragma once
 
-#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "apps/daemons/node_driver.hpp"
 #include "apps/daemons/registry_process.hpp"
 #include "muster/grid/agent_runtime/agent_door.hpp"
 #include "muster/grid/agent_runtime/agent_resolver.hpp"
@@ -16,10 +16,8 @@ namespace muster::apps {
 /// sessions nor a replica to begin serving. Only the main thread calls it.
 class agent_process {
  public:
-  using sender = std::function<void(node_protocol::link_id, const bytes&)>;
-
-  /// `settings` have an agent. `collocated` is null, or an open replica that outlives this object.
-  agent_process(const config::node_settings& settings, registry_process* collocated, sender send, event_log& log);
+  /// `settings` have an agent. `collocated` is null, or an open replica. It and `node` outlive this object.
+  agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node, event_log& log);
   agent_process(const agent_process&) = delete;
   agent_process& operator=(const agent_process&) = delete;
   ~agent_process();

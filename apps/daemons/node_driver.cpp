@@ -122,6 +122,10 @@ void node_driver::send_for_agent(node_protocol::link_id link, const bytes& conte
       [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
 }
 
+void node_driver::close_for_agent(node_protocol::link_id link) {
+  input_callback (&grid_node::node::handle_closed)(link, std::string{"it is of no use to the agent"});
+}
+
 void node_driver::perform(grid_node::host_action action) {
   const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
                             std::holds_alternative<grid_node::spawn_process>(action.content);

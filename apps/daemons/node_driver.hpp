@@ -34,8 +34,13 @@ class node_driver {
              ice::server_calls::accounts users, ice::own_certificate certificate);
   /// Call it before `start`. `sink` is called on the strand, and must not block.
   void share_sessions(std::function<void(node_protocol::session_event)> sink) { to_agent_ = std::move(sink); }
-  /// Sends an agent's message in a session that `sink` has heard of. Any thread may call it.
+  /// These act on a session that `sink` has heard of. Any thread may call them.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
+  void close_for_agent(node_protocol::link_id link);
+  /// After `start`: a further place at which to look for replicas.
+  void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
+    search_->add(locator, origin);
+  }
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Leaves the servers running. A later `stop` does nothing.

@@ -14,6 +14,7 @@
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/plugins/plugin_libraries.hpp"
 #include "muster/ice/base/exceptions.hpp"
+#include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::apps {
@@ -23,6 +24,7 @@ namespace {
 /// the node still tells the service manager that it is ready. Otherwise a node that cannot reach the registry would
 /// hold up the boot of its machine.
 constexpr std::chrono::seconds install_timeout{3};
+constexpr std::chrono::seconds own_replica_timeout{1};
 constexpr std::chrono::seconds deploy_retry_delay{1};
 
 }  // namespace
@@ -67,7 +69,7 @@ result<void> node_process::open(std::function<void()> on_ready) {
 
 result<void> node_process::open_agent() {
   if (!settings_.agent) return {};
-  agent_.emplace(settings_, registry_.get(), std::bind_front(&node_driver::send_for_agent, &driver_), log_);
+  agent_.emplace(settings_, registry_.get(), driver_, log_);
   if (auto opened = agent_->open(properties_, communicator_); !opened) {
     agent_.reset();
     return opened;
@@ -100,17 +102,23 @@ result<void> node_process::read_accounts() {
 }
 
 void node_process::start() {
-  std::shared_ptr<Ice::LocatorPrx> collocated_locator;
   if (registry_) {
     registry_->start();
+    // An agent must report to the other replicas, even if its own cannot serve without a master.
+    const bool may_start_first = agent_ && communicator_->getDefaultLocator();
+    const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
+    if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);
     if (!lifetime_.wait(registry_ready_, install_timeout)) greet();
     if (!lifetime_.wait(registry_ready_)) return;
-    collocated_locator = use_collocated_locator();
-  } else if (const auto message = ice::own_certificate{properties_}.warning()) {
+    const auto locator = use_collocated_locator();
+    starts_first ? driver_.add_locator(locator, grid_node::found_by::configuration) : start_driver(locator);
+  } else {
     // A collocated registry logs this warning itself.
-    log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
+    if (const auto message = ice::own_certificate{properties_}.warning()) {
+      log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
+    }
+    start_driver(/*collocated_locator=*/nullptr);
   }
-  driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
   // After a timeout, report ready anyway, unless the daemon is shutting down. Then keep waiting for the servers.
   if (!lifetime_.wait(driver_.servers_installed(), install_timeout) && !lifetime_.ends_within(/*timeout=*/{})) {
     notify_ready();
@@ -121,6 +129,25 @@ void node_process::start() {
   if (lifetime_.ends_within(/*timeout=*/{})) return;
   print_ready_lines();
   notify_ready();
+}
+
+void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator) {
+  driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
+  const auto locator = communicator_->getDefaultLocator();
+  const auto endpoints = locator->ice_getEndpoints();
+  if (!agent_ || endpoints.empty()) return;
+  // The servers of --join may all be gone by now.
+  for (const auto& server : agent_->driver().former_servers()) {
+    const auto address = config::parse_host_port(server);
+    if (!address) continue;
+    try {
+      const auto found = communicator_->stringToProxy(fmt::format(
+          R"(any:{} -h "{}" -p {})", ice::is_secure(endpoints.front()) ? "ssl" : "tcp", address->host, address->port));
+      driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()), grid_node::found_by::hearsay);
+    } catch (const Ice::LocalException&) {
+      // The file is damaged. The next replica that answers replaces it.
+    }
+  }
 }
 
 void node_process::await_first_token() {
@@ -192,8 +219,8 @@ result<void> check_node_configuration(const configuration& next, const config::s
   const auto parsed = config::read_node_settings(next.properties, start);
   if (!parsed) return fail(parsed.error());
   const auto& agent = parsed->settings.agent;
-  if (!agent || agent->definitions_directory.empty()) return {};
-  return agent_runtime::read_definition_folder(agent->definitions_directory).map([](const auto&) {});
+  if (!agent) return {};
+  return agent_runtime::read_definition_folder(*agent).map([](const auto&) {});
 }
 
 }  // namespace muster::apps

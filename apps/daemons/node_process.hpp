@@ -40,6 +40,7 @@ class node_process final : public daemon_process {
   void deploy();
   [[nodiscard]] result<void> open_registry();
   [[nodiscard]] result<void> open_agent();
+  void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
   /// A script may use the token as soon as the daemon is ready. The wait is bounded.
   void await_first_token();
   void greet();

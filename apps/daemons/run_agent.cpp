@@ -53,7 +53,11 @@ class data_folder {
 /// In the syntax of Ice's configuration files.
 std::string escaped_value(std::string_view value) {
   std::string out;
-  for (const char letter : value) out.append(letter == '#' || letter == '\\' ? "\\" : "").push_back(letter);
+  for (std::size_t i = 0; i < value.size(); ++i) {
+    const bool is_at_an_end = i < value.find_first_not_of(' ') || i > value.find_last_not_of(' ');
+    if (value[i] == '#' || value[i] == '\\' || is_at_an_end) out += '\\';
+    out += value[i];
+  }
   return out;
 }
 
@@ -79,11 +83,12 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     return fail_start(program, created.error());
   }
   line->start.warns_of_security = false;  // the greeting says whom the agent trusts
-  const auto load = [&] {
-    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start,
-                                     std::bind_front(properties_of, *plan));
+  const auto load = [&](agent_plan& adapted) {
+    return load_daemon_configuration(line->properties, config::daemon_kind::node, line->start, [&](const auto& given) {
+      return consider_properties(adapted, given).map([&] { return properties_of(adapted, given); });
+    });
   };
-  const auto loaded = load();
+  const auto loaded = load(*plan);
   if (!loaded) return fail_start(program, loaded.error());
   const auto parsed = config::read_node_settings(loaded->properties, line->start);
   if (!parsed) return fail_start(program, {parsed.error().code, loaded->explain(parsed.error().message)});
@@ -105,7 +110,9 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   };
   const auto check_configuration = [&]() -> result<void> {
     if (plan->options.is_dev) return fail(errc::unsupported, "--dev keeps nothing, so it cannot be reloaded");
-    return load().and_then([&](const configuration& next) { return check_node_configuration(next, line->start); });
+    auto next_plan = *plan;
+    return load(next_plan).and_then(
+        [&](const configuration& next) { return check_node_configuration(next, line->start); });
   };
   return run_daemon({program, "agent", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
                      parsed->warnings, make_process, check_configuration});

@@ -13,6 +13,10 @@ api::host_rules host_rules_of(const config::agent_settings& settings) {
   return out;
 }
 
+bool is_for_metrics(const os::http_request& request) {
+  return request.method == "GET" && request.target.substr(0, request.target.find('?')) == "/metrics";
+}
+
 /// Gives a replica's answer to the client as it is.
 agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& exchange) {
   return [exchange, is_stream = false](result<agents::http_answer> answer) mutable {
@@ -60,7 +64,7 @@ void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool u
         is_for_consul ? front_end::consul_door::responder_of(exchange) : front_end::json_responder_of(exchange);
     done(api::to_response(cause));
   };
-  if (!is_for_consul && !request.target.starts_with("/api/")) {
+  if (!is_for_consul && !request.target.starts_with("/api/") && !(collocated_.metrics && is_for_metrics(request))) {
     return refuse({errc::not_found, "this agent serves /ui/, /health, /api/v1/ and /v1/"});
   }
   const auto headers = front_end::browser_headers_of(request);
@@ -81,13 +85,17 @@ void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool u
 
 void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto& request = exchange->request();
+  if (is_for_metrics(request)) {
+    const auto user = backend_.judge(sender, api::right::read);
+    return user ? exchange->respond(collocated_.metrics()) : front_end::json_responder_of(exchange)(user.error());
+  }
   const auto wanted = api::read_instance_request({request.method, request.target});
   if (wanted && !*wanted) return front_end::json_responder_of(exchange)(api::to_response(wanted->error()));
   // An id that this agent does not have may be one of the database.
   const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
-  collocated_ ? collocated_(exchange, sender) : pass_on(exchange, sender);
+  collocated_.take ? collocated_.take(exchange, sender) : pass_on(exchange, sender);
 }
 
 void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
@@ -104,10 +112,11 @@ void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, con
     const auto& request = exchange->request();
     backend_.pass_on(sender, {request.method, request.target, std::move(body)}, relay_to(exchange));
   };
-  if (exchange->request().method == "GET") return send(/*body=*/{});
-  // A stranger's body must take no memory.
-  const auto user = backend_.judge(sender, api::right::register_services);
-  user ? exchange->read_body(send) : front_end::json_responder_of(exchange)(user.error());
+  // A stranger must neither take up the way to the replica, nor memory with a body.
+  const bool is_read = exchange->request().method == "GET";
+  const auto user = backend_.judge(sender, is_read ? api::right::read : api::right::register_services);
+  if (!user) return front_end::json_responder_of(exchange)(user.error());
+  is_read ? send(/*body=*/{}) : exchange->read_body(send);
 }
 
 }  // namespace muster::agent_runtime

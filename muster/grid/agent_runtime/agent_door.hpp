@@ -14,10 +14,13 @@ namespace muster::agent_runtime {
 /// edits of its own instances. It has a thread of its own. Any thread may call it.
 class agent_door {
  public:
-  /// Takes a request for the replica in this process. The credentials have passed the checks of origin and host.
-  using replica_door = std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)>;
+  /// The replica in this process. Both functions are empty if there is none.
+  struct replica_door {
+    /// The credentials have passed the checks of origin and host.
+    std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
+    std::function<os::http_response()> metrics{};
+  };
 
-  /// `collocated` is empty if this process has no replica.
   agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
              replica_door collocated);
   agent_door(const agent_door&) = delete;

@@ -5,8 +5,6 @@
 #include <utility>
 #include "muster/grid/agent_runtime/definition_folder.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
-#include "muster/grid/probes/own_machine.hpp"
-#include "muster/grid/services/edits.hpp"
 #include "muster/os/entropy.hpp"
 
 namespace muster::agent_runtime {
@@ -41,9 +39,13 @@ result<void> agent_driver::open() {
   store_.emplace(*std::move(store));
   core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
-  auto defined = read_definitions().and_then(
-      [this](const auto& edits) { return core_->handle_definitions(edits, os::wall_clock_ms(), strand_.now()); });
-  if (!defined) return fail(defined.error().code, "Muster.Agent.Services.Directory: {}", defined.error().message);
+  auto edits = read_definition_folder(options_.settings);
+  if (!edits) return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
+  // The files are valid, so a caller has taken one of their ids. Only a running agent can give that up.
+  if (const auto defined = core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()); !defined) {
+    ports_.log.write(event{severity::error, "definitions_refused"}.with("message", defined.error().message));
+  }
+  keep_marking_alive();
   std::promise<void> started;
   strand_.post([&] {
     strand_.at_turn_end([this] { apply_effects(); });
@@ -76,7 +78,7 @@ void agent_driver::handle_session(agents::session_event happened) {
 }
 
 void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done) {
-  const auto posted = admit_checks(wanted, is_from_own_machine).and_then([&] {
+  const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
     return strand_.try_post([this, wanted = std::move(wanted), done]() mutable {
       const agents::ticket caller{++last_number_};
       edits_.emplace(caller, done);
@@ -88,7 +90,7 @@ void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, 
 
 void agent_driver::reload(const edit_done& done) {
   const auto posted = disk_.try_post([this, done] {
-    strand_.post([this, done, edits = read_definitions()] {
+    strand_.post([this, done, edits = read_definition_folder(options_.settings)] {
       const auto defined =
           edits ? core_->handle_definitions(*edits, os::wall_clock_ms(), strand_.now()) : fail(edits.error());
       apply_effects();
@@ -96,19 +98,6 @@ void agent_driver::reload(const edit_done& done) {
     });
   });
   if (!posted) done(posted);
-}
-
-result<std::vector<catalog::service_edit>> agent_driver::read_definitions() const {
-  const auto& folder = options_.settings.definitions_directory;
-  if (folder.empty()) return {};
-  auto edits = read_definition_folder(folder);
-  if (!edits) return edits;
-  for (auto& edit : *edits) {
-    if (const auto admitted = admit_checks(edit, /*is_from_own_machine=*/true); !admitted) {
-      return fail(admitted.error().code, "'{}': {}", summary_of(edit).subject, admitted.error().message);
-    }
-  }
-  return edits;
 }
 
 void agent_driver::want(const std::string& topic, bool is_known) {
@@ -132,34 +121,32 @@ void agent_driver::call(agents::http_call request, const call_sink& sink) {
   if (!posted) sink(fail(posted.error()));
 }
 
-// --- Checks ---
-
-probes::address_guard agent_driver::guard_for(const catalog::check_origin& origin) const {
-  const auto& settings = options_.settings;
-  services::forbidden_targets forbidden{options_.arbiter_endpoints, {settings.http.port}};
-  if (settings.https) forbidden.own_ports.push_back(settings.https->port);
-  if (const auto facts = current()->facts) {
-    forbidden.arbiter_urls.insert(forbidden.arbiter_urls.end(), facts->arbiter_endpoints.begin(),
-                                  facts->arbiter_endpoints.end());
-  }
-  return [&settings, origin, forbidden = std::move(forbidden)](const config::ip_address& address, std::uint16_t port) {
-    return services::agent_may_call(address, port, origin, *probes::own_machine(), settings.services, forbidden);
-  };
-}
-
-result<void> agent_driver::admit_checks(catalog::service_edit& wanted, bool is_from_own_machine) const {
-  for (auto* check : services::checks_in(wanted)) {
-    check->origin.machine = is_from_own_machine ? options_.name : "";
-    // A host name is judged at each run, by the addresses that it has then.
-    const auto target = target_of(*check);
-    const auto address = target ? config::parse_ip_address(target->host) : std::nullopt;
-    if (!address) continue;
-    if (auto allowed = guard_for(check->origin)(*address, target->port); !allowed) return allowed;
-  }
-  return {};
-}
-
 // --- Effects ---
+
+check_guard agent_driver::current_guard() const {
+  const auto facts = current()->facts;
+  auto urls = facts ? facts->arbiter_endpoints : found_notes_.arbiter_urls;
+  urls.insert(urls.end(), options_.arbiter_endpoints.begin(), options_.arbiter_endpoints.end());
+  return {options_.settings, std::move(urls)};
+}
+
+void agent_driver::keep_marking_alive() {
+  disk_.post([this] {
+    store_->mark_alive();
+    disk_.at(disk_.now() + std::chrono::seconds{1}, [this] { keep_marking_alive(); });
+  });
+}
+
+void agent_driver::take_notes(const agents::grid_facts& facts) {
+  auto next = notes_.with(facts);
+  if (next == notes_) return;
+  notes_ = std::move(next);
+  disk_.post([this, notes = notes_] {
+    if (const auto saved = notes.save(notes_file_); !saved) {
+      ports_.log.write(event{severity::error, "storage_refused"}.with("message", saved.error().message));
+    }
+  });
+}
 
 void agent_driver::apply_effects() {
   auto effects = core_->poll_ready(os::wall_clock_ms(), strand_.now());
@@ -167,6 +154,8 @@ void agent_driver::apply_effects() {
     for (const auto link : links) ports_.send(link, content);
   }
   if (effects.knowledge) {
+    const auto& facts = effects.knowledge->facts;
+    if (facts && facts != current()->facts) take_notes(*facts);
     current_.store(std::move(effects.knowledge), std::memory_order_release);
     ports_.on_knowledge();
   }
@@ -176,10 +165,11 @@ void agent_driver::apply_effects() {
     });
   }
   for (const auto& wanted : effects.probes) {
-    checks_.run(wanted, guard_for(wanted.check.origin), [this, wanted](services::probe_outcome outcome) {
-      strand_.post(
-          [this, wanted, outcome = std::move(outcome)] { core_->handle_probe(wanted, outcome, strand_.now()); });
-    });
+    checks_.run(
+        wanted, current_guard().guard_for(wanted.check.origin), [this, wanted](services::probe_outcome outcome) {
+          strand_.post(
+              [this, wanted, outcome = std::move(outcome)] { core_->handle_probe(wanted, outcome, strand_.now()); });
+        });
   }
   for (const auto& [caller, outcome] : effects.answers) edits_.extract(caller).mapped()(outcome);
   for (auto& [id, answer] : effects.http_answers) {

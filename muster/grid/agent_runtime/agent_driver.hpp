@@ -11,6 +11,8 @@
 #include <string>
 #include <unordered_map>
 #include <vector>
+#include "muster/grid/agent_runtime/check_guard.hpp"
+#include "muster/grid/agent_runtime/grid_notes.hpp"
 #include "muster/grid/agent_runtime/service_store.hpp"
 #include "muster/grid/agents/agent.hpp"
 #include "muster/grid/probes/check_runner.hpp"
@@ -38,6 +40,7 @@ class agent_driver {
   struct ports {
     event_log& log;
     std::function<void(agents::link_id, const bytes&)> send;
+    std::function<void(agents::link_id)> close;
     std::function<void()> on_knowledge;  ///< `current` has changed
   };
 
@@ -53,6 +56,8 @@ class agent_driver {
   /// Finishes the write that is under way. Callers that still wait get no answer.
   void stop();
 
+  /// The `HOST:PORT` of the servers that the agent knew before this start.
+  [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
   /// Never null.
   [[nodiscard]] std::shared_ptr<const agents::knowledge> current() const noexcept {
     return current_.load(std::memory_order_acquire);
@@ -69,13 +74,15 @@ class agent_driver {
   void call(agents::http_call request, const call_sink& sink);
 
  private:
-  [[nodiscard]] probes::address_guard guard_for(const catalog::check_origin& origin) const;
-  [[nodiscard]] result<void> admit_checks(catalog::service_edit& wanted, bool is_from_own_machine) const;
-  [[nodiscard]] result<std::vector<catalog::service_edit>> read_definitions() const;
+  [[nodiscard]] check_guard current_guard() const;
+  void keep_marking_alive();
+  void take_notes(const agents::grid_facts& facts);
   void apply_effects();
 
   const options options_;
   const ports ports_;
+  const std::filesystem::path notes_file_{options_.directory / "grid"};
+  const grid_notes found_notes_{grid_notes::load(notes_file_)};
   std::atomic<std::shared_ptr<const agents::knowledge>> current_{std::make_shared<const agents::knowledge>()};
 
   std::mutex wants_mutex_;
@@ -86,6 +93,7 @@ class agent_driver {
   std::map<agents::ticket, edit_done> edits_;
   std::map<std::uint64_t, call_sink> calls_;
   std::uint64_t last_number_{0};
+  grid_notes notes_{found_notes_};
 
   std::optional<service_store> store_;  ///< belongs to `disk_`
   os::strand strand_{{.name = "agent"}};

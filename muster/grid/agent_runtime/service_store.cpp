@@ -1,6 +1,8 @@
 #include "muster/grid/agent_runtime/service_store.hpp"
 
 #include <fcntl.h>
+#include <algorithm>
+#include <chrono>
 #include <fstream>
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/os/file.hpp"
@@ -14,6 +16,10 @@ namespace lmdb = os::lmdb;
 constexpr std::uint64_t store_map_bytes = std::uint64_t{8} << 30U;
 constexpr std::string_view boot_key = "boot";
 constexpr std::string_view instance_key_prefix = "i";
+
+constexpr std::string_view alive_file = "alive";
+/// A restart within this time keeps all results, because the replicas have kept them too.
+constexpr duration short_absence_max = std::chrono::seconds{7};
 
 std::string current_boot_id() {
   std::string id;
@@ -36,7 +42,7 @@ result<service_store> service_store::open(const std::filesystem::path& directory
   return service_store{directory, *std::move(database), current_boot_id()};
 }
 
-result<agents::stored_services> service_store::load() {
+result<agents::stored_services> service_store::read() {
   const auto action = fmt::format("cannot read the agent's services in '{}'", directory_.string());
   lmdb::transaction reading;
   MDB_dbi table = 0;
@@ -58,6 +64,37 @@ result<agents::stored_services> service_store::load() {
   }
   if (status != MDB_NOTFOUND) return lmdb::failure(status, action);
   return out;
+}
+
+result<agents::stored_services> service_store::load() {
+  auto found = read();
+  if (found && !found->is_from_earlier_boot) void_stale_results(found->records);
+  return found;
+}
+
+void service_store::void_stale_results(std::vector<catalog::registration>& records) {
+  std::error_code unknown;
+  const auto alive_at = std::filesystem::last_write_time(directory_ / alive_file, unknown);
+  const auto absence = unknown ? duration::max() : duration{std::filesystem::file_time_type::clock::now() - alive_at};
+  std::vector<agents::stored_change> changes;
+  for (auto& record : records) {
+    const auto before = record.checks;
+    for (auto& [check, last] : record.checks) {
+      // A program that renews a long TTL may not have missed the agent.
+      const std::chrono::milliseconds ttl{check.kind == catalog::check_kind::ttl ? check.interval_ms : 0};
+      if (absence > std::max<duration>(ttl, short_absence_max) && last.status != catalog::health::critical) last = {};
+    }
+    if (record.checks == before) continue;
+    const catalog::stored_registration voided{std::make_shared<const catalog::registration>(record)};
+    changes.push_back({record.instance.id, row_of(voided).value});
+  }
+  if (!changes.empty()) (void)store(changes);  // a full disk must not keep the agent from starting
+}
+
+void service_store::mark_alive() const {
+  // Opening it with O_TRUNC sets its time.
+  const os::file_descriptor file{
+      ::open((directory_ / alive_file).c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, os::file_mode)};
 }
 
 result<void> service_store::store(const std::vector<agents::stored_change>& changes) {

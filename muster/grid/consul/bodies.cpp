@@ -1,5 +1,7 @@
 #include "muster/grid/consul/bodies.hpp"
 
+#include <algorithm>
+#include <boost/json/parser.hpp>
 #include <map>
 #include <utility>
 #include "muster/base/ascii.hpp"
@@ -173,6 +175,12 @@ result<catalog::deregister_external> read_catalog_removal(std::string_view body)
 }
 
 result<std::vector<catalog::service_edit>> read_definitions(std::string_view text) {
+  json::parser parser;
+  json::error_code failure;
+  if (const auto read = parser.write(text, failure); failure) {
+    return fail(errc::invalid_argument, "line {} is not JSON in UTF-8: {}",
+                1 + std::ranges::count(text.substr(0, read), '\n'), failure.message());
+  }
   return read_body(text, [](const json::value& document, result<void>& outcome) {
     field_reader in{document, "the file", outcome};
     std::vector<catalog::service_edit> edits;

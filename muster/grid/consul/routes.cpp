@@ -212,6 +212,8 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   if (row->write == nullptr) {
     out.right = api::right::register_services;
     out.is_reload = row->path == reload_path;
+    // An id may end with a slash, which the segments have lost.
+    if (!given.name.empty() && asked.target.substr(0, asked.target.find('?')).ends_with('/')) given.name += '/';
     if (!out.is_reload) out.edit_from = std::bind_front(row->edit, std::move(given));
     return out;
   }

@@ -1,7 +1,9 @@
 #include "muster/grid/front_end/replica_backend.hpp"
 
 #include <chrono>
+#include <cstring>
 #include "muster/base/utf8.hpp"
+#include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/consul/routes.hpp"
 
 namespace muster::front_end {
@@ -65,7 +67,13 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
 
 void replica_backend::forward(const api::credentials& sender, const api::request& asked,
                               const catalog::service_edit& wanted, const api::responder& done) const {
-  if (!services::is_renewal(replica_.service.current()->view.state, wanted)) return to_master_(sender, asked, done);
+  const auto current = replica_.service.current();
+  // Such a master would say that Muster does not support the request, which is no longer true.
+  if (const auto* master = current->replicas->find(current->master_name);
+      master != nullptr && needs_second_format(wanted) && ::strverscmp(master->condition.version.c_str(), "0.3") < 0) {
+    return done(consul::refusal_of({errc::incompatible, "the master is too old for this request; upgrade it"}));
+  }
+  if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);
   // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives
   // would let the check expire. An exchange takes only its first response.
   const auto answer_alone = [&service = replica_.service, done] {

@@ -99,6 +99,7 @@ result<void> service::load(const replication::options& options) {
       .on_event = [this](const replication::event& core_event) { handle_event(core_event); },
   };
   if (auto loaded = driver_.load(options, std::move(hooks)); !loaded) return loaded;
+  had_database_ = driver_.replica().history().has_database();
   publisher_.start([this](const published_state& state) { observers_.handle_published(state); });
   return {};
 }
@@ -142,7 +143,7 @@ void service::turn() {
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) {
     publisher_.republish();
-    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && current()->serial.value() == 0);
+    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_);
   }
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.

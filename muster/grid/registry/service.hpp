@@ -213,6 +213,7 @@ class service {
   bool accepts_deployments_;
   std::uint64_t announced_index_{0};  ///< of the services
 
+  bool had_database_{false};         ///< at the start
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called
   bool awaits_founding_{false};
   std::atomic<instant> last_contact_{instant::min()};  ///< with a master, which may have been this replica
