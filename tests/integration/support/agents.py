@@ -89,9 +89,9 @@ class AgentProcess(Member):
 
     def wait_joined(self):
         def has_joined():
-            status, headers, body = self.request("GET", "/v1/catalog/nodes")
-            return (status == 200 and "X-Muster-Stale" not in headers
-                    and self.name in [node["Node"] for node in json.loads(body)])
+            # A question about nodes would make the agent follow all services.
+            status, headers, _ = self.request("GET", "/v1/health/service/consul")
+            return status == 200 and "X-Muster-Stale" not in headers
         return self.wait_for(has_joined, "has joined")
 
     def reload(self):
@@ -134,7 +134,8 @@ class AgentProcess(Member):
 def health_of(entries):
     """The worst status of each instance in an answer of health/service, by "NODE/ID"."""
     return {f"{entry['Node']['Node']}/{entry['Service']['ID']}":
-            max((check["Status"] for check in entry["Checks"]), key=STATUSES.index) for entry in entries}
+            max((check["Status"] for check in entry["Checks"]), key=STATUSES.index, default="passing")
+            for entry in entries}
 
 
 class AgentGrid(Grid):
