@@ -341,6 +341,8 @@ class LargeGridTest(AgentTest):
         register_all(self.server, [f"b{number}" for number in range(1100)], Name="bulk")
         for name in ("by-http", "by-dns", "unasked"):
             self.server.consul.register(name, Name=name, Tags=["blue"])
+        # A running replica may call the grid small for another second. One that starts counts before it answers.
+        self.server.reload()
         late = self.grid.add_agent("late", self.server).start()
         self.assertEqual(late.health("by-http"), passing("a/by-http"))
         self.assertEqual(late.dig("+short", "blue.by-dns.service.consul"), "127.0.0.1\n")

@@ -71,7 +71,10 @@ class AgentProcess(Member):
 
     def start(self, *options, wait=True, env=None, prefix=()):
         """Starts the process. If `wait` is true, returns only once the agent is in touch with a replica."""
+        founds_grid = self.is_server and not (self.servers or "--etcd" in self.options or self.data.exists())
         self._launch([*prefix, *self.command()], self.configuration(), map(str, options), env)
+        if wait and founds_grid:
+            self.wait_for(lambda: "first_token_stored" in self.log(), "has stored the first token")
         return self.wait_joined() if wait else self
 
     def wait_for(self, condition, expectation):
