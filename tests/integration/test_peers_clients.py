@@ -24,7 +24,7 @@ class ClientTest(ServiceTest):
         file.write_text(json.dumps({"service": {"name": "db", "port": 5432, "check": {"ttl": "1h"}}}))
         self.consul("services", "register", file)
         self.consul("services", "register", "-name=web", "-port=80", "-tag=x", "-meta=k=v")
-        self.assertEqual(self.consul("catalog", "services", "-tags").split(), ["db", "web", "x"])
+        self.assertEqual(self.consul("catalog", "services", "-tags").split(), ["consul", "db", "web", "x"])
         self.assertIn("127.0.0.1", self.consul("catalog", "nodes", "-service=web", "-detailed"))
         self.assertEqual(self.consul("catalog", "datacenters"), "dc1\n")
         self.consul("maint", "-enable", "-service=web", "-reason=new disk")
@@ -39,7 +39,8 @@ class ClientTest(ServiceTest):
             {"server": f"127.0.0.1:{self.agent.port}", "refresh_interval": "1s"}])
 
         def found():
-            return {one["__address__"]: one["__meta_consul_health"] for one in targets()}
+            return {one["__address__"]: one["__meta_consul_health"] for one in targets()
+                    if one["__meta_consul_service"] != "consul"}
         wait_equal(found, {"127.0.0.1:80": "passing"})
         self.agent.put("service/deregister/a")
         self.agent.register("b", Name="db", Port=81, Check={"TTL": "1h"})
@@ -52,7 +53,8 @@ class ClientTest(ServiceTest):
                 f"--entrypoints.web.address=127.0.0.1:{http_port}", f"--entrypoints.ice.address=127.0.0.1:{ice_port}",
                 "--entrypoints.web.asdefault=true", "--providers.consulcatalog.watch=true",
                 f"--providers.consulcatalog.endpoint.address=127.0.0.1:{slave.http_port}",
-                "--providers.consulcatalog.defaultrule=PathPrefix(`/`)"))
+                # The service `consul` gets a router too, which must not take the requests for `web`.
+                '--providers.consulcatalog.defaultrule=PathPrefix(`/{{ if ne .Name "web" }}{{ .Name }}{{ end }}`)'))
         tell_story(self, start, "traefik.tcp.routers.ice.rule=HostSNI(`*`), traefik.tcp.routers.ice.entrypoints=ice")
 
 
