@@ -2,6 +2,7 @@
 
 import unittest
 
+from support.agents import AgentGrid
 from support.api import Api
 from support.commands import run
 from support.grid import MUSTER
@@ -57,6 +58,53 @@ class MixedServicesTest(ServiceTest):
 
     def test_a_current_master_hands_its_services_over_to_a_released_slave(self):
         self.check_services_across_a_handover(MUSTER, RELEASED)
+
+    def check_that_new_requests_are_refused(self, current, sentence):
+        current.agent.register("a", Check=ttl())
+        for target, body in (
+                ("agent/service/register", {"Name": "db", "TaggedAddresses": {"wan": {"Address": "192.0.2.1"}}}),
+                ("catalog/register", {"Node": "ext", "Address": "192.0.2.7", "Service": {"Service": "db"}})):
+            self.assertRegex(current.agent.call("PUT", target, body, 503), rf"\A.*{sentence}.*\n\Z")
+        self.assertRegex(Api(current).post("/tokens/ci?right=read", status=409), sentence)
+        current.agent.put("check/warn/service:a")
+        self.wait_health(a="warning")
+        self.assertEqual([replica.agent.health("db") for replica in self.grid.replicas], [{}, {}])
+        wait_active_slaves(self.master, 1)
+
+    def test_a_current_master_refuses_what_its_released_slave_could_not_store_until_that_is_upgraded(self):
+        self.start_mixed(MUSTER, RELEASED)
+        self.check_that_new_requests_are_refused(self.master, "upgrade replica 'slave1'")
+        self.slave.stop()
+        self.assertIn("slave1", self.master.agent.register("b", 503, TaggedAddresses={"wan": {"Address": "192.0.2.1"}}))
+        self.slave.program = MUSTER
+        self.slave.start()
+        wait_active_slaves(self.master, 1)
+        self.slave.agent.register("b", TaggedAddresses={"wan": {"Address": "192.0.2.1"}})
+        self.wait_health(a="warning", b="passing")
+
+    def test_a_current_slave_says_that_its_released_master_is_too_old_for_a_new_request(self):
+        self.start_mixed(RELEASED, MUSTER)
+        self.check_that_new_requests_are_refused(self.slave, "master is too old.*upgrade")
+
+    def test_an_agent_serves_its_own_instances_until_its_released_replica_is_upgraded(self):
+        grid = self.enterContext(AgentGrid())
+        replica = grid.add("Master", Muster__Registry__Http__Anonymous="read")
+        replica.program = RELEASED
+        agent = grid.add_agent("n", replica.start()).start(wait=False).wait_listening()
+        agent.wait_log("event=replica_too_old replica=Master")
+        agent.consul.register("a", Check=ttl())
+        agent.consul.put("check/warn/service:a")
+        agent.wait_health({"n/a": "warning"})
+        self.assertEqual(agent.request("GET", "/v1/health/service/web")[1]["X-Muster-Stale"], "true")
+        self.assertEqual(agent.dig("+short", "web.service.consul"), "127.0.0.1\n")
+        agent.consul.get("health/service/db", status=503)
+        self.assertEqual(Agent(replica.http_port).health(), {})
+
+        replica.stop()
+        replica.program = MUSTER
+        replica.start(**{"Muster.Registry.Agents": 1})
+        Agent(replica.http_port).wait_health({"a": "warning"})
+        agent.wait_health({}, "db")
 
 
 if __name__ == "__main__":
