@@ -12,6 +12,8 @@ namespace {
 constexpr duration start_time_max = std::chrono::seconds{6};
 constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
+/// The cause of a rejection may pass, but each new session costs a whole report.
+constexpr duration session_retry_delay = std::chrono::seconds{30};
 constexpr std::size_t calls_max = 1024;
 
 machine_report report_of(const catalog::hosted& before, const catalog::hosted& after) {
@@ -46,27 +48,30 @@ void agent::handle_session(const session_event& happened, instant now) {
     if (is_stopping_) send({link}, farewell{});
     return;
   }
+  if (happened.what == closed) std::erase_if(closes_at_, [link](const auto& entry) { return entry.second == link; });
   if (!replicas_.has(link)) return;
-  if (happened.what == closed) {
-    fail_calls(link);
-    return replicas_.handle_closed(link);
-  }
+  if (happened.what == closed) return replicas_.handle_closed(link);
   replicas_.handle_traffic(link, now);
-  if (happened.what != data) return;
+  if (happened.what != data || !replicas_.is_heard(link, now)) return;
   auto message = decode_to_agent(happened.content);
-  receive(link, message ? *std::move(message) : rejection{message.error().message});
+  if (message) return receive(link, *std::move(message), now);
+  // The reports must go on. The session lasts, so the replica would show the last one as alive for ever.
+  replicas_.handle_unreadable(link);
+  send({link}, unsubscribe{});
+  closes_at_.emplace(now + session_retry_delay, link);
+  ready_.events.push_back(event{severity::error, "replica_unreadable"}.with("message", message.error().message));
 }
 
-void agent::receive(link_id link, to_agent message) {
-  const bool is_from_source = link == subscribed_;
+void agent::receive(link_id link, to_agent message, instant now) {
+  const bool is_from_source = link == subscribed_ && link == replicas_.source();
   std::visit(overloaded{
                  [&](rejection& refused) {
-                   fail_calls(link);
                    replicas_.handle_closed(link);
+                   closes_at_.emplace(now + session_retry_delay, link);
                    if (std::exchange(logged_rejection_, refused.reason) == refused.reason) return;
                    ready_.events.push_back(event{severity::error, "agent_refused"}.with("message", refused.reason));
                  },
-                 [&](census& counted) { replicas_.handle_census(link, counted); },
+                 [&](census& counted) { replicas_.handle_census(link, counted, now); },
                  [&](grid_facts& facts) {
                    if (is_from_source) facts_ = std::make_shared<const grid_facts>(std::move(facts));
                  },
@@ -92,14 +97,14 @@ void agent::follow_source(instant now) {
     ready_.events.push_back(event{severity::warning, "services_stale"}.with(
         "message", "the agent reaches no replica, and answers from what it last knew"));
   }
-  // A silent replica may never answer, and its callers can try again with the next one.
-  if (subscribed_ && !replicas_.is_heard(*subscribed_, now)) fail_calls(*subscribed_);
+  fail_lost_calls(now);
   if (follows_small_grids_ && replicas_.is_grid_small()) mirror_.handle_want(std::string{everything}, now);
   if (now >= next_sweep_) {
     next_sweep_ = now + topic_sweep_interval;
     if (replicas_.is_source_heard()) mirror_.drop_unwanted(now);
   }
-  if (has_changed && subscribed_ && replicas_.has(*subscribed_)) send({*subscribed_}, unsubscribe{});
+  const bool leaves_source = subscribed_ && subscribed_ != replicas_.source();
+  if (leaves_source && replicas_.has(*subscribed_)) send({*subscribed_}, unsubscribe{});
   subscribed_ = replicas_.source();
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
@@ -150,13 +155,15 @@ void agent::handle_call(http_call call) {
 }
 
 void agent::handle_cancel(std::uint64_t id) {
-  if (const auto call = calls_.extract(id)) send({call.mapped()}, http_cancel{id});
+  const auto call = calls_.extract(id);
+  if (call && replicas_.has(call.mapped())) send({call.mapped()}, http_cancel{id});
 }
 
-void agent::fail_calls(link_id link) {
+void agent::fail_lost_calls(instant now) {
+  // A silent replica may never answer, and its callers can try again with the next one. It need not be the source.
   for (auto next = calls_.begin(); next != calls_.end();) {
     const auto [id, target] = *next++;
-    if (target != link) continue;
+    if (replicas_.is_heard(target, now)) continue;
     ready_.http_answers.emplace_back(id, fail(errc::outcome_unknown, "the replica has not answered this agent"));
     handle_cancel(id);
   }
@@ -173,6 +180,9 @@ agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
   report();
   answer(local.answers, now);
   publish(now);
+  for (; !closes_at_.empty() && closes_at_.begin()->first <= now; closes_at_.erase(closes_at_.begin())) {
+    ready_.links_to_close.push_back(closes_at_.begin()->second);
+  }
   return std::exchange(ready_, {});
 }
 
@@ -227,6 +237,7 @@ void agent::publish(instant now) {
 
 instant agent::next_deadline() const noexcept {
   return std::min({local_.next_deadline(), replicas_.next_deadline(), start_ends_at_, next_sweep_,
+                   closes_at_.empty() ? instant_never : closes_at_.begin()->first,
                    unconfirmed_.empty() ? instant_never : unconfirmed_.begin()->second.deadline});
 }
 

@@ -34,6 +34,7 @@ class agent {
     std::vector<services::probe> probes;
     std::vector<std::pair<ticket, result<void>>> answers;
     std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
+    std::vector<link_id> links_to_close;  ///< their sessions are of no use, and new ones may do better
     std::vector<event> events;
   };
 
@@ -66,11 +67,11 @@ class agent {
     std::vector<ticket> callers{};
   };
 
-  void receive(link_id link, to_agent message);
+  void receive(link_id link, to_agent message, instant now);
   void follow_source(instant now);
   void report();
   void answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now);
-  void fail_calls(link_id link);
+  void fail_lost_calls(instant now);
   void publish(instant now);
   void send(std::vector<link_id> links, const from_agent& message);
 
@@ -86,6 +87,7 @@ class agent {
   std::uint64_t marks_returned_{0};
   std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
   std::map<std::uint64_t, link_id> calls_;
+  std::multimap<instant, link_id> closes_at_;  ///< the sessions that were rejected, or are unreadable
   std::string logged_rejection_;
   instant start_ends_at_;
   instant next_sweep_;

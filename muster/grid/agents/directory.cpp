@@ -14,6 +14,7 @@ constexpr duration arrival_wait_max = std::chrono::seconds{15};
 }  // namespace
 
 result<void> directory::handle_report(const std::string& agent, machine_report report, instant now) {
+  restore(agent, now);
   const bool is_new = !agents_.contains(agent);
   if ((is_new || report.is_whole) && !(report.is_whole && report.host)) {
     return fail(errc::invalid_argument, "the agent's first report is not whole");
@@ -28,6 +29,7 @@ result<void> directory::handle_report(const std::string& agent, machine_report r
   }
   auto& known = agents_[agent];
   if (report.is_whole && !is_new) {
+    known.has_session = true;
     known.is_leaving = false;
     set_silent(agent, known, /*is_silent=*/false, now);
     set_deadline(agent, known, instant_never);
@@ -62,17 +64,42 @@ void directory::show_instances(const std::string& agent, machine_report report, 
   }
 }
 
+void directory::restore(const std::string& agent, instant now) {
+  auto hidden = hidden_.extract(agent);
+  if (hidden.empty()) return;
+  auto& [known, shown] = hidden.mapped();
+  if (known.is_silent) ++silent_count_;
+  shown_.put(agent, std::move(shown));
+  // It goes again unless it also answers its pings.
+  set_deadline(agent, agents_.emplace(agent, std::move(known)).first->second, now + grace);
+}
+
 void directory::handle_farewell(const std::string& agent) {
   if (const auto found = agents_.find(agent); found != agents_.end()) found->second.is_leaving = true;
 }
 
 void directory::handle_silence(const std::string& agent, bool is_silent, instant now) {
-  if (const auto found = agents_.find(agent); found != agents_.end()) set_silent(agent, found->second, is_silent, now);
+  if (!is_silent) restore(agent, now);
+  const auto found = agents_.find(agent);
+  if (found == agents_.end()) return;
+  auto& known = found->second;
+  // An agent that has said farewell has not failed, even if the end of its session gets lost.
+  if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
+  set_silent(agent, known, is_silent, now);
+  if (!is_silent) set_deadline(agent, known, instant_never);
 }
 
 void directory::handle_closed(const std::string& agent, instant now) {
+  hidden_.erase(agent);
   const auto found = agents_.find(agent);
-  if (found != agents_.end() && !found->second.is_silent) set_deadline(agent, found->second, now + grace);
+  if (found == agents_.end()) return;
+  auto& known = found->second;
+  known.has_session = false;
+  if (!known.is_silent || known.is_leaving) begin_grace(agent, known, now);
+}
+
+void directory::begin_grace(const std::string& agent, entry& known, instant now) {
+  set_deadline(agent, known, std::min(known.deadline, now + grace));
 }
 
 void directory::handle_tick(instant now) {
@@ -111,6 +138,7 @@ void directory::remove(const std::string& agent) {
   const auto known = std::move(agents_.extract(agent).mapped());
   deadlines_.erase({known.deadline, agent});
   if (known.is_silent) --silent_count_;
+  if (known.has_session) hidden_.try_emplace(agent, known, *shown_.get(agent));
   shown_.erase(agent);
   events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
 }

@@ -46,11 +46,15 @@ class directory {
  private:
   struct entry {
     catalog::host host{};  ///< as reported
+    bool has_session{true};
     bool is_silent{false};
     bool is_leaving{false};
     instant deadline{instant_never};  ///< of the grace, or of the removal of a silent agent
   };
 
+  /// Shows the agent again if it was removed while its session lasted.
+  void restore(const std::string& agent, instant now);
+  void begin_grace(const std::string& agent, entry& known, instant now);
   void show_instances(const std::string& agent, machine_report report, catalog::hosted& shown);
   void set_silent(const std::string& agent, entry& known, bool is_silent, instant now);
   void set_deadline(const std::string& agent, entry& known, instant deadline);
@@ -58,6 +62,8 @@ class directory {
 
   duration remove_after_;
   std::map<std::string, entry> agents_;
+  /// Removed for their silence, while their sessions last. If one is heard again, it reports only what has changed.
+  std::map<std::string, std::pair<entry, catalog::hosted>> hidden_;
   std::set<std::pair<instant, std::string>> deadlines_;
   std::size_t silent_count_{0};
   catalog::named_map<catalog::hosted> shown_;

@@ -85,7 +85,8 @@ void feed::handle(link_id link, const change_topics& message) {
   }
   for (const auto& topic : message.added) {
     // An agent that keeps the limits follows `everything` instead.
-    const bool is_allowed = topic == everything || (topics.size() < topics_max && topic.size() <= topic_bytes_max);
+    const auto named_topics = topics.size() - topics.count(std::string{everything});
+    const bool is_allowed = topic == everything || (named_topics < topics_max && topic.size() <= topic_bytes_max);
     if (is_allowed && topics.insert(topic).second) new_followers_[topic].insert(link);
   }
 }

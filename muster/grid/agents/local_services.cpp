@@ -86,6 +86,7 @@ local_services::local_services(catalog::host own, config::service_settings setti
 }
 
 void local_services::handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now) {
+  apply_proposals(wall_clock_ms, now);
   auto admitted = prepare(edit, from_caller).and_then([&] { return services::check_report(current_, edit); });
   const bool needs_disk = !std::holds_alternative<catalog::report_check>(edit);
   if (admitted && needs_disk && waiting_.callers.size() >= waiting_callers_max) {
@@ -103,13 +104,30 @@ void local_services::handle_edit(ticket caller, catalog::service_edit edit, std:
     const auto* before = previous.get(id);
     waiting_.before.try_emplace(id, before != nullptr ? before->content : nullptr);
   }
-  // A repeated edit changes nothing, but what it repeats may not be on the disk yet. A repeated removal finds nothing.
-  const bool is_unsure = needs_disk && (waiting_.before.contains(id) || writing_.before.contains(id));
-  if (is_unsure && (applied || (applied.error().code == errc::not_found && services::is_removal(proposed->edit)))) {
-    (waiting_.before.contains(id) ? waiting_ : writing_).callers.push_back(caller);
+  if (auto* deciding = needs_disk ? batch_for(*proposed, applied) : nullptr) {
+    deciding->callers.push_back(caller);
   } else {
     ready_.answers.emplace_back(caller, applied);
   }
+}
+
+local_services::batch* local_services::batch_for(const services::proposal& proposed, const result<void>& applied) {
+  // A repeated edit changes nothing, but what it repeats may not be on the disk yet. A repeated removal finds nothing.
+  if (!applied && !(applied.error().code == errc::not_found && services::is_removal(proposed.edit))) return nullptr;
+  const auto* lost_check = applied ? nullptr : std::get_if<catalog::remove_check>(&proposed.edit);
+  const auto had_check = [&](const auto& entry) { return entry.second && entry.second->find_check(lost_check->id); };
+  for (auto* one : {&waiting_, &writing_}) {
+    const auto& before = one->before;
+    if (lost_check != nullptr ? std::ranges::any_of(before, had_check) : before.contains(proposed.subject)) return one;
+  }
+  return nullptr;
+}
+
+/// It must run before each edit. Otherwise the result of a probe could reach a later check with the same id.
+void local_services::apply_proposals(std::int64_t wall_clock_ms, instant now) {
+  auto effects = monitor_.poll_ready();
+  for (const auto& proposed : effects.proposals) (void)apply(proposed, wall_clock_ms, now);
+  for (auto& probe : effects.probes) ready_.probes.push_back(std::move(probe));
 }
 
 result<void> local_services::apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now) {
@@ -132,6 +150,16 @@ result<void> local_services::handle_definitions(std::vector<catalog::service_edi
   for (auto& edit : edits) {
     if (auto prepared = prepare(edit, from_file); !prepared) return prepared;
   }
+  apply_proposals(wall_clock_ms, now);
+  definitions wanted{std::move(edits), wall_clock_ms};
+  if (auto defined = define(wanted); !defined) return defined;
+  waiting_.defined = std::move(wanted);
+  monitor_.handle_state(current_, /*is_master=*/true, now);
+  return {};
+}
+
+result<void> local_services::define(definitions wanted) {
+  auto& [edits, wall_clock_ms] = wanted;
   auto next = current_;
   auto all = removals_for(current_, edits);
   all.insert(all.end(), edits.begin(), edits.end());
@@ -140,7 +168,6 @@ result<void> local_services::handle_definitions(std::vector<catalog::service_edi
     if (!applied) return fail(applied.error().code, "'{}': {}", summary_of(edit).subject, applied.error().message);
   }
   current_ = std::move(next);
-  monitor_.handle_state(current_, /*is_master=*/true, now);
   return {};
 }
 
@@ -162,6 +189,7 @@ void local_services::handle_stored(const result<void>& outcome, instant now) {
   } else {
     // The later edits may rest on those that have failed, so they fail too.
     done.callers.insert(done.callers.end(), waiting_.callers.begin(), waiting_.callers.end());
+    if (waiting_.defined) done.defined = std::move(waiting_.defined);
     done.before.merge(std::exchange(waiting_, {}).before);
     take_back(done);
     monitor_.handle_state(current_, /*is_master=*/true, now);
@@ -171,19 +199,30 @@ void local_services::handle_stored(const result<void>& outcome, instant now) {
 }
 
 void local_services::take_back(const batch& failed) {
+  if (failed.before.empty()) return;
+  const auto latest = current_;
   auto& tables = catalog::state_editor{current_}.services();
   // A check may have moved to another instance, so all go before any returns.
   for (const auto& [id, record] : failed.before) tables.erase(id);
   for (const auto& [id, record] : failed.before) {
-    if (record) tables.put({record});
+    if (!record) continue;
+    auto restored = *record;
+    const auto* edited = latest.services().find_instance(id);
+    for (auto& [check, last] : restored.checks) {
+      const auto* newer = edited != nullptr ? edited->find_check(check.id) : nullptr;
+      if (newer != nullptr && newer->definition.kind == check.kind && !newer->last.is_initial) last = newer->last;
+    }
+    put_record(current_, std::move(restored));
+  }
+  // The files' definitions have been granted, and those of the edited instances have just been undone with them.
+  if (const auto defined = failed.defined ? define(*failed.defined) : result<void>{}; !defined) {
+    ready_.events.push_back(event{severity::error, "definitions_lost"}.with("message", defined.error().message));
   }
 }
 
 local_services::ready local_services::poll_ready(std::int64_t wall_clock_ms, instant now) {
   monitor_.handle_tick(now);
-  auto effects = monitor_.poll_ready();
-  for (const auto& proposed : effects.proposals) (void)apply(proposed, wall_clock_ms, now);
-  ready_.probes = std::move(effects.probes);
+  apply_proposals(wall_clock_ms, now);
   begin_write(now);
   show_changes();
   return std::exchange(ready_, {});

@@ -31,7 +31,7 @@ struct stored_services {
 /// The instances and checks that were registered at one agent, with their health. Sans-IO, and owned by one strand.
 ///
 /// An edit shows at once, and is answered when it is on the disk. If the disk refuses, the edit is taken back. A change
-/// of health never waits for the disk, and is never taken back.
+/// of health never waits for the disk, and is never taken back. Nor is what files define.
 class local_services {
  public:
   struct ready {
@@ -60,14 +60,23 @@ class local_services {
   [[nodiscard]] const catalog::hosted& shown() const noexcept { return shown_; }
 
  private:
+  struct definitions {
+    std::vector<catalog::service_edit> edits;
+    std::int64_t wall_clock_ms{0};
+  };
   /// The edits that one write stores.
   struct batch {
     std::vector<ticket> callers;
     /// By id, each edited instance as it was before. Null if it did not exist.
     std::map<std::string, std::shared_ptr<const catalog::registration>> before;
+    std::optional<definitions> defined;  ///< the last ones that have come since the previous write began
   };
 
   [[nodiscard]] result<void> apply(const services::proposal& proposed, std::int64_t wall_clock_ms, instant now);
+  void apply_proposals(std::int64_t wall_clock_ms, instant now);
+  [[nodiscard]] result<void> define(definitions wanted);
+  /// The write that decides whether the edit has reached its goal. Null if the outcome is certain.
+  [[nodiscard]] batch* batch_for(const services::proposal& proposed, const result<void>& applied);
   void take_back(const batch& failed);
   void begin_write(instant now);
   void show_changes();

@@ -20,15 +20,18 @@ class source_choice {
 
   void handle_opened(link_id link, const std::string& replica_name, instant now);
   void handle_traffic(link_id link, instant now);
-  void handle_census(link_id link, const census& counted);
+  void handle_census(link_id link, const census& counted, instant now);
+  /// The agent has failed to decode a message, so it cannot read from this replica any more.
+  void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
   void handle_closed(link_id link);
   /// Returns whether the source has changed.
   bool advance(instant now);
 
   [[nodiscard]] bool has(link_id link) const { return replicas_.contains(link); }
+  /// False for an unreadable replica.
   [[nodiscard]] bool is_heard(link_id link, instant now) const;
   [[nodiscard]] std::vector<link_id> links() const;
-  /// It stays while it is silent, unless there is another.
+  /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// As of the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
@@ -42,15 +45,22 @@ class source_choice {
     std::uint64_t lot{0};
     instant last_heard{};
     census counted{};
+    bool is_readable{true};
+    instant returned_at{};
+    instant trusted_from{};  ///< the end of its probation
 
     [[nodiscard]] auto merit() const { return std::tuple{counted.agents_heard, counted.knows_master, is_own}; }
   };
+
+  void begin_probation(link_id link, instant now);
 
   std::string own_name_;
   std::uint64_t seed_;
   std::map<link_id, replica> replicas_;
   std::optional<link_id> source_;
   bool is_source_heard_{false};
+  bool has_had_source_{false};
+  instant next_trust_at_{instant_never};
   instant last_contact_;
   instant switch_at_{instant_never};  ///< set while another replica is better
 };
