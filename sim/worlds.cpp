@@ -1,5 +1,6 @@
 #include "sim/worlds.hpp"
 
+#include "sim/agents/run.hpp"
 #include "sim/allocations/run.hpp"
 #include "sim/messages/run.hpp"
 #include "sim/nodes/run.hpp"
@@ -51,7 +52,8 @@ const std::vector<world>& worlds() {
       {"messages", "messages handled", messages::sabotage_names(), &messages::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
-      {"services", "requests taken", services::sabotage_names(), &services::run_seed}};
+      {"services", "requests taken", services::sabotage_names(), &services::run_seed},
+      {"agents", "requests answered", agents::sabotage_names(), &agents::run_seed}};
   return all_worlds;
 }
 
