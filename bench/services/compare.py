@@ -7,12 +7,10 @@ import resource
 import signal
 import statistics
 import subprocess
-import time
 from pathlib import Path
 
-from sides import Side, figure, started
-
-Figures = dict[str, float]
+from agents import TARGETS, measure_fleet, measure_pair
+from sides import Figures, Side, figure, started
 
 
 def measure_readers(side: Side) -> Figures:
@@ -30,9 +28,7 @@ def measure_large(program: str) -> Figures:
         figures = {"durable registrations, 1/s": side.register(100_000, ttl="45s")}
         with subprocess.Popen(side.wrk(256, 3600, "renew", 100_000, 20), stdout=subprocess.PIPE, text=True) as renewals:
             try:
-                before = side.processor_s()
-                time.sleep(50)  # longer than the TTL
-                figures["processors for the renewals, %"] = 100 * (side.processor_s() - before) / 50
+                figures["processors for the renewals, %"] = side.processor_percent(50)  # longer than the TTL
                 figures |= measure_readers(side)
             finally:
                 renewals.send_signal(signal.SIGINT)
@@ -42,22 +38,51 @@ def measure_large(program: str) -> Figures:
         return figures
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(prog="./dev bench services", description=__doc__)
-    parser.add_argument("programs", nargs=2, help=argparse.SUPPRESS)
-    parser.add_argument("--rounds", type=int, choices=range(1, 10), default=3)
-    options = parser.parse_args()
-    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
-    rounds = [[measure(program) for program in options.programs] for _ in range(options.rounds)]
-    large = measure_large(options.programs[0])
+def medians(rounds: list[list[Figures]], name: str) -> list[float]:
+    """Muster's figure, Consul's, and their ratio. Empty if the rounds have no such figure."""
+    rows = [(ours[name], theirs[name], ours[name] / theirs[name]) for ours, theirs in rounds if name in ours]
+    return [statistics.median(column) for column in zip(*rows)]
+
+
+def compare_registries(muster: str, consul: str, round_count: int) -> dict[str, object]:
+    rounds = [[measure(muster), measure(consul)] for _ in range(round_count)]
+    large = measure_large(muster)
     print(f"{'':40}{'Muster':>10}{'Consul':>10}{'ratio':>8}{'Muster with 100,000':>22}")
     for name, value in large.items():
-        pairs = [(ours[name], theirs[name], ours[name] / theirs[name]) for ours, theirs in rounds if name in ours]
-        medians = "{:10,.0f}{:10,.0f}{:8.2f}".format(*map(statistics.median, zip(*pairs))) if pairs else ""
-        print(f"{name:40}{medians:28}{value:22,.0f}")
+        both = "{:10,.0f}{:10,.0f}{:8.2f}".format(*row) if (row := medians(rounds, name)) else ""
+        print(f"{name:40}{both:28}{value:22,.0f}")
+    return {"rounds": rounds, "large": large}
+
+
+def compare_agents(muster: str, consul: str, fleet_program: str, round_count: int) -> dict[str, object]:
+    rounds = [[measure_pair(muster), measure_pair(consul)] for _ in range(round_count)]
+    print(f"\n{'A server and one agent':40}{'Muster':>10}{'Consul':>10}{'ratio':>8}{'target':>10}")
+    for name in rounds[0][0]:
+        ours, theirs, ratio = medians(rounds, name)
+        print(f"{name:40}{ours:10,.1f}{theirs:10,.1f}{ratio:8.2f}{TARGETS[name]:>10}", flush=True)
+    fleet = measure_fleet(muster, fleet_program)
+    print("\nOne replica with 2,000 agents and 100,000 instances")
+    for name, value in fleet.items():
+        print(f"{name:40}{value:10,.1f}{TARGETS.get(name, ''):>28}".rstrip())
+    return {"agent_rounds": rounds, "fleet": fleet}
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(prog="./dev bench services", description=__doc__)
+    parser.add_argument("programs", nargs=3, help=argparse.SUPPRESS)
+    parser.add_argument("--rounds", type=int, choices=range(1, 10), default=3)
+    parser.add_argument("--only", choices=["registry", "agents"], help="measure only this part")
+    options = parser.parse_args()
+    muster, consul, fleet_program = options.programs
+    files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
+    results: dict[str, object] = {}
+    if options.only != "agents":
+        results |= compare_registries(muster, consul, options.rounds)
+    if options.only != "registry":
+        results |= compare_agents(muster, consul, fleet_program, options.rounds)
     Path("build/bench").mkdir(exist_ok=True)
-    Path("build/bench/services.json").write_text(json.dumps({"rounds": rounds, "large": large}))
+    Path("build/bench/services.json").write_text(json.dumps(results))
 
 
 if __name__ == "__main__":

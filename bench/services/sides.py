@@ -9,12 +9,15 @@ import subprocess
 import tempfile
 import time
 import urllib.request
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from dataclasses import dataclass
 from pathlib import Path
 
 WATCHERS = 2000
 SECONDS = 3
+WAIT_S_MAX = 300
+
+Figures = dict[str, float]
 
 
 def figure(pattern: str, text: str) -> float:
@@ -22,6 +25,14 @@ def figure(pattern: str, text: str) -> float:
     if not found:
         raise RuntimeError(f"no match for {pattern} in: {text}")
     return float(found[1])
+
+
+def wait_until(condition: Callable[[], bool], description: str) -> None:
+    deadline = time.monotonic() + WAIT_S_MAX
+    while not condition():
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"waited {WAIT_S_MAX} s until {description}")
+        time.sleep(0.1)
 
 
 @dataclass
@@ -36,6 +47,9 @@ class Side:
                                          data=json.dumps(body).encode() if body else None)
         with urllib.request.urlopen(request, timeout=120) as response:
             return response.read(), response.headers["X-Consul-Index"]
+
+    def get(self, target: str) -> list[object]:
+        return list(json.loads(self.call("GET", target)[0]))
 
     def wrk(self, connections: int, seconds: int, *arguments: object) -> list[str]:
         return ["wrk", "-t1", f"-c{connections}", f"-d{seconds}s", "--timeout", "60s", "-s",
@@ -80,6 +94,15 @@ class Side:
     def peak_mib(self) -> float:
         return figure(r"VmHWM:\s+(\d+)", Path(f"/proc/{self.pid}/status").read_text()) / 1024
 
+    def resident_mib(self) -> float:
+        return figure(r"VmRSS:\s+(\d+)", Path(f"/proc/{self.pid}/status").read_text()) / 1024
+
+    def processor_percent(self, seconds: int) -> float:
+        """Waits so long, and returns the share of one processor that the process has used meanwhile."""
+        start, before = time.monotonic(), self.processor_s()
+        time.sleep(seconds)
+        return 100 * (self.processor_s() - before) / (time.monotonic() - start)
+
     def processor_s(self) -> float:
         return sum(map(int, Path(f"/proc/{self.pid}/stat").read_text().split()[13:15])) / 100
 
@@ -90,28 +113,42 @@ def free_ports(count: int) -> list[int]:
     return ports
 
 
+def consul_words(folder: str, http: int, dns: int, *, server_port: int, gossip_port: int) -> list[str]:
+    return ["agent", "-bind=127.0.0.1", f"-data-dir={folder}", f"-http-port={http}", f"-dns-port={dns}",
+            f"-server-port={server_port}", f"-serf-lan-port={gossip_port}", "-serf-wan-port=-1", "-log-level=err",
+            "-hcl=disable_update_check=true", "-hcl=limits{http_max_conns_per_client=9999}"]
+
+
+@contextlib.contextmanager
+def running(command: list[str], http: int, dns: int) -> Iterator[Side]:
+    """Yields when the program knows a leader, and kills it afterwards."""
+    with subprocess.Popen(command, stdout=subprocess.DEVNULL) as process:
+        side = Side(process.pid, http, dns)
+
+        def knows_leader() -> bool:
+            assert process.poll() is None, f"{command[0]} has ended"
+            with contextlib.suppress(OSError):
+                return bool(json.loads(side.call("GET", "status/leader")[0]))
+            return False
+
+        try:
+            wait_until(knows_leader, f"{command[0]} knows a leader")
+            yield side
+        finally:
+            process.kill()
+
+
 @contextlib.contextmanager
 def started(program: str) -> Iterator[Side]:
     http, dns, first, second = free_ports(4)
     with tempfile.TemporaryDirectory(dir="build") as folder:
         if program.endswith("consul"):
-            words = ["agent", "-server", "-bootstrap", "-bind=127.0.0.1", f"-data-dir={folder}", f"-http-port={http}",
-                     f"-dns-port={dns}", f"-server-port={first}", f"-serf-lan-port={second}", "-serf-wan-port=-1",
-                     "-log-level=err", "-hcl=disable_update_check=true", "-hcl=limits{http_max_conns_per_client=9999}"]
+            words = [*consul_words(folder, http, dns, server_port=first, gossip_port=second), "-server", "-bootstrap"]
         else:
             words = ["registry", f"--IceGrid.Registry.LMDB.Path={folder}", "--IceGrid.Registry.Discovery.Enabled=0",
                      f"--Muster.Registry.Http.Endpoint={http}", f"--Muster.Registry.Dns.Endpoint={dns}",
                      "--Muster.Registry.Http.Anonymous=register", "--Muster.Log.Level=error",
                      *(f"--IceGrid.Registry.{name}.Endpoints=tcp -h 127.0.0.1 -p {port}"
                        for name, port in (("Client", first), ("Server", second), ("Internal", 0)))]
-        with subprocess.Popen([program, *words], stdout=subprocess.DEVNULL) as process:
-            try:
-                side = Side(process.pid, http, dns)
-                while process.poll() is None:
-                    with contextlib.suppress(OSError):
-                        if json.loads(side.call("GET", "status/leader")[0]):
-                            break
-                    time.sleep(0.1)
-                yield side
-            finally:
-                process.kill()
+        with running([program, *words], http, dns) as side:
+            yield side
