@@ -1,8 +1,8 @@
 // Many agents in one process, to load one replica. Each has the product's cores of a node and of an agent, and its own
 // connections, so the replica gets what real agents send. They have no disk, no HTTP and no DNS.
 //
-// The program prints "ready" when all agents know the services that they follow, and a line for each warning. It ends
-// with its standard input.
+// The program prints "ready" when all agents have received the services that they follow, and a line for each warning.
+// It ends with its standard input.
 
 #include <algorithm>
 #include <cstdint>
@@ -14,6 +14,7 @@
 #include <stdexcept>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include <Ice/Ice.h>
@@ -32,7 +33,7 @@ namespace {
 using node_protocol::link_id;
 
 constexpr auto instance_name = "IceGrid";
-constexpr std::size_t followed_services = 5;
+constexpr std::size_t followed_services = 2;
 /// All agents share one thread. If all started at once, it would answer pings too late.
 constexpr std::size_t starting_agents_max = 32;
 constexpr std::int64_t ttl_ms = 3'600'000;
@@ -89,7 +90,10 @@ struct machine {
              /*directories=*/{},
              random,
              now},
-        agent{{.host = host_of(number), .seed = random()}, instances_of(number, size), os::wall_clock_ms(), now} {
+        agent{{.host = host_of(number), .seed = random(), .follows_small_grids = false},
+              instances_of(number, size),
+              os::wall_clock_ms(),
+              now} {
     for (std::size_t topic = 0; topic < followed_services; ++topic) {
       agent.handle_want(fmt::format("s{}", (number * followed_services + topic) % size.services), now);
     }
@@ -98,7 +102,7 @@ struct machine {
   grid_node::node node;
   agents::agent agent;
   os::strand::timer timer{};
-  bool is_ready{false};
+  std::size_t received_topics{0};
 };
 
 /// Drives all machines on one strand. It is never destroyed.
@@ -162,7 +166,27 @@ class fleet {
     for (const auto link : effects.closed_links) links_.close(to_shared(number, link));
     for (const auto& [link, replica] : effects.new_links) links_.open({to_shared(number, link), replica});
     if (effects.wants_search) search(number);
-    for (const auto& happened : effects.for_agent) one.agent.handle_session(happened, os::now());
+    for (auto& happened : effects.for_agent) pass_to_agent(one, std::move(happened));
+  }
+
+  /// Updates of services count only as signs of life. An agent never answers them, and to mirror them for thousands of
+  /// agents takes gigabytes and makes the thread miss pings.
+  void pass_to_agent(machine& one, agents::session_event happened) {
+    using enum agents::session_event::kind;
+    if (happened.what == data) {
+      const auto message = agents::decode_to_agent(happened.content);
+      const auto* update = message ? std::get_if<agents::topic_update>(&*message) : nullptr;
+      if (update != nullptr && update->is_whole) count_topic(one);
+      if (update != nullptr || (message && std::holds_alternative<agents::outline_update>(*message)))
+        happened.what = pinged;
+    }
+    one.agent.handle_session(happened, os::now());
+  }
+
+  void count_topic(machine& one) {
+    if (++one.received_topics != followed_services) return;
+    if (++ready_count_ == size_.agents) print_line("ready");
+    start_more();
   }
 
   void advance_agent(std::size_t number) {
@@ -173,10 +197,6 @@ class fleet {
       for (const auto link : links) links_.send({to_shared(number, link), node_protocol::agent_data{content}});
     }
     if (!effects.to_store.empty()) one.agent.handle_stored({}, os::now());
-    if (one.is_ready || !effects.knowledge || effects.knowledge->topics.size() < followed_services) return;
-    one.is_ready = true;
-    if (++ready_count_ == size_.agents) print_line("ready");
-    start_more();
   }
 
   /// Makes the two calls of `ice::replica_search`, which would share one connection between all machines.
