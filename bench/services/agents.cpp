@@ -177,8 +177,8 @@ class fleet {
       const auto message = agents::decode_to_agent(happened.content);
       const auto* update = message ? std::get_if<agents::topic_update>(&*message) : nullptr;
       if (update != nullptr && update->is_whole) count_topic(one);
-      if (update != nullptr || (message && std::holds_alternative<agents::outline_update>(*message)))
-        happened.what = pinged;
+      const bool is_outline = message && std::holds_alternative<agents::outline_update>(*message);
+      if (update != nullptr || is_outline) happened.what = pinged;
     }
     one.agent.handle_session(happened, os::now());
   }

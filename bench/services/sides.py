@@ -140,7 +140,7 @@ def running(command: list[str], http: int, dns: int) -> Iterator[Side]:
 
 @contextlib.contextmanager
 def started(program: str) -> Iterator[Side]:
-    http, dns, first, second = free_ports(4)
+    http, dns, first, second, third = free_ports(5)
     with tempfile.TemporaryDirectory(dir="build") as folder:
         if program.endswith("consul"):
             words = [*consul_words(folder, http, dns, server_port=first, gossip_port=second), "-server", "-bootstrap"]
@@ -149,6 +149,6 @@ def started(program: str) -> Iterator[Side]:
                      f"--Muster.Registry.Http.Endpoint={http}", f"--Muster.Registry.Dns.Endpoint={dns}",
                      "--Muster.Registry.Http.Anonymous=register", "--Muster.Log.Level=error",
                      *(f"--IceGrid.Registry.{name}.Endpoints=tcp -h 127.0.0.1 -p {port}"
-                       for name, port in (("Client", first), ("Server", second), ("Internal", 0)))]
+                       for name, port in (("Client", first), ("Server", second), ("Internal", third)))]
         with running([program, *words], http, dns) as side:
             yield side
