@@ -21,7 +21,7 @@ class ConsulTest(ServiceTest):
         def passing(**filters):
             return [entry["Service"]["Port"] for entry in client.health.service("WEB", passing=True, **filters)[1]]
         self.assertTrue(client.agent.service.register("web", "a/1", port=80, tags=["x"], check=consul.Check.ttl("1h")))
-        self.assertEqual((passing(), client.catalog.services()[1]), ([], {"web": ["x"]}))
+        self.assertEqual((passing(), client.catalog.services()[1]), ([], {"consul": [], "web": ["x"]}))
         self.assertTrue(client.agent.check.ttl_pass("service:a/1"))
         self.assertEqual((passing(tag="x"), passing(tag="y")), ([80], []))
         client.agent.service.maintenance("a/1", "true", "new disk")
@@ -51,7 +51,7 @@ class ConsulTest(ServiceTest):
         self.assertGreaterEqual(time.monotonic() - start, 0.2)
         self.assertEqual(select.select([one.sock for one in waiting], [], [], 0)[0], [])
         agent.register("b", Name="later")
-        self.assertEqual([len(agent.receive(one)[1]) for one in (later, names, checks)], [1, 2, 2])
+        self.assertEqual([len(agent.receive(one)[1]) for one in (later, names, checks)], [1, 3, 4])  # with both replicas
         agent.put("check/warn/service:a")
         self.assertEqual(agent.receive(web)[1][0]["Checks"][0]["Status"], "warning")
         self.assertTrue(agent.get(f"{targets[0]}?index={agent.index + 10**9}"), "an index of another replica")
@@ -88,7 +88,7 @@ class ConsulTest(ServiceTest):
         self.assertIn("token", slave.agent.get("catalog/services", status=403))
         self.assertIn("'register'", Agent(slave.http_port, headers={"X-Consul-Token": reader}).register("a", 403))
         Agent(slave.http_port, headers={"X-Consul-Token": writer}).register("a")
-        self.assertEqual(slave.agent.get("catalog/services?token=" + reader), {"web": []})
+        self.assertEqual(slave.agent.get("catalog/services?token=" + reader), {"consul": [], "web": []})
         self.assertTrue(slave.agent.get("status/leader"))
         [event] = wait_until(lambda: Api(self.master).get("/events")["events"], "it is logged")
         self.assertEqual((event["event"], event["user"]), ("register_instance", "register"))
@@ -96,8 +96,8 @@ class ConsulTest(ServiceTest):
     def test_bad_requests_get_one_sentence_and_change_nothing(self):
         self.start_replicas()
         for target, status, words in (
-                ("kv/a", 501, "key-value"), ("session/list", 501, "sessions"), ("agent/check/pass/a", 405, "PUT"),
-                ("health/service/a?filter=x", 400, "'filter'"), ("health/service/", 400, "name"),
+                ("acl/list", 501, "key-value"), ("session/list", 501, "sessions"), ("agent/check/pass/a", 405, "PUT"),
+                ("health/service/a?filter=x", 400, "filter"), ("health/service/", 400, "name"),
                 ("health/service/a?index=x", 400, "index"), ("health/service/a?wait=2", 400, "30s"),
                 ("catalog/services?dc=x", 500, "dc1"), ("agent/service/%ff", 404, "id"), ("%", 400, "%")):
             self.assertRegex(self.agent.get(target, status=status), rf"\A[^{{\n]*{words}.*\n\Z")
@@ -115,7 +115,7 @@ class ConsulTest(ServiceTest):
             self.assertIn("JSON", self.agent.put("service/register", body, status=400))
         self.assertIn("mesh", self.agent.register("a", 501, Connect={"Native": True}))
         self.assertIn("associated TTL", self.agent.put("check/pass/a", status=404))
-        self.assertEqual(self.agent.get("catalog/services"), {})
+        self.assertEqual(self.agent.get("catalog/services"), {"consul": []})
 
     def test_a_long_trailer_does_not_end_the_replica(self):
         self.start_replicas()

@@ -1,6 +1,8 @@
 #include "muster/grid/agent_runtime/agent_backend.hpp"
 
+#include <algorithm>
 #include <utility>
+#include <vector>
 #include "muster/base/ascii.hpp"
 #include "muster/grid/consul/routes.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
@@ -14,6 +16,17 @@ agent_driver::call_sink sink_of(const api::responder& done) {
     done(answer ? api::response{answer->status, std::move(answer->body)} : consul::refusal_of(answer.error()));
     return false;
   };
+}
+
+std::vector<std::string> topics_of(const consul::query& asked) {
+  switch (asked.extent) {
+    case consul::extent::service: return {in_lower_case(asked.wanted.name)};
+    case consul::extent::members: return {std::string{agents::all_hosts}, "consul"};
+    case consul::extent::everything: return {std::string{agents::everything}};
+    case consul::extent::own:
+    case consul::extent::outlines: break;
+  }
+  return {};
 }
 
 }  // namespace
@@ -58,12 +71,11 @@ void agent_backend::admit(const api::credentials& sender, api::right needed, api
 result<bool> agent_backend::can_answer(const consul::query& asked) {
   if (asked.extent == consul::extent::own) return true;
   const auto known = agent_.current();
-  auto found = known->of_outlines();
-  if (asked.extent != consul::extent::outlines) {
-    const auto topic =
-        asked.extent == consul::extent::service ? in_lower_case(asked.wanted.name) : std::string{agents::everything};
-    found = known->of_topic(topic);
-    agent_.want(topic, found == agents::coverage::known);
+  auto found = asked.extent == consul::extent::outlines ? known->of_outlines() : agents::coverage::known;
+  for (const auto& topic : topics_of(asked)) {
+    const auto of_topic = known->of_topic(topic);
+    agent_.want(topic, of_topic == agents::coverage::known);
+    found = std::max(found, of_topic);
   }
   if (found != agents::coverage::unknown) return found == agents::coverage::known;
   return fail(errc::unavailable, "this agent reaches no replica, and has not learnt this from one");

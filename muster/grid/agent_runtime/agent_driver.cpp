@@ -180,6 +180,7 @@ void agent_driver::apply_effects() {
     calls_.erase(found);
     if (goes_on) strand_.post([this, gone = id] { core_->handle_cancel(gone); });
   }
+  for (const auto link : effects.links_to_close) ports_.close(link);
   for (const auto& entry : effects.events) ports_.log.write(entry);
   strand_.wake_at(core_->next_deadline());
 }

@@ -38,7 +38,7 @@ std::optional<bytes> agent_resolver::answer(dns::responder& zone, const question
     const auto need = [&](const std::string& topic) {
       const auto found = knowledge->of_topic(topic);
       // Anybody can ask for any name, so only those that exist are followed.
-      if (topic == agents::everything || view.has(topic)) agent_.want(topic, found == known);
+      if (topic == agents::all_hosts || view.has(topic)) agent_.want(topic, found == known);
       return found;
     };
     const auto names = zone.lookups_of(asked.query, asked.sender, view);
@@ -49,7 +49,7 @@ std::optional<bytes> agent_resolver::answer(dns::responder& zone, const question
     }
     // Without outlines each other reading of the name is unknown, but an instance of the agent's own is an answer.
     if (worst == unknown && has_own && !knowledge->facts) worst = known;
-    if (!names.nodes.empty()) worst = std::max(worst, need(std::string{agents::everything}));
+    if (!names.nodes.empty()) worst = std::max(worst, need(std::string{agents::all_hosts}));
   }
   if (worst == awaited) return std::nullopt;
   return worst == known ? zone.answer(asked.query, asked.sender, asked.over, &view) : dns::server_failure(asked.query);

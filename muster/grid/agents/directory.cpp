@@ -41,7 +41,7 @@ result<void> directory::handle_report(const std::string& agent, machine_report r
   }
   show_instances(agent, std::move(report), shown);
   shown_.put(agent, std::move(shown));
-  if (is_new && awaits_agents()) quiet_at_ = std::min(now + arrival_gap_max, wait_ends_at_);
+  if (is_new && awaits_agents()) quiet_at_ = std::clamp(now + arrival_gap_max, quiet_at_, wait_ends_at_);
   return {};
 }
 
@@ -111,9 +111,9 @@ void directory::handle_tick(instant now) {
   }
 }
 
-void directory::await_agents(instant now) {
-  quiet_at_ = now + arrival_gap_max;
-  wait_ends_at_ = now + arrival_wait_max;
+void directory::await_agents(instant from) {
+  quiet_at_ = from + arrival_gap_max;
+  wait_ends_at_ = from + arrival_wait_max;
 }
 
 instant directory::next_deadline() const noexcept {

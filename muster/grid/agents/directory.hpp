@@ -32,8 +32,8 @@ class directory {
   void handle_closed(const std::string& agent, instant now);
   void handle_tick(instant now);
 
-  /// Begins the wait for the agents that were alive before this replica's start.
-  void await_agents(instant now);
+  /// Begins the wait for the agents that were alive before this replica's start. All of them look for it by `from`.
+  void await_agents(instant from);
   /// True until no further agent has arrived for a while. An answer would make proxies drop healthy instances.
   [[nodiscard]] bool awaits_agents() const noexcept { return quiet_at_ != instant_never; }
 

@@ -32,11 +32,11 @@ topic_update difference_of(const std::string& topic, const services::view& befor
                        out.removed.push_back({old_one->name, std::string{key}});
                      });
   };
-  if (topic != everything) {
+  if (topic != everything && topic != all_hosts) {
     add_service(before.by_name.find(topic), after.by_name.find(topic));
     return out;
   }
-  for_each_difference(before.by_name, after.by_name, add_service);
+  if (topic == everything) for_each_difference(before.by_name, after.by_name, add_service);
   for_each_changed(before.hosts, after.hosts, [&](std::string_view name, const auto* host) {
     if (host != nullptr) return out.changed_hosts.push_back(*host->value);
     out.removed_hosts.emplace_back(name);
@@ -135,6 +135,7 @@ void feed::send_changes(const services::view& before) {
   // The instances come first. A client that sees a new service in the list then finds its instances.
   for_each_changed(before.by_name, view_.by_name, send_topic);
   send_topic(everything, nullptr);
+  if (!before.hosts.is_same_as(view_.hosts)) send_topic(all_hosts, nullptr);
   auto outlines = outline_difference(before, view_);
   if (!outlines.changed.empty() || !outlines.removed.empty()) send(subscribers_, std::move(outlines));
 }

@@ -35,8 +35,9 @@ class hub {
   explicit hub(const config::service_settings& settings)
       : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after} {}
 
-  /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid.
-  void handle_serving(bool is_new_grid, instant now);
+  /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid. Until
+  /// `old_sessions_end` they may not have noticed that the replica's machine has lost power.
+  void handle_serving(bool is_new_grid, instant now, instant old_sessions_end = {});
   void handle_session(const session_event& happened, instant now);
   /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }

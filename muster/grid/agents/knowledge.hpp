@@ -30,7 +30,7 @@ struct knowledge {
   /// Without a replica, the agent's own instances of a service are better than no answer.
   [[nodiscard]] coverage of_topic(std::string_view topic) const {
     if (topics.get(everything) != nullptr || topics.get(topic) != nullptr) return coverage::known;
-    if (topic == everything) return coverage_if(false);
+    if (topic == everything || topic == all_hosts) return coverage_if(false);
     const auto& view = picture.services;
     const auto found = coverage_if(facts != nullptr && view.outlines.get(topic) == nullptr);
     return found == coverage::unknown && view.by_name.get(topic) != nullptr ? coverage::known : found;

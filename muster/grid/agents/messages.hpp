@@ -21,6 +21,8 @@ using node_protocol::session_event;
 
 /// A *topic* is what an agent follows: the name of a service in lower case, or this for all services and hosts.
 inline constexpr std::string_view everything{};
+/// The topic of the hosts without their instances. No service has this name.
+inline constexpr std::string_view all_hosts{"\n"};
 inline constexpr std::size_t topics_max = 16'384;
 inline constexpr std::size_t topic_bytes_max = 1024;
 
@@ -128,7 +130,7 @@ struct topic_update {
   std::vector<catalog::host> owners{};
   std::vector<shown_instance> changed{};
   std::vector<removed_instance> removed{};
-  // Only for `everything`:
+  // Only for `everything` and `all_hosts`:
   std::vector<catalog::host> changed_hosts{};
   std::vector<std::string> removed_hosts{};
 };

@@ -64,7 +64,7 @@ void mirror::drop_unwanted(instant now) {
       if (known_.get(at.first) == nullptr) editor_.erase(at);
     }
     topic_update no_hosts{topic, /*is_whole=*/true};
-    update_hosts(no_hosts);
+    if (known_.get(all_hosts) == nullptr) update_hosts(no_hosts);
   }
 }
 
@@ -139,7 +139,7 @@ void mirror::handle(topic_update update) {
 }
 
 void mirror::update_hosts(topic_update& update) {
-  if (update.topic != everything) return;
+  if (update.topic != everything && update.topic != all_hosts) return;
   const auto own_key = in_lower_case(own_.host->name);
   std::set<std::string> gone{update.removed_hosts.begin(), update.removed_hosts.end()};
   if (update.is_whole) {

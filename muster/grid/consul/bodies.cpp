@@ -129,6 +129,11 @@ auto read_body(std::string_view body, const Read& read) {
 
 }  // namespace
 
+result<void> check_datacenter(std::string_view wanted, std::string_view own) {
+  if (wanted.empty() || in_lower_case(wanted) == own) return {};
+  return fail(errc::not_found, "the only datacenter is '{}'; a property Services.Datacenter names it", own);
+}
+
 result<catalog::registration> read_service_body(std::string_view body) {
   return read_body(
       body, [](const json::value& document, auto& outcome) { return read_service(document, "the body", outcome); });
@@ -140,8 +145,8 @@ result<catalog::put_check> read_check_body(std::string_view body) {
   });
 }
 
-result<catalog::register_external> read_catalog_body(std::string_view body) {
-  return read_body(body, [](const json::value& document, result<void>& outcome) {
+result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter) {
+  return read_body(body, [&](const json::value& document, result<void>& outcome) {
     field_reader in{document, "the body", outcome};
     catalog::register_external edit{{.name = in.text("Node"), .address = in.text("Address"), .id = in.text("ID")},
                                     in.flag("SkipNodeUpdate")};
@@ -157,18 +162,20 @@ result<catalog::register_external> read_catalog_body(std::string_view body) {
       fields.refuse_unread();
     }
     for (const auto* check : in.objects("Check", "Checks")) edit.checks.push_back(read_catalog_check(*check, outcome));
-    in.ignore({"Datacenter", "WriteRequest", "Token"});
+    if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
+    in.ignore({"WriteRequest", "Token"});
     in.refuse_unread();
     return edit;
   });
 }
 
-result<catalog::deregister_external> read_catalog_removal(std::string_view body) {
-  return read_body(body, [](const json::value& document, result<void>& outcome) {
+result<catalog::deregister_external> read_catalog_removal(std::string_view body, std::string_view datacenter) {
+  return read_body(body, [&](const json::value& document, result<void>& outcome) {
     field_reader in{document, "the body", outcome};
     catalog::deregister_external edit{in.text("Node"), in.text("ServiceID"), in.text("CheckID")};
     in.require(!edit.host.empty(), "Node", "given");
-    in.ignore({"Address", "Datacenter", "WriteRequest", "Token"});
+    if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
+    in.ignore({"Address", "WriteRequest", "Token"});
     in.refuse_unread();
     return edit;
   });

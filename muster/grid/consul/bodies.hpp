@@ -16,10 +16,15 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 [[nodiscard]] result<catalog::registration> read_service_body(std::string_view body);
 [[nodiscard]] result<catalog::put_check> read_check_body(std::string_view body);
 [[nodiscard]] result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body);
-[[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body);
-[[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body);
+/// These two fail with `check_datacenter`'s error if the body names another datacenter.
+[[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter);
+[[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body,
+                                                                        std::string_view datacenter);
 /// Reads a file that defines services and checks for an agent.
 [[nodiscard]] result<std::vector<catalog::service_edit>> read_definitions(std::string_view text);
+
+/// Fails with `not_found` unless `wanted` is empty or names `own`.
+[[nodiscard]] result<void> check_datacenter(std::string_view wanted, std::string_view own);
 
 /// Reads a time in Go's form, such as `1m30s`.
 [[nodiscard]] std::optional<duration> parse_go_duration(std::string_view text);

@@ -50,7 +50,7 @@ struct written {
 enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
 
 /// What an agent must have from a replica to answer.
-enum class extent : std::uint8_t { own, outlines, service, everything };
+enum class extent : std::uint8_t { own, outlines, service, members, everything };
 
 struct query {
   std::string_view route{};  ///< a literal

@@ -22,6 +22,7 @@ using edit_result = result<catalog::service_edit>;
 struct arguments {
   api::parsed_target target;
   std::string name{};
+  std::string datacenter{};  ///< this grid's
 
   [[nodiscard]] std::string_view value(std::string_view key) const {
     const auto found = target.parameters.find(key);
@@ -64,8 +65,12 @@ edit_result register_check(const arguments&, std::string_view body) { return rea
 edit_result deregister_check(const arguments& given, std::string_view) { return catalog::remove_check{given.name}; }
 edit_result update_check(const arguments& given, std::string_view body) { return read_update_body(given.name, body); }
 
-edit_result register_in_catalog(const arguments&, std::string_view body) { return read_catalog_body(body); }
-edit_result deregister_in_catalog(const arguments&, std::string_view body) { return read_catalog_removal(body); }
+edit_result register_in_catalog(const arguments& given, std::string_view body) {
+  return read_catalog_body(body, given.datacenter);
+}
+edit_result deregister_in_catalog(const arguments& given, std::string_view body) {
+  return read_catalog_removal(body, given.datacenter);
+}
 
 struct route_row {
   std::string_view path;  ///< a name follows a last slash
@@ -102,7 +107,7 @@ constexpr auto route_rows = std::to_array<route_row>({
     {"catalog/deregister", {}, deregister_in_catalog},
     {reload_path},
     read_row("agent/self", agent_self, extent::own),
-    read_row("agent/members", agent_members, extent::everything, index_scope::none, {"wan", "segment", "filter"}),
+    read_row("agent/members", agent_members, extent::members, index_scope::none, {"wan", "segment", "filter"}),
     read_row("agent/services", agent_services, extent::own, index_scope::all, {"filter"}),
     read_row("agent/service/", agent_service, extent::own),
     read_row("agent/checks", agent_checks, extent::own, index_scope::all, {"filter"}),
@@ -203,10 +208,10 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
                   501);
   }
   if (asked.method != row->method()) return refuse(fmt::format("this path takes only {}", row->method()), 405);
-  arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size()))};
+  arguments given{*std::move(target), path.substr(std::min(path.size(), row->path.size())), std::string{datacenter}};
   if (const auto valid = check_parameters(*row, given); !valid) return refuse(valid.error().message, 400);
-  if (const auto wanted = given.value("dc"); !wanted.empty() && in_lower_case(wanted) != datacenter) {
-    return refuse(fmt::format("the only datacenter is '{}'; a property Services.Datacenter names it", datacenter), 500);
+  if (const auto own = check_datacenter(given.value("dc"), datacenter); !own) {
+    return tl::unexpected{refusal_of_body(own.error())};
   }
   routed_request out{.token = std::string{given.value("token")}};
   if (row->write == nullptr) {
@@ -242,6 +247,11 @@ std::function<void(const result<void>&)> answer_with(api::responder done, const 
 api::response refusal_of(const error& cause) {
   // Clients try again after 503, which is right while an old replica is in the way.
   return api::to_response(cause, cause.code == errc::unsupported ? 501 : cause.code == errc::incompatible ? 503 : 0);
+}
+
+api::response refusal_of_body(const error& cause) {
+  // Only another datacenter is not found, and Consul answers that with 500.
+  return cause.code == errc::not_found ? api::to_response(cause, 500) : refusal_of(cause);
 }
 
 api::response as_plain_text(api::response answer) {

@@ -65,7 +65,7 @@ void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, cons
         [&backend = backend_, exchange, sender, user, edit_from = routed.edit_from](std::string body) {
           const auto wanted = edit_from(body);
           const auto done = responder_of(exchange);
-          if (!wanted) return done(consul::refusal_of(wanted.error()));
+          if (!wanted) return done(consul::refusal_of_body(wanted.error()));
           backend.edit(sender, user, {exchange->request().method, exchange->request().target, std::move(body)}, *wanted,
                        done);
         });

@@ -61,7 +61,7 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
   if (!routed) return done(routed.error());
   const auto wanted =
       routed->edit_from ? routed->edit_from(asked.body) : fail(errc::invalid_argument, "a slave answers reads itself");
-  if (!wanted) return done(consul::refusal_of(wanted.error()));
+  if (!wanted) return done(consul::refusal_of_body(wanted.error()));
   replica_.service.instances().edit(caller, *wanted, consul::answer_with(done, *wanted));
 }
 

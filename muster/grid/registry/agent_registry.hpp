@@ -39,7 +39,10 @@ class agent_registry {
   /// Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }
 
-  void handle_serving(bool is_new_grid) { hub_.handle_serving(is_new_grid, ports_.strand.now()); }
+  /// See `hub::handle_serving`.
+  void handle_serving(bool is_new_grid, instant old_sessions_end) {
+    hub_.handle_serving(is_new_grid, ports_.strand.now(), old_sessions_end);
+  }
   void handle_session(const agents::session_event& happened) { hub_.handle_session(happened, ports_.strand.now()); }
   /// Publishes what the agents have reported in this turn.
   void publish();

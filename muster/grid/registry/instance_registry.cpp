@@ -81,7 +81,10 @@ result<void> instance_registry::admit_external(catalog::service_edit& wanted) co
       record != nullptr && record->address() == removed.host) {
     wanted = catalog::deregister_instance{removed.instance};
   } else if (state->services.find_host(removed.host) != nullptr) {
-    return fail(errc::conflict, "node '{}' has an agent; deregister there, or stop that agent", removed.host);
+    return fail(errc::conflict,
+                "node '{}' belongs to its agent; deregister there, or wait: a silent agent goes after "
+                "Muster.Registry.Agents.RemoveAfter",
+                removed.host);
   }
   return {};
 }

@@ -77,7 +77,8 @@ service::service(const service_options& options, const ports& dependencies, std:
           {dependencies.strand, publisher_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
            std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms, inspections_}},
       agents_{options.services, options.arbiter_endpoints, {dependencies.strand, dependencies.log, publisher_, nodes_}},
-      accepts_deployments_{options.accepts_deployments} {}
+      accepts_deployments_{options.accepts_deployments},
+      old_sessions_end_{instant{} + options.nodes.session_timeout} {}
 
 service::~service() = default;
 
@@ -143,7 +144,7 @@ void service::turn() {
   const bool starts_serving = !has_started_serving_ && driver_.is_serving();
   if (starts_serving) {
     publisher_.republish();
-    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_);
+    agents_.handle_serving(/*is_new_grid=*/current()->accepts_changes && !had_database_, old_sessions_end_);
   }
   // `nodes_.turn` records which nodes are expected to connect soon. A request for such a node waits instead of failing.
   // That must hold for the first client too, so this call comes before `on_serving`.

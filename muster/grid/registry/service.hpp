@@ -211,6 +211,8 @@ class service {
   instance_registry instances_;
   agent_registry agents_;
   bool accepts_deployments_;
+  /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.
+  instant old_sessions_end_;
   std::uint64_t announced_index_{0};  ///< of the services
 
   bool had_database_{false};         ///< at the start
