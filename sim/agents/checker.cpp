@@ -218,9 +218,7 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
   const auto age = clock_.now() - std::max(changed_at, serves_since.value_or(instant{}));
   const auto& self = agents_.at(agent);
   if (age < settling_time || !serves_since) return contact::unsettled;
-  if (self.known && !is_cut_towards[at_replica]) {
-    return is_cut_towards[at_agent] ? contact::unsettled : contact::heard;
-  }
+  if (self.known && !is_cut_towards[at_replica]) return is_cut_towards[at_agent] ? contact::unsettled : contact::heard;
   // A cut soon after the stop may have held the farewell back.
   const bool has_left = self.has_left && changed_at == self.changed_at;
   return has_left || age > settling_time + options_.remove_after ? contact::removed : contact::lost;

@@ -13,7 +13,7 @@
 
 namespace muster::sim::agents {
 
-/// Each agent has an instance of this service, with this id. It is always healthy, and nobody edits it.
+/// Each agent has an instance of this service, with this id. It is always healthy, and no caller edits it.
 inline constexpr std::string_view steady = "steady";
 
 /// Checks the promises of agents from what their callers see. A *key* is the id of an instance or of a node's check.

@@ -246,7 +246,7 @@ class simulation {
     } else if (roll < 8) {
       want(index, random_.chance(1, 10) ? std::string{core::everything} : name);
     } else if (checker::has_node_checks(index)) {
-      // It passes at first, and nobody renews it.
+      // It passes at first, and no program renews it.
       const catalog::service_check check{{.id = "node", .notes = std::to_string(version), .interval_ms = 5000},
                                          {catalog::health::passing}};
       roll == 8 ? edit(index, "node", version, catalog::put_check{"", check})
@@ -261,8 +261,9 @@ class simulation {
     for (std::size_t program = 0; program < programs_per_agent; program += 2) {
       // The first program reports its failure, and the other falls silent.
       const bool has_failed = agents_[index].has_failed.at(program);
-      if (!has_failed || program == 0)
+      if (!has_failed || program == 0) {
         report(index, id_of(program), has_failed ? catalog::health::critical : catalog::health::passing);
+      }
     }
   }
 
@@ -300,8 +301,9 @@ class simulation {
     auto& self = replicas_[index];
     self.hub->handle_tick(clock_.now());
     self.view->update({.agents = self.hub->reports().current()}, wall_clock_ms());
-    if (!self.hub->reports().awaits_agents() && !std::exchange(self.knows_services, true))
+    if (!self.hub->reports().awaits_agents() && !std::exchange(self.knows_services, true)) {
       checker_.on_serving(index, true);
+    }
     const auto effects = self.hub->poll_ready(self.view->current(), self.knows_services,
                                               {.knows_master = index == 0 || replicas_[0].hub}, clock_.now());
     for (const auto& [links, content] : effects.messages) {
@@ -321,7 +323,7 @@ class simulation {
     const auto target = random_.below(replicas_.size());
     auto length = fault_length(random_, seconds{random_.chance(1, 2) ? 4 : 45});
     const auto kind = random_.below(is_gentle_ ? 3 : 5);
-    // A machine that loses its power tells nobody, and voids the results of its checks.
+    // A machine that loses its power sends no end of its sessions, and voids the results of its checks.
     const bool has_machine = random_.chance(2, 3);
     // An agent with nothing to report notices a replica's reboot only when its session times out.
     if (kind == 1 && !has_machine) length = std::max(length, session_timeout_ + seconds{1});
