@@ -291,7 +291,7 @@ class simulation {
   void start_replica(std::size_t index) {
     auto& self = replicas_[index];
     log_.line(clock_.now(), name_of(at_replica, index), "** starts");
-    self.hub.emplace(settings_).handle_serving(/*is_new_grid=*/defect_ == sabotage::serves_at_once, clock_.now());
+    self.hub.emplace(settings_).handle_serving(/*is_new_grid=*/false, clock_.now());
     self.view.emplace(wall_clock_ms(), settings_);
     network_.start(at_replica, index);
     turn_replica(index);
@@ -331,10 +331,11 @@ class simulation {
         is_gentle_ ? (kind == 0 ? seconds{4} : length) + seconds{8} : until_next_fault(random_, seconds{6});
     clock_.after(pause, [this] { inject_fault(); });
     if (!is_gentle_ && (fault_kinds_ >> kind & 1U) == 0) return;
+    const bool keeps_grace = is_gentle_ && defect_ != sabotage::outlasts_grace;
     switch (kind) {
       case 0:
         // The agent needs up to a second of its grace to reconnect.
-        return stop_agent(agent, is_gentle_ ? length % milliseconds{3900} : length, is_gentle_ || has_machine);
+        return stop_agent(agent, keeps_grace ? length % milliseconds{3900} : length, is_gentle_ || has_machine);
       case 1: return stop_replica(target, length, has_machine);
       case 2:
         for (std::size_t i = 0; i < agents_.size(); ++i) cut(i, target, {true, true}, length);
@@ -410,7 +411,7 @@ class simulation {
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none", "forgets_writes", "drops_reports", "serves_at_once", "drops_answers", "hides_silence"};
+  return {"none", "forgets_writes", "drops_reports", "outlasts_grace", "drops_answers", "hides_silence"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return simulation{seed, options}.run(); }

@@ -12,7 +12,7 @@ enum class sabotage : std::uint8_t {
   none,
   forgets_writes,
   drops_reports,
-  serves_at_once,
+  outlasts_grace,
   drops_answers,
   hides_silence
 };

@@ -19,7 +19,7 @@ TEST(simulated_agents, give_the_same_trace_for_the_same_seed) {
 TEST(simulated_agents, report_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::forgets_writes, "lost an answered edit"));
   EXPECT_TRUE(is_found(sabotage::drops_reports, "the mirror"));
-  EXPECT_TRUE(is_found(sabotage::serves_at_once, "flaps"));
+  EXPECT_TRUE(is_found(sabotage::outlasts_grace, "flaps"));
   EXPECT_TRUE(is_found(sabotage::drops_answers, "no answer"));
   EXPECT_TRUE(is_found(sabotage::hides_silence, "a silent agent passes"));
 }
