@@ -76,7 +76,7 @@ class simulation {
     }
     clock_.after(seconds{10}, [this] { inject_fault(); });
     // The longest fault ends, and then the agents that stay down are removed.
-    const auto end = faults_end_ + seconds{60} + settings_.agent_remove_after;
+    const auto end = faults_end_ + seconds{60} + session_timeout_ + settings_.agent_remove_after;
     std::size_t judged = 0;
     while (checker_.violation().empty() && clock_.now() < end) {
       const auto next_check = clock_.now() + milliseconds{700};
@@ -107,6 +107,7 @@ class simulation {
     std::optional<core::hub> hub;
     std::optional<muster::services::view_builder> view;
     bool knows_services{false};
+    instant old_sessions_end{};
   };
 
   [[nodiscard]] bool has_faults() const { return clock_.now() < faults_end_; }
@@ -291,7 +292,7 @@ class simulation {
   void start_replica(std::size_t index) {
     auto& self = replicas_[index];
     log_.line(clock_.now(), name_of(at_replica, index), "** starts");
-    self.hub.emplace(settings_).handle_serving(/*is_new_grid=*/false, clock_.now());
+    self.hub.emplace(settings_).handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end);
     self.view.emplace(wall_clock_ms(), settings_);
     network_.start(at_replica, index);
     turn_replica(index);
@@ -321,14 +322,14 @@ class simulation {
     if (!has_faults()) return;
     const auto agent = random_.below(agents_.size());
     const auto target = random_.below(replicas_.size());
-    auto length = fault_length(random_, seconds{random_.chance(1, 2) ? 4 : 45});
+    const auto length = fault_length(random_, seconds{random_.chance(1, 2) ? 4 : 45});
     const auto kind = random_.below(is_gentle_ ? 3 : 5);
     // A machine that loses its power sends no end of its sessions, and voids the results of its checks.
     const bool has_machine = random_.chance(2, 3);
-    // An agent with nothing to report notices a replica's reboot only when its session times out.
-    if (kind == 1 && !has_machine) length = std::max(length, session_timeout_ + seconds{1});
+    // After a reboot, a replica waits until the agents' old sessions have timed out.
+    const auto recovery = seconds{8} + (kind == 1 && !has_machine ? session_timeout_ : duration{});
     const auto pause =
-        is_gentle_ ? (kind == 0 ? seconds{4} : length) + seconds{8} : until_next_fault(random_, seconds{6});
+        is_gentle_ ? (kind == 0 ? seconds{4} : length) + recovery : until_next_fault(random_, seconds{6});
     clock_.after(pause, [this] { inject_fault(); });
     if (!is_gentle_ && (fault_kinds_ >> kind & 1U) == 0) return;
     const bool keeps_grace = is_gentle_ && defect_ != sabotage::outlasts_grace;
@@ -382,6 +383,7 @@ class simulation {
     if (!self.hub) return;
     log_.line(clock_.now(), name_of(at_replica, index), "** {}", has_machine ? "is killed" : "loses power");
     self.hub.reset();
+    if (!has_machine) self.old_sessions_end = clock_.now() + length + session_timeout_;
     self.knows_services = false;
     static_cast<process&>(self) = {self.life + 1};
     checker_.on_serving(index, false);

@@ -177,6 +177,18 @@ TEST_F(an_agent, drops_an_unwanted_topic_only_while_it_has_a_source) {
   EXPECT_EQ(known->picture.services.find("web"), nullptr);
 }
 
+TEST_F(an_agent, keeps_the_hosts_until_both_topics_that_have_them_are_dropped) {
+  connect();
+  for (const auto topic : {everything, all_hosts}) {
+    core.handle_want(std::string{topic}, now);
+    receive(topic_update{.topic = std::string{topic}, .is_whole = true, .changed_hosts = {host_named("b")}});
+    pass(std::chrono::minutes{20}, {first_link});
+  }
+  EXPECT_NE(known->picture.services.find_host("b"), nullptr);
+  pass(std::chrono::minutes{20}, {first_link});
+  EXPECT_EQ(known->picture.services.find_host("b"), nullptr);
+}
+
 TEST_F(an_agent, follows_everything_beyond_the_limit_of_topics) {
   for (std::size_t i = 0; i < topics_max + 5; ++i) core.handle_want(std::to_string(i), now);
   connect();
