@@ -19,11 +19,10 @@ from support.api import events
 from support.arbiters import Etcd
 from support.commands import muster, run
 from support.grid import MUSTER, wait_until
-from support.namespaces import Namespaces
+from support.namespaces import Namespaces, needs_namespaces
 from support.ports import free_port
 from support.services import Agent, Web, ttl, wait_equal
 
-needs_namespaces = unittest.skipIf(Namespaces.unavailable_reason(), "it needs a network namespace")
 ELSEWHERE = {"X-Forwarded-For": "10.1.2.3"}
 
 

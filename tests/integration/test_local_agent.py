@@ -13,7 +13,7 @@ from support.certificates import machine_properties
 from support.commands import run
 from support.descriptors import XML
 from support.grid import MUSTER, wait_until
-from support.namespaces import Namespaces
+from support.namespaces import needs_namespaces
 from support.node_test import IS_ROOT, NodeTest
 from support.ports import free_port
 from support.program import Program
@@ -125,7 +125,7 @@ class LocalAgentTest(NodeTest):
         wait_until(lambda: self.muster("app", "list", MUSTER_CACERT=identity["IceSSL.CAs"]), "it serves again")
         self.assertIn("MUSTER_CACERT", self.muster("status", status=1))
 
-    @unittest.skipIf(Namespaces.unavailable_reason(), "it needs a network namespace")
+    @needs_namespaces
     def test_the_default_address_is_port_8500_of_loopback(self):
         namespace = f"mu-local-{os.getpid()}"
         subprocess.run(["ip", "netns", "add", namespace], check=True)

@@ -137,7 +137,12 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const bool is_for_master =
       kind == api::route_kind::change || (kind == api::route_kind::promotion && !state->master_name.empty());
   if (is_for_master && state->role == replication::role::slave) {
-    return to_master_(sender, asked, responder_of(exchange));
+    return to_master_(sender, asked, [done = responder_of(exchange)](const api::response& answer) {
+      // This replica has the route.
+      const bool is_unknown = answer.status == 404 && answer.body.find("has no such route") != std::string::npos;
+      done(is_unknown ? api::to_response({errc::incompatible, "the master is too old for this request; upgrade it"})
+                      : answer);
+    });
   }
   api::handle(replica_, requester_of(user.name, sender), user.right, asked, responder_of(exchange));
 }

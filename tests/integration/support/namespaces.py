@@ -6,6 +6,7 @@ The process needs the privileges to create namespaces and bridges.
 import itertools
 import os
 import subprocess
+import unittest
 
 _network_numbers = itertools.count()
 
@@ -86,3 +87,9 @@ class Namespaces:
             _ip("link", "delete", interface)
             _ip("netns", "delete", namespace)
         _ip("link", "delete", self._name)
+
+
+def needs_namespaces(test):
+    """Leaves the test out for a user who may not create namespaces, unless MUSTER_NAMESPACES is `required`."""
+    reason = None if os.environ.get("MUSTER_NAMESPACES") == "required" else Namespaces.unavailable_reason()
+    return unittest.skipIf(reason, f"network namespaces cannot be made here: {reason}")(test)
