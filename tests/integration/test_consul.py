@@ -31,7 +31,7 @@ class ConsulTest(ServiceTest):
         self.assertEqual(passing(), [])
         client.agent.check.deregister("second")
         self.assertEqual(passing(), [80])
-        self.assertEqual(list(client.catalog.node(client.catalog.nodes()[1][0]["Node"])[1]["Services"]), ["a/1"])
+        self.assertEqual(list(client.catalog.node(client.catalog.nodes()[1][0]["Node"])[1]["Services"]), ["a/1", "consul"])
         self.assertIn(client.status.leader(), client.status.peers())
         self.assertTrue(client.agent.service.deregister("a/1"))
         self.assertEqual(client.agent.services(), {})

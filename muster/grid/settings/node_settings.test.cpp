@@ -39,9 +39,10 @@ TEST(node_settings, let_every_property_have_an_effect_or_a_warning) {
   const node_settings defaults = read_node_with({}).value().settings;
   for (const property_spec& spec : node_properties()) {
     if (spec.name == "IceGrid.Node.CollocateRegistry") continue;
-    // "7" differs from every default, and is valid except as an endpoint.
-    const auto parsed =
-        read_node_with({{std::string{spec.name}, spec.kind == value_kind::endpoints ? "tcp" : "7"}}).value();
+    // "7" differs from every default but a flag that is on, and is valid except as an endpoint.
+    const bool is_on = spec.kind == value_kind::boolean && spec.default_value == "1";
+    const auto* value = spec.kind == value_kind::endpoints ? "tcp" : is_on ? "0" : "7";
+    const auto parsed = read_node_with({{std::string{spec.name}, value}}).value();
     EXPECT_EQ(parsed.settings != defaults, spec.support_level == support::supported) << spec.name;
     EXPECT_TRUE(parsed.settings != defaults || !parsed.warnings.empty()) << spec.name;
   }

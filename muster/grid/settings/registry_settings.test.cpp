@@ -125,6 +125,7 @@ std::string non_default_value(const property_spec& spec) {
   if (spec.name == "Muster.Registry.Http.Anonymous") return "read";
   if (spec.name == "Muster.Registry.Http.Url") return "http://other";
   if (spec.name == "Muster.Registry.Arbiter") return "etcd";
+  if (spec.name == "Muster.Registry.FirstRole") return "master";
   if (spec.name.ends_with("Networks")) return "10.1.0.0/16";
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
