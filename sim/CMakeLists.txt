@@ -8,6 +8,8 @@ list(REMOVE_ITEM sources ${main} ${tests})
 add_library(muster_sim STATIC ${sources})
 target_link_libraries(muster_sim PRIVATE muster_warnings)
 muster_compile_together(muster_sim replicas/brief.cpp peers/brief.cpp)
+# Each unit must include Ice's headers before muster/message declares Ice's classes, or clang-tidy blames their names.
+set_target_properties(muster_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 43)
 muster_busy(muster_sim)
 target_include_directories(muster_sim PUBLIC ${PROJECT_SOURCE_DIR})
 muster_link_folders(muster_sim DEPENDS grid/registry grid/node testing)

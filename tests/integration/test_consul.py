@@ -31,7 +31,8 @@ class ConsulTest(ServiceTest):
         self.assertEqual(passing(), [])
         client.agent.check.deregister("second")
         self.assertEqual(passing(), [80])
-        self.assertEqual(list(client.catalog.node(client.catalog.nodes()[1][0]["Node"])[1]["Services"]), ["a/1", "consul"])
+        node = client.catalog.nodes()[1][0]["Node"]
+        self.assertEqual(list(client.catalog.node(node)[1]["Services"]), ["a/1", "consul"])
         self.assertIn(client.status.leader(), client.status.peers())
         self.assertTrue(client.agent.service.deregister("a/1"))
         self.assertEqual(client.agent.services(), {})
@@ -51,7 +52,8 @@ class ConsulTest(ServiceTest):
         self.assertGreaterEqual(time.monotonic() - start, 0.2)
         self.assertEqual(select.select([one.sock for one in waiting], [], [], 0)[0], [])
         agent.register("b", Name="later")
-        self.assertEqual([len(agent.receive(one)[1]) for one in (later, names, checks)], [1, 3, 4])  # with both replicas
+        # The service `consul` has an instance with a check for each replica.
+        self.assertEqual([len(agent.receive(one)[1]) for one in (later, names, checks)], [1, 3, 4])
         agent.put("check/warn/service:a")
         self.assertEqual(agent.receive(web)[1][0]["Checks"][0]["Status"], "warning")
         self.assertTrue(agent.get(f"{targets[0]}?index={agent.index + 10**9}"), "an index of another replica")

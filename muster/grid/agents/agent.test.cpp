@@ -31,7 +31,7 @@ catalog::register_instance with_ttl(const std::string& id, std::uint16_t port = 
 
 /// One agent. The test plays its callers, its disk and its replicas.
 class an_agent : public ::testing::Test {
- protected:
+ public:
   an_agent() { turn(); }
 
   void turn() {
@@ -261,7 +261,7 @@ TEST_F(an_agent, does_not_let_a_call_hang_at_a_former_source_that_falls_silent) 
 
 /// One replica's hub. The test plays the agent `a`.
 class a_hub : public ::testing::Test {
- protected:
+ public:
   void turn() {
     core.handle_tick(now);
     builder.update({.agents = core.reports().current()}, /*wall_clock_ms=*/1);

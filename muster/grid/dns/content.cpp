@@ -51,6 +51,7 @@ class record_set {
   [[nodiscard]] std::vector<record> answers() const {
     if (!has_addresses_ && !aliases_.empty()) return {aliases_.begin(), aliases_.end()};
     std::vector<record> out;
+    out.reserve(records_.size());
     for (const auto& [hash, one] : records_) out.push_back(one);
     return out;
   }

@@ -24,7 +24,7 @@ result<std::string> read_or_create_token(const std::string& file) {
     return fail(errc::invalid_argument, "'{}' has no token of at least 32 characters; remove the file", file);
   }
   if (text.error().code != errc::not_found) return fail(text.error());
-  const auto token = os::make_bearer_token();
+  auto token = os::make_bearer_token();
   return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
 }
 
@@ -48,7 +48,7 @@ void first_token::attempt() {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
   }
-  if (state->view.state.tokens().size() != 0) return;
+  if (!state->view.state.tokens().empty()) return;
   if (!state->accepts_changes) return attempt_in(first_token_retry_delay);
   const auto token = read_or_create_token(replica_.first_token_file);
   if (!token) return handle_outcome(fail(token.error()));

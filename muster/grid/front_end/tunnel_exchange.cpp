@@ -31,7 +31,8 @@ class tunnel_exchange final : public os::http_exchange {
     if (has_responded_.exchange(true)) return;
     agents::http_answer out{.status = static_cast<std::uint16_t>(response.status),
                             .content_type = std::move(response.content_type),
-                            .body = response.shared_body ? *response.shared_body : std::move(response.body)};
+                            .body = std::move(response.body)};
+    if (response.shared_body) out.body = *response.shared_body;
     for (auto& [name, value] : response.headers) out.headers.push_back({std::move(name), std::move(value)});
     call_.answer(std::move(out));
   }

@@ -95,7 +95,7 @@ class administration : public std::enable_shared_from_this<administration> {
 
   void add_token(const requester& caller, catalog::access_token token, done answer);
   /// With `Muster.Registry.FirstTokenFile`, it refuses to remove the last token, or the last one of an administrator.
-  void remove_token(const requester& caller, const std::string& name, done answer);
+  void remove_token(const requester& caller, const std::string& name, const done& answer);
 
   // --- Applications ---
 

@@ -23,7 +23,7 @@ void administration::add_token(const requester& caller, catalog::access_token to
   });
 }
 
-void administration::remove_token(const requester& caller, const std::string& name, done answer) {
+void administration::remove_token(const requester& caller, const std::string& name, const done& answer) {
   if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
   const auto finish = [this, answer](const result<replication::serial>& outcome) {
     outcome ? answer({}) : answer(refuse(outcome.error()));

@@ -51,7 +51,7 @@ void registry_servant::createAdminSessionAsync(std::string user, std::string pas
   auto on_failed = host_->with_denial_trace(kind, user, std::move(exception));
   const auto state = host_->service().current();
   const auto& tokens = state->view.state.tokens();
-  if (verifiers_.admin || tokens.size() == 0) {
+  if (verifiers_.admin || tokens.empty()) {
     return open_by_password(kind, verifiers_.admin, user, password, std::move(on_opened), std::move(on_failed),
                             current);
   }
