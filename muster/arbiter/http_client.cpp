@@ -206,7 +206,7 @@ class curl_client final : public http_client {
     }
     resolver_.reset();
     if (auto& addresses = *resolved; addresses && !addresses->empty()) {
-      std::ranges::rotate(*addresses, addresses->begin() + lookup_count_++ % std::ssize(*addresses));
+      std::rotate(addresses->begin(), addresses->begin() + lookup_count_++ % std::ssize(*addresses), addresses->end());
     }
     return *std::move(resolved);
   }
