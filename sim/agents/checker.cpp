@@ -56,9 +56,9 @@ void checker::on_started(std::size_t agent, const std::shared_ptr<const knowledg
   self.keys.try_emplace(std::string{steady}, key_state{.answered = {.version = 1}});
   for (auto& [key, state] : self.keys) {
     const auto found = version_in(first->picture.local, key);
-    const bool was_unanswered = std::ranges::any_of(state.unanswered, [&](const auto& entry) {
-      return entry.first > state.answered.ticket && entry.second == found;
-    });
+    const auto answered_ticket = state.answered.ticket;
+    const bool was_unanswered = std::ranges::any_of(
+        state.unanswered, [&](const auto& entry) { return entry.first > answered_ticket && entry.second == found; });
     require(found == state.answered.version || was_unanswered, agent, "a restart has lost an answered edit", key);
     state = {.answered = {0, found}, .is_healthy = state.is_healthy, .changed_at = clock_.now()};
   }

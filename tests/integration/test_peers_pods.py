@@ -127,13 +127,14 @@ class PodsTest(unittest.TestCase):
 
     def test_no_name_that_kubernetes_gives_a_service_or_a_pod_is_refused(self):
         def status(host):
-            headers = {**self.login, "Host": f"{host}:{HTTP_PORT}"}
-            return self.pods["muster-1"].request(HTTP_PORT, "GET", "/v1/catalog/services", headers=headers)[0]
+            # A caller with a token may use any name. Without one, an accepted name leads to the request for a login.
+            headers = {"Host": f"{host}:{HTTP_PORT}"}
+            return self.pods["muster-1"].request(HTTP_PORT, "GET", "/api/v1/status", headers=headers)[0]
 
         self.start_registry()
         suffixes = ["", *(f".{NAMESPACE}{rest}" for rest in ("", ".svc", ".svc.cluster.local", ".svc.cluster.local."))]
         names = [name + suffix for name in ("muster-http", "muster", "muster-1.muster") for suffix in suffixes]
-        self.assertEqual([name for name in names if status(name) != 200], [])
+        self.assertEqual([name for name in names if status(name) != 401], [])
         self.assertEqual(status("muster.example.com"), 403)
 
     def test_a_deleted_pod_answers_while_its_endpoints_are_withdrawn(self):

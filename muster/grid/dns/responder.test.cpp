@@ -2,7 +2,7 @@
 
 #include <fmt/format.h>
 #include <gtest/gtest.h>
-#include <ranges>
+#include <sstream>
 
 namespace muster::dns {
 namespace {
@@ -12,7 +12,8 @@ class partial_view : public ::testing::Test {
  protected:
   static bytes query_for(std::string_view name, record_type type = record_type::a) {
     bytes out{'i', 'd', 1, 0, 0, 1, 0, 0, 0, 0, 0, 0};
-    for (const auto label : name | std::views::split('.')) {
+    std::istringstream labels{std::string{name}};
+    for (std::string label; std::getline(labels, label, '.');) {
       out.push_back(static_cast<std::uint8_t>(label.size()));
       out.insert(out.end(), label.begin(), label.end());
     }
