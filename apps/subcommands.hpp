@@ -16,6 +16,7 @@ namespace muster::apps {
 [[nodiscard]] int run_node(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run_agent(std::string_view program, const std::vector<std::string>& arguments);
 [[nodiscard]] int run(const config::run_app& command);
+[[nodiscard]] int run(const config::deploy_program& command);
 [[nodiscard]] int run(const config::run_events& command);
 /// `muster status` returns 3 if the grid has a problem.
 [[nodiscard]] int run(const config::run_operate& command);

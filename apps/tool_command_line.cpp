@@ -9,10 +9,11 @@
 namespace muster::config {
 namespace {
 
-constexpr const char* overview = R"(muster: a service registry for C++ and Ice systems.
+constexpr const char* overview = R"(muster: runs programs on your machines, and lets them find each other by name.
 Usage: muster VERB [ARGUMENTS]
 
   agent           run this machine's agent, with or without a replica
+  run             run copies of any program as a service, or update them
   registry        run one replica of the registry, as master or as slave
   node            run one node, which starts and watches the servers of applications
   status          show the grid's problems, replicas, nodes and servers
@@ -41,6 +42,7 @@ Usage: muster VERB [ARGUMENTS]
 
 To begin:
   muster agent --dev                         a whole grid on this machine
+  muster run --help                          how to run a program on it
   muster registry --help                     how to start a master and a slave
   muster registry --list-properties          every property, with its default
   muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
@@ -78,15 +80,15 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "completion") {
     return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
   }
+  if (verb_name == "run") return as_command(parse_run(rest));
   if (verb_name == "db") return as_command(parse_db(rest));
   if (verb_name == "token") return as_command(parse_token(rest));
   if (verb_name == "tls") return as_command(parse_tls(rest));
   if (verb_name == "ping") return as_command(parse_ping(rest));
   return fail(
       errc::invalid_argument,
-      "muster {}: no such verb; the verbs are agent, registry, node, status, servers, nodes, replicas, services, "
-      "cluster, app, events, "
-      "token, tls, receptionist, db, ping and completion; see muster --help",
+      "muster {}: no such verb; the verbs are agent, run, registry, node, status, servers, nodes, replicas, services, "
+      "cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help",
       verb_name);
 }
 

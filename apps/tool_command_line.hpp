@@ -7,6 +7,7 @@
 
 #include "apps/commands/db/db_command_line.hpp"
 #include "apps/commands/ping/ping_command_line.hpp"
+#include "apps/commands/run/run_command_line.hpp"
 #include "apps/commands/tls/tls_command_line.hpp"
 #include "apps/commands/token/token_command_line.hpp"
 #include "apps/common/show_text.hpp"
@@ -46,10 +47,10 @@ struct run_receptionist {
 };
 
 /// The parsed command line of `muster`.
-using command =
-    std::variant<show_text, show_version, run_registry, run_node, run_agent, run_app, run_events, run_receptionist,
-                 backup_database, restore_database, export_database, import_database, show_database, check_database,
-                 show_diverged_tail, ping_replica, run_operate, make_token, make_authority, make_certificate>;
+using command = std::variant<show_text, show_version, run_registry, run_node, run_agent, run_app, run_events,
+                             run_receptionist, backup_database, restore_database, export_database, import_database,
+                             show_database, check_database, show_diverged_tail, ping_replica, run_operate, make_token,
+                             make_authority, make_certificate, deploy_program>;
 
 /// Parses all arguments after the program's name. If there are no arguments, or if they ask for help, the result is
 /// `show_text`. The `run_*` commands have their own parsers, so they get their arguments unchanged, even --help.

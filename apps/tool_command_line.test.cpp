@@ -92,9 +92,8 @@ TEST(command_line, explains_each_verb_with_an_example) {
 
 TEST(command_line, names_a_missing_or_unexpected_argument) {
   EXPECT_EQ(refusal_of({"serve"}),
-            "muster serve: no such verb; the verbs are agent, registry, node, status, servers, nodes, replicas, "
-            "services, cluster, app, "
-            "events, token, tls, receptionist, db, ping and completion; see muster --help");
+            "muster serve: no such verb; the verbs are agent, run, registry, node, status, servers, nodes, replicas, "
+            "services, cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help");
   EXPECT_THAT(refusal_of({"db", "drop"}), HasSubstr("muster db drop: no such verb"));
   EXPECT_EQ(refusal_of({"db", "backup", "a"}),
             "muster db backup: FOLDER is required; muster db backup --help explains it");

@@ -27,6 +27,13 @@ constexpr std::string_view default_agent_port = "8500";
 constexpr std::chrono::seconds agent_read_timeout{10};
 /// A replica may wait for servers before it answers a change.
 constexpr std::chrono::seconds agent_change_timeout{300};
+/// A rollout takes as long as its servers need.
+constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
+
+std::chrono::seconds timeout_of(const api::request& asked) {
+  if (asked.method == "GET") return agent_read_timeout;
+  return asked.target.starts_with("/api/v1/applications/sync") ? agent_rollout_timeout : agent_change_timeout;
+}
 
 std::string environment_value(const char* name) {
   const char* value = std::getenv(name);  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
@@ -118,7 +125,7 @@ result<api::response> agent_client::call(const api::request& asked) const {
   arbiter::http_call request{.method = asked.method,
                              .url = url_ + asked.target,
                              .body = asked.body,
-                             .timeout = asked.method == "GET" ? agent_read_timeout : agent_change_timeout,
+                             .timeout = timeout_of(asked),
                              .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;

@@ -247,12 +247,17 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"IceGrid.Node.Name", options.name},
       {"IceGrid.Node.Data", options.data + "/node"},
       {"IceGrid.Node.Output", options.data + "/output"},
+      {"Muster.Node.OutputSizeMax", "10"},
       {"Muster.Node.RunsPrograms", options.runs_programs && !plan.trusts_network() ? "1" : "0"},
       {"Muster.Agent.Address", options.bind},
       {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
       {"Muster.Agent.Http.Anonymous", options.is_insecure ? "register" : "none"},
       {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},
   };
+  // With --dev, programs run as the user who tries them, and so they can read that user's files.
+  if (options.is_dev && ::geteuid() == 0) {
+    out.insert({{"IceGrid.Node.AllowRunningServersAsRoot", "1"}, {"Muster.Node.DefaultUser", "root"}});
+  }
   if (!options.services.empty()) out["Muster.Agent.Services.Directory"] = options.services;
   for (const auto& pair : options.meta) {
     out["Muster.Agent.Meta." + pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
@@ -296,9 +301,12 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   } else if (plan.options.tls.empty()) {
     out += "\nWithout --tls, any user of this machine can pose as a replica or an agent.\n";
   }
+  if (settings.default_user == "root") out += "Deployed programs run as root.\n";
   out += "\nTry:\n";
   if (url != "http://127.0.0.1:8500") out += fmt::format("  export MUSTER_ADDR={}\n", url);
-  out += "  muster status\n  muster services register web --port 8080\n";
+  out += "  muster status\n";
+  out += plan.options.is_dev ? "  muster run web --copies 3 -- python3 -m http.server -b 127.0.0.1 '{port}'\n"
+                             : "  muster services register web --port 8080\n";
   out += fmt::format("  curl {}/v1/health/service/web\n", url);
   if (!dns.host.empty()) out += fmt::format("  dig @{} -p {} web.service.consul SRV\n", reachable(dns.host), dns.port);
   return out;

@@ -38,7 +38,7 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                  resolver_.wake();
                }}},
       door_{driver_, name_, settings_, door_of(collocated)},
-      resolver_{driver_, settings_.services} {}
+      resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 
 agent_process::~agent_process() {
   if (https_files_) https_files_->stop();
@@ -58,8 +58,7 @@ result<void> agent_process::open(const config::property_map& properties, const I
   }
   const auto& wanted = settings_.services.dns;
   if (wanted.host.empty()) return {};
-  const os::dns_server::postponing_handler answer = std::bind_front(&agent_runtime::agent_resolver::take, &resolver_);
-  auto dns = os::dns_server::start({wanted.host, wanted.port, wanted.networks}, answer);
+  auto dns = resolver_.listen(wanted);
   if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
   dns_ = *std::move(dns);
   return {};

@@ -7,7 +7,7 @@
 #include "apps/daemons/node_driver.hpp"
 #include "apps/daemons/registry_process.hpp"
 #include "muster/grid/agent_runtime/agent_door.hpp"
-#include "muster/grid/agent_runtime/agent_resolver.hpp"
+#include "muster/grid/agent_runtime/dns_backend.hpp"
 #include "muster/grid/settings/node_settings.hpp"
 
 namespace muster::apps {
@@ -40,7 +40,7 @@ class agent_process {
   event_log& log_;
   agent_runtime::agent_driver driver_;
   agent_runtime::agent_door door_;
-  agent_runtime::agent_resolver resolver_;
+  dns::dns_door resolver_;
   std::unique_ptr<os::http_server> http_;
   std::unique_ptr<os::http_server> https_;
   std::optional<net::tls_files> https_files_;  ///< renews the certificate of `https_`

@@ -18,8 +18,8 @@ class cluster_door {
 
   explicit cluster_door(const actor_system_options& options) : system_{"muster", options} {}
 
-  [[nodiscard]] gateway::view_sink start_gateway(gateway::state_sink publish) {
-    return gateway::start(system_, node_, *keys_, std::move(publish));
+  [[nodiscard]] gateway::view_sink start_gateway(gateway::state_sink publish, gateway::wake_sink wake) {
+    return gateway::start(system_, node_, *keys_, std::move(publish), std::move(wake));
   }
 
  private:

@@ -31,6 +31,10 @@ class inspector {
   /// Inspects `job.server`, or this process if the job names no server. A server's files are read as the server's user.
   /// `allows_root` (the property IceGrid.Node.AllowRunningServersAsRoot) says whether that user may be root.
   void perform(const grid_node::inspection_job& job, bool allows_root, const node_protocol::inspection_done& done);
+  void read_error_output(const grid_node::read_error_output& call, bool allows_root,
+                         const node_protocol::inspection_done& done) {
+    files_.read_error_output(*call.plan, allows_root, call.not_before, done);
+  }
 
  private:
   ice::facet_log log_;

@@ -39,11 +39,16 @@ result<void> node_driver::open() {
   const auto on_trash_failed = [this](const error& cause) {
     log_.write(event{severity::warning, "trash_not_emptied"}.with("message", cause.message));
   };
-  auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root},
-                                    {.done = input_callback(&grid_node::node::handle_action_done),
-                                     .ended = input_callback(&grid_node::node::handle_process_ended),
-                                     .replaced = input_callback(&grid_node::node::handle_process_replaced),
-                                     .trash_failed = on_trash_failed});
+  const auto on_output_lost = [this](const error& cause) {
+    log_.write(event{severity::warning, "output_not_kept"}.with("message", cause.message));
+  };
+  auto host = os::server_host::open(
+      {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max},
+      {.done = input_callback(&grid_node::node::handle_action_done),
+       .ended = input_callback(&grid_node::node::handle_process_ended),
+       .replaced = input_callback(&grid_node::node::handle_process_replaced),
+       .trash_failed = on_trash_failed,
+       .output_lost = on_output_lost});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return {};
@@ -56,7 +61,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
                                    .discovery = settings_.discovery,
                                    .overrides = settings_.properties_override,
                                    .output_directory = host_->output_directory().string(),
-                                   .redirects_error_to_output = settings_.redirects_error_to_output},
+                                   .redirects_error_to_output = settings_.redirects_error_to_output,
+                                   .default_user = settings_.default_user},
           .wait_time = settings_.wait_time,
           .disable_on_failure = settings_.disable_on_failure,
           .allows_endpoints_override = settings_.allows_endpoints_override,
@@ -65,7 +71,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_adapters = settings_.trace.adapter > 0,
           .traces_replicas = settings_.trace.replica > 0,
           .is_drained = host_->is_drained(),
-          .is_agent = to_agent_ != nullptr};
+          .is_agent = to_agent_ != nullptr,
+          .runs_programs = settings_.runs_programs};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -148,19 +155,10 @@ void node_driver::perform(const grid_node::check_port& call, const call_answer& 
 }
 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {
-  using node_protocol::file_chunk;
-  const auto read = [this, plan = call.plan, finish](std::optional<node_protocol::file_position> from,
-                                                     const std::function<void(const file_chunk&)>& use) {
-    const node_protocol::file_read request{
-        .kind = node_protocol::file_kind::standard_error, .from = std::move(from), .last_lines = 3, .bytes_max = 1000};
-    inspector_.perform({.link = {}, .content = request, .server = plan}, settings_.allows_root,
-                       [finish, use](const auto& outcome) {
-                         outcome ? use(std::get<file_chunk>(*outcome)) : finish(fail(outcome.error()));
-                       });
-  };
-  read(/*from=*/std::nullopt, [read, finish](const file_chunk& start) {
-    read(start.next, [finish](const file_chunk& lines) { finish(lines.text); });
-  });
+  inspector_.read_error_output(
+      call, settings_.allows_root, [finish](const result<node_protocol::inspection_result>& read) {
+        finish(read.map([](const auto& lines) { return std::get<node_protocol::file_chunk>(lines).text; }));
+      });
 }
 
 void node_driver::inspect(const grid_node::inspection_job& job) {

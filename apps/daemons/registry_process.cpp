@@ -15,7 +15,6 @@
 #include "muster/grid/daemon/configured_hosts.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
-#include "muster/grid/dns/responder.hpp"
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
@@ -307,7 +306,8 @@ void registry_process::start() {
   if (http_) service_->set_url(http_url());
   if (cluster_) {
     strand_->post(
-        [this, sink = cluster_->start_gateway(std::bind_front(&registry::service::set_cluster, service_.get()))] {
+        [this, sink = cluster_->start_gateway(std::bind_front(&registry::service::set_cluster, service_.get()),
+                                              std::bind_front(&registry::service::start_service, service_.get()))] {
           to_gateway_ = sink;
           announce_services();
         });
@@ -408,13 +408,14 @@ std::string registry_process::http_url() const {
 result<void> registry_process::start_dns() {
   const auto& wanted = settings_.services.dns;
   if (wanted.host.empty()) return {};
-  auto answer = [this, zone = dns::responder{settings_.services, os::entropy_seed()}](
-                    byte_view query, const config::ip_address& sender, bool is_stream) mutable {
+  const auto view_for = [this](const auto& /*names*/) -> result<std::shared_ptr<const services::view>> {
     const auto state = service_->current();
-    return zone.answer(query, sender, is_stream ? dns::carrier::tcp : dns::carrier::udp,
-                       state->knows_services ? &state->services : nullptr);
+    if (!state->knows_services) return fail(errc::unavailable, "this replica still awaits its nodes");
+    return std::shared_ptr<const services::view>{state, &state->services};
   };
-  auto server = os::dns_server::start({wanted.host, wanted.port, wanted.networks}, std::move(answer));
+  dns_door_.emplace(settings_.services,
+                    dns::dns_door::ports{view_for, std::bind_front(&registry::service::start_service, service_.get())});
+  auto server = dns_door_->listen(wanted);
   if (!server) return fail(server.error().code, "Muster.Registry.Dns.Endpoint: {}", server.error().message);
   dns_ = *std::move(server);
   return {};
@@ -422,6 +423,7 @@ result<void> registry_process::start_dns() {
 
 void registry_process::announce_services() {
   if (settings_.http || settings_.services.accepts_agents) http_door_->wake();
+  if (dns_door_) dns_door_->wake();
   if (const auto state = service_->current(); to_gateway_ && state->knows_services) to_gateway_(state->services);
 }
 
@@ -476,6 +478,7 @@ registry_process::~registry_process() {
   if (https_files_) https_files_->stop();
   http_.reset();
   dns_.reset();
+  if (dns_door_) dns_door_->stop();
   cluster_.reset();
   condition_.reset();
   successor_.reset();

@@ -12,8 +12,8 @@
 #include "apps/daemons/inspector.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/crypt_password_worker.hpp"
+#include "muster/grid/dns_door/dns_door.hpp"
 #include "muster/grid/front_end/http_door.hpp"
-#include "muster/grid/http/dns_server.hpp"
 #include "muster/grid/http/http_health.hpp"
 #include "muster/grid/http/http_server.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
@@ -110,6 +110,7 @@ class registry_process final : public daemon_process {
   std::optional<front_end::http_door> http_door_;
   std::unique_ptr<os::http_server> http_;
   std::optional<net::tls_files> https_files_;  ///< renews the certificate of `http_`
+  std::optional<dns::dns_door> dns_door_;
   std::unique_ptr<os::dns_server> dns_;
   probes::service_prober prober_{settings_.services};
   std::unique_ptr<cluster_door> cluster_;

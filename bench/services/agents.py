@@ -7,7 +7,7 @@ import statistics
 import subprocess
 import tempfile
 import time
-from collections.abc import Iterator
+from collections.abc import Iterator, Sequence
 from pathlib import Path
 
 from sides import Figures, Side, consul_words, free_ports, running, wait_until
@@ -29,7 +29,8 @@ FLEET_QUIET_S = 30
 
 
 @contextlib.contextmanager
-def started_agent(program: str, join_port: int | None = None) -> Iterator[tuple[Side, int]]:
+def started_agent(program: str, join_port: int | None = None,
+                  options: Sequence[str] = ()) -> Iterator[tuple[Side, int]]:
     """Starts a server, or a client agent that joins one. Also yields the port at which a server is joined."""
     http_port, dns, first, second, third = free_ports(5)
     name = "client" if join_port else "server"
@@ -47,7 +48,7 @@ def started_agent(program: str, join_port: int | None = None) -> Iterator[tuple[
                 words += ["--server", f"--Ice.Default.Locator=IceGrid/Locator:tcp -h 127.0.0.1 -p {first}",
                           *(f"--IceGrid.Registry.{adapter}.Endpoints=tcp -h 127.0.0.1 -p {port}"
                             for adapter, port in (("Client", first), ("Server", second), ("Internal", third)))]
-        with running([program, *words], http_port, dns) as side:
+        with running([program, *words, *options], http_port, dns) as side:
             yield side, first
 
 

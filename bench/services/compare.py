@@ -11,6 +11,7 @@ from pathlib import Path
 
 from agents import TARGETS, measure_fleet, measure_pair
 from sides import Figures, Side, figure, started
+from wake import measure_wake
 
 
 def measure_readers(side: Side) -> Figures:
@@ -71,16 +72,19 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench services", description=__doc__)
     parser.add_argument("programs", nargs=3, help=argparse.SUPPRESS)
     parser.add_argument("--rounds", type=int, choices=range(1, 10), default=3)
-    parser.add_argument("--only", choices=["registry", "agents"], help="measure only this part")
+    parser.add_argument("--only", choices=["registry", "agents", "wake"], help="measure only this part")
     options = parser.parse_args()
     muster, consul, fleet_program = options.programs
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (files_max, files_max))
     results: dict[str, object] = {}
-    if options.only != "agents":
+    if options.only in (None, "registry"):
         results |= compare_registries(muster, consul, options.rounds)
-    if options.only != "registry":
+    if options.only in (None, "agents"):
         results |= compare_agents(muster, consul, fleet_program, options.rounds)
+    if options.only in (None, "wake"):
+        results["wake"] = figures = measure_wake(muster)
+        print("\nA DNS query wakes a service", *(f"{name:40}{ms:10,.1f}" for name, ms in figures.items()), sep="\n")
     Path("build/bench").mkdir(exist_ok=True)
     Path("build/bench/services.json").write_text(json.dumps(results))
 

@@ -39,7 +39,10 @@ void agent::on_drained(context& self) {
       for (const auto& [owner, instance] : offers_) state.offers->push_back(instance);
     }
     if (gateway.ref == source_) {
-      for (const auto& [name, service] : followed_) state.followed.emplace(name, service.index);
+      for (const auto& [name, service] : followed_) {
+        state.followed.emplace(name, service.index);
+        if (service.is_awaited) state.awaited.push_back(name);
+      }
     }
     if (gateway.ref.try_tell(std::move(state)) && (!usable || gateway.ref == source_)) usable = gateway.ref;
   }
@@ -56,6 +59,7 @@ void agent::handle(context& self, agent_call& call) {
     case agent_call::verb::offer: return add_offer(self, call);
     case agent_call::verb::withdraw: return drop_offers(call.user, in_lower_case(call.instance.name));
     case agent_call::verb::subscribe: return add_subscription(self, call);
+    case agent_call::verb::wake: return await(in_lower_case(call.instance.name));
     case agent_call::verb::unsubscribe: return drop_subscriptions(call.user, in_lower_case(call.instance.name));
     case agent_call::verb::repeat: return;
   }
@@ -88,6 +92,11 @@ void agent::add_subscription(context& self, const agent_call& call) {
   service.subscriptions.push_back({name, conflated_ref{call.subscriber}});
   if (service.shown) service.subscriptions.back().subscriber.tell({name, *service.shown});
   self.watch(call.user);
+}
+
+void agent::await(const std::string& name) {
+  const auto found = followed_.find(name);
+  if (found != followed_.end()) found->second.is_awaited = !found->second.shown || found->second.shown->empty();
 }
 
 void agent::drop_offers(const any_ref& owner, std::string_view name) {
@@ -133,6 +142,7 @@ void agent::handle(context&, listing_part& part) {
   }
   if (whole.instances.size() != whole.total) return;
   service.index = whole.index;
+  service.is_awaited &= whole.instances.empty();
   if (std::exchange(service.shown, std::exchange(whole.instances, {})) == service.shown) return;
   for (const auto& [name, subscriber] : service.subscriptions) subscriber.tell({name, *service.shown});
 }

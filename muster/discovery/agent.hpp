@@ -18,7 +18,7 @@ namespace muster::discovery {
 /// A call of the `handle`.
 struct agent_call {
   static constexpr bool skips_dead_letter = true;
-  enum class verb : std::uint8_t { offer, withdraw, subscribe, unsubscribe, repeat };
+  enum class verb : std::uint8_t { offer, withdraw, subscribe, wake, unsubscribe, repeat };
   verb what{};
   any_ref user{};
   service_instance instance{};  ///< only `offer` needs more than the name
@@ -47,6 +47,7 @@ class agent final : public actor<agent_message> {
     std::optional<std::vector<service_instance>> shown;
     std::uint64_t index{0};  ///< at `source_`
     listing_part arriving;
+    bool is_awaited{false};  ///< from a call of `handle::wake` until a listing has an instance
   };
 
   void handle(context& self, agent_call& call);
@@ -56,6 +57,7 @@ class agent final : public actor<agent_message> {
   void turn_to(const any_ref& gateway);
   void add_offer(context& self, agent_call& call);
   void add_subscription(context& self, const agent_call& call);
+  void await(const std::string& name);
   /// An empty name means all.
   void drop_offers(const any_ref& owner, std::string_view name);
   void drop_subscriptions(const any_ref& subscriber, std::string_view name);

@@ -33,6 +33,11 @@ void handle::subscribe(std::string_view name, const actor_ref<service_listing>& 
   send(agent_, {agent_call::verb::subscribe, subscriber, wanted, subscriber});
 }
 
+void handle::wake(std::string_view name, const actor_ref<service_listing>& subscriber) const {
+  subscribe(name, subscriber);
+  send(agent_, {agent_call::verb::wake, subscriber, {std::string{name}}});
+}
+
 void handle::unsubscribe(std::string_view name, const any_ref& subscriber) const {
   send(agent_, {agent_call::verb::unsubscribe, subscriber, {std::string{name}}});
 }

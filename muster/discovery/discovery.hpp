@@ -36,6 +36,9 @@ class handle {
   /// Sends a listing as soon as a replica answers, and after each change, until `subscriber` stops. A slow subscriber
   /// gets only the newest. While no replica is reachable, the last listing stands. Throws `refused` for a bad name.
   void subscribe(std::string_view name, const actor_ref<service_listing>& subscriber) const;
+  /// Like `subscribe`. If the service starts on demand and has no passing instance, a replica also starts one, and
+  /// tries again until a listing has an instance. It does not keep the service awake afterwards.
+  void wake(std::string_view name, const actor_ref<service_listing>& subscriber) const;
   void unsubscribe(std::string_view name, const any_ref& subscriber) const;
 
  private:

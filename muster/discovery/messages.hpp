@@ -47,6 +47,7 @@ struct agent_state {
   std::optional<std::vector<service_instance>> offers{};  ///< left out in a repetition
   /// The services that the agent wants from this gateway, in lower case, each with the index that it has, or 0.
   std::map<std::string, std::uint64_t> followed{};
+  std::vector<std::string> awaited{};  ///< those of `followed` that the replica should start if they sleep
 };
 
 /// Each replica in a cluster registers its gateway under this key once it serves.

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import shlex
 import shutil
 import signal
 import ssl
@@ -495,12 +496,15 @@ class OwnNetworkTest(AgentTest):
 
     def test_what_the_greeting_suggests_works_without_configuration(self):
         agent = self.machine.start("--dev")
+        self.addCleanup(agent.stop)  # a killed agent would leave its programs running
         self.assertIn("http://127.0.0.1:8500/ui/", agent.log())
         lines = re.findall(r"^  ((?:muster|curl|dig) .*)", agent.log(), re.MULTILINE)
-        *_, entries, records = [self.machine.run(*line.replace("muster", MUSTER).split()).stdout for line in lines]
-        self.assertEqual(json.loads(entries)[0]["Service"]["Port"], 8080)
-        self.assertRegex(records, r"SRV\s+1 1 8080 ")
-        self.assertEqual(self.machine.ports(), {f"127.0.0.1:{port}" for port in (4061, 4062, 4063, 8500, 8600)})
+        *_, entries, records = [self.machine.run(MUSTER, *words[1:]).stdout if words[0] == "muster"
+                                else self.machine.run(*words).stdout for words in map(shlex.split, lines)]
+        ports = {entry["Service"]["Port"] for entry in json.loads(entries)}
+        self.assertEqual(len(ports), 3)
+        self.assertEqual(set(map(int, re.findall(r"SRV\s+1 1 (\d+) ", records))), ports)
+        self.assertEqual(self.machine.ports(), {f"127.0.0.1:{port}" for port in (4061, 4062, 4063, 8500, 8600, *ports)})
 
     def test_a_user_keeps_the_data_in_the_home_folder(self):
         self.folder.chmod(0o755)

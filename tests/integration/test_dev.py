@@ -134,10 +134,11 @@ class RunTest(DevTest):
             run.wait_ready(4)
             self.add_object(run.locators()[0], "kept")
             greeting = r"Hello, world! This is hello-1, process (\d+)\.\n"
-            old_pid = re.fullmatch(greeting + r"ID .*\nhello-1 +node-1 +active +\1 .*\n", run.run_suggestion(1))[1]
+            old_pid = re.fullmatch(greeting + r"ID .*\nhello-1 +node-1 +active +\1 .*\n(web-. .* active .*\n){2}",
+                                   run.run_suggestion(1))[1]
             new_pid = re.fullmatch("hello-1: inactive\n" + greeting, run.run_suggestion(2))[1]
             self.assertNotEqual(new_pid, old_pid)
-            self.assertRegex(run.run_suggestion(3), r'"Port":(\d+).*1 1 \1 7f000001.addr.dc1.consul')
+            self.assertRegex(run.run_suggestion(3), r'"Port":(\d+).*1 1 \1 7f000001.addr.dc1.consul.\nHello from ')
             run.wait_error("master has ended (exit code 137)")
             self.assertFalse([line for line in run.errors if "Killed" in line], "bash must not print Killed")
             self.assertIsNotNone(self.find_object(first_port + 1, "kept"))

@@ -89,6 +89,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/doc/muster/examples/master.conf": "-rw-r--r--",
             "/usr/share/doc/muster/examples/node.conf": "-rw-r--r--",
             "/usr/share/doc/muster/examples/slave.conf": "-rw-r--r--",
+            "/usr/share/doc/muster/examples/web": "-rwxr-xr-x",
             "/usr/share/doc/muster/icegridnode.md": "-rw-r--r--",
             "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
             "/usr/share/doc/muster/openapi.yaml": "-rw-r--r--",

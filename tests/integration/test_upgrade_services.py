@@ -8,7 +8,7 @@ from support.commands import run
 from support.grid import MUSTER
 from support.objects import wait_active_slaves
 from support.ports import free_port
-from support.services import Agent, ServiceTest, Web, ttl, wait_equal
+from support.services import Agent, ServiceTest, Web, plain_server, ttl, wait_equal
 from test_upgrade import RELEASED, version_of
 
 
@@ -81,6 +81,26 @@ class MixedServicesTest(ServiceTest):
         wait_active_slaves(self.master, 1)
         self.slave.agent.register("b", TaggedAddresses={"wan": {"Address": "192.0.2.1"}})
         self.wait_health(a="warning", b="passing")
+
+    def test_no_server_is_deployed_that_a_node_would_stop_when_only_the_released_slave_is_left(self):
+        self.start_mixed(MUSTER, RELEASED)
+        file = self.grid.scratch / "app.xml"
+        for name, value, status in (("Muster.Service.Port", "auto", 1), ("Muster.Check", "grpc:localhost:81", 1),
+                                    ("Muster.Check", "tcp:81", 0)):
+            properties = {"Muster.Service.Name": "web", "Muster.Service.Port": "81", name: value}
+            lines = "".join(f'<property name="{key}" value="{text}"/>' for key, text in properties.items())
+            file.write_text('<icegrid><application name="web"><node name="n"><server id="web" exe="web">'
+                            f'{lines}</server></node></application></icegrid>')
+            result = run(MUSTER, "app", "sync", file, "--locator", self.grid.locator)
+            self.assertEqual((result.returncode, "upgrade replica 'slave1'" in result.stderr), (status, status == 1))
+
+    def test_a_server_on_a_released_node_does_not_pass_with_port_0(self):
+        self.start_replicas()
+        node = self.grid.add_node("node1")
+        node.command = [RELEASED, "node"]
+        node.start()
+        self.deploy(plain_server("a", "exec sleep 600", {"Muster.Service.Name": "web", "Muster.Service.Port": "auto"}))
+        wait_equal(lambda: "too old to choose a port" in self.muster("services", "describe", "web"), True)
 
     def test_a_current_slave_says_that_its_released_master_is_too_old_for_a_new_request(self):
         self.start_mixed(RELEASED, MUSTER)

@@ -114,6 +114,8 @@ run_registry() { # run_registry REPLICAS PORT
   wait_until_ready node-1 node_answers
   "$muster" app sync --Ice.Config="$data/client.conf" examples/grid/hello.xml "folder=$PWD/examples/grid" \
     "user=$(id -un)" >/dev/null || die "cannot deploy examples/grid/hello.xml"
+  "$muster" run web --Ice.Config="$data/client.conf" --copies 2 --check /health --as "$(id -un)" -- \
+    examples/web --port '{port}' >/dev/null || die "cannot run examples/web"
   echo "The console: http://127.0.0.1:$((port + http_offset))/ui/ (to change things, log in with any name)"
   for name in "${names[@]}" node-1; do follow_log "$name"; done
   if [ -n "$failover" ]; then
@@ -126,7 +128,7 @@ run_registry() { # run_registry REPLICAS PORT
 }
 
 print_things_to_try() { # print_things_to_try LAST_PORT REPLICA...
-  local tool login client suggestion_2 last_port=$1
+  local tool login client suggestion_2 last_port=$1 dig="dig @127.0.0.1 -p $(($1 + dns_offset)) +short"
   shift
   printf -v tool %q "$muster"
   printf -v login -- '--Ice.Config=%q' "$data/client.conf"
@@ -147,13 +149,14 @@ The grid runs ($* node-1; data, configurations and logs: $data). Give this to yo
 Ice.Default.Locator=$locator
 
 Four things to try, in another terminal:
-  1. Call the example. The node starts its server on demand:
+  1. Call the Ice example. The node starts its server on demand:
        $client
        $tool servers list $login
   2. $suggestion_2
-  3. Find the running server as a program in any language would:
+  3. Two copies of a plain web program run beside it. Find both services, and call a copy:
        curl -s 'http://127.0.0.1:$((last_port + http_offset))/v1/health/service/HelloGroup?passing'
-       dig @127.0.0.1 -p $((last_port + dns_offset)) +short HelloGroup.service.consul SRV
+       $dig HelloGroup.service.consul SRV
+       curl -s 127.0.0.1:\$($dig web.service.consul SRV | awk 'NR == 1 { print \$3 }')
   4. Press Ctrl-C here and start again with the same command: everything is still there.
 
 TXT

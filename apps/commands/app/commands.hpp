@@ -24,6 +24,9 @@ void change_applications(const config::app_command_line& line, report& out);
 void continue_rollouts(const config::app_command_line& line, report& out);
 
 /// Makes a change that has no timeout. Meanwhile it shows the progress, and notices if the master stops answering.
+/// `list` calls the route that lists the applications.
+[[nodiscard]] result<void> with_progress(const std::function<result<boost::json::value>()>& list,
+                                         const std::string& name, const std::function<result<void>()>& change);
 [[nodiscard]] result<void> with_progress(const ice::admin_client& client, const std::string& name,
                                          const std::function<result<void>()>& change);
 

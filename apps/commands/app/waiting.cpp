@@ -27,7 +27,11 @@ std::string progress_of(const boost::json::array& applications, const std::strin
 
 result<void> with_progress(const ice::admin_client& client, const std::string& name,
                            const std::function<result<void>()>& change) {
-  const auto list = [&] { return operate::call_route(client, "GET", {"applications"}); };
+  return with_progress([&] { return operate::call_route(client, "GET", {"applications"}); }, name, change);
+}
+
+result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
+                           const std::function<result<void>()>& change) {
   auto listed = list();
   if (!listed) return fail(listed.error());  // an older registry would make the change, and not wait
   auto pending = std::async(std::launch::async, change);

@@ -9,7 +9,7 @@ namespace {
 constexpr const char* candidates_function = R"sh(# _muster_candidates WORD PREVIOUS PROGRAM [VERB [VERB]]
 _muster_candidates() {
   case $2:$1:${4-}:${5-} in
-    --node:*) timeout 2 "$3" nodes list --quiet ;;
+    --node:* | --on:*) timeout 2 "$3" nodes list --quiet ;;
     *:-*:*:*) "$3" ${4+"$4"} ${5+"$5"} --help | grep -oE -- '--[a-z][a-z-]+' ;;
     *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:tls: | *:token: | *:completion:)
       "$3" ${4+"$4"} --help | sed -nE '/^  muster /d; s/^  ([a-z]+) .*/\1/p' ;;

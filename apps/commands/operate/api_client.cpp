@@ -19,14 +19,15 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
 }
 
 result<json::value> call_route_at(const auto& client, const std::string& method,
-                                  std::initializer_list<std::string_view> path, const pairs& parameters) {
+                                  std::initializer_list<std::string_view> path, const pairs& parameters,
+                                  std::string content = {}) {
   std::string target = "/api/v1";
   for (const auto segment : path) target.append("/").append(api::percent_encode(segment));
   char separator = '?';
   for (const auto& [key, value] : parameters) {
     target += fmt::format("{}{}={}", std::exchange(separator, '&'), key, api::percent_encode(value));
   }
-  const auto answer = client.call({method, target});
+  const auto answer = client.call({method, target, std::move(content)});
   if (!answer) return fail(answer.error());
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
@@ -46,10 +47,10 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use) 
 }
 
 result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
-                                     const pairs& parameters) const {
-  if (agent_ != nullptr) return call_route_at(*agent_, method, path, parameters);
+                                     const pairs& parameters, std::string body) const {
+  if (agent_ != nullptr) return call_route_at(*agent_, method, path, parameters, std::move(body));
   if (!*session_) return fail(session_->error());
-  return call_route(**session_, method, path, parameters);
+  return call_route_at(**session_, method, path, parameters, std::move(body));
 }
 
 result<json::value> call_route(const ice::admin_client& client, const std::string& method,

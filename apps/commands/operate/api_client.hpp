@@ -24,7 +24,7 @@ class api_client {
   /// `path` has the segments after `/api/v1`. Blocks, within a timeout. The error is `conflict` if the replica has
   /// refused; any other means that the session is of no further use.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
-                                         const pairs& parameters = {}) const;
+                                         const pairs& parameters = {}, std::string body = {}) const;
 
  private:
   registry_login login_;

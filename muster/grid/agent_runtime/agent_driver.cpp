@@ -112,6 +112,10 @@ void agent_driver::want(const std::string& topic, bool is_known) {
   strand_.post([this, topic] { core_->handle_want(topic, strand_.now()); });
 }
 
+void agent_driver::start_service(const services::wake_request& wanted) {
+  (void)strand_.try_post([this, wanted] { core_->handle_wake(wanted); });
+}
+
 void agent_driver::call(agents::http_call request, const call_sink& sink) {
   const auto posted = strand_.try_post([this, request = std::move(request), sink]() mutable {
     request.id = ++last_number_;

@@ -70,6 +70,8 @@ class agent_driver {
   void reload(const edit_done& done);
   /// A caller reads the topic. This is cheap if `is_known`.
   void want(const std::string& topic, bool is_known);
+  /// Asks a replica to start a sleeping service. The request may be lost, so repeat it while a caller waits.
+  void start_service(const services::wake_request& wanted);
   /// Passes the request to a replica, and sets its id.
   void call(agents::http_call request, const call_sink& sink);
 

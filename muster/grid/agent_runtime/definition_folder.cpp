@@ -65,8 +65,9 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
     if (!edits) return fail(edits.error().code, "'{}': {}", file.string(), edits.error().message);
     for (auto& edit : *edits) all.push_back({file, std::move(edit)});
   }
-  std::ranges::stable_partition(
-      all, [](const definition& one) { return std::holds_alternative<catalog::register_instance>(one.edit); });
+  std::stable_partition(all.begin(), all.end(), [](const definition& one) {
+    return std::holds_alternative<catalog::register_instance>(one.edit);
+  });
   const check_guard guard{settings, /*arbiter_urls=*/{}};
   catalog::state defined;
   std::vector<catalog::service_edit> out;

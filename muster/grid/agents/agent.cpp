@@ -159,6 +159,10 @@ void agent::handle_cancel(std::uint64_t id) {
   if (call && replicas_.has(call.mapped())) send({call.mapped()}, http_cancel{id});
 }
 
+void agent::handle_wake(const services::wake_request& wanted) {
+  if (replicas_.is_source_heard()) send({*replicas_.source()}, wanted);
+}
+
 void agent::fail_lost_calls(instant now) {
   // A silent replica may never answer, and its callers can try again with the next one. It need not be the source.
   for (auto next = calls_.begin(); next != calls_.end();) {

@@ -54,6 +54,8 @@ class agent {
   /// cancelled. That fails with `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
   void handle_call(http_call call);
   void handle_cancel(std::uint64_t id);
+  /// Passes the request to the source, if there is one.
+  void handle_wake(const services::wake_request& wanted);
   /// Tells the replicas that the agent stops.
   void handle_stop();
 

@@ -72,6 +72,7 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
                  [&](http_cancel& cancel) {
                    ready_.tunnel.push_back({link, cancel});
                  },
+                 [&](services::wake_request& wanted) { ready_.wakes.push_back(std::move(wanted)); },
                  [&](auto& request) { feed_.handle(link, request); },
              },
              *message);

@@ -30,6 +30,7 @@ class hub {
     std::vector<event> events;
     std::vector<outgoing> messages;
     std::vector<tunnel_event> tunnel;
+    std::vector<services::wake_request> wakes;
   };
 
   explicit hub(const config::service_settings& settings)

@@ -10,7 +10,7 @@
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/tokens.hpp"
 #include "muster/grid/node_protocol/session_event.hpp"
-#include "muster/grid/services/view.hpp"
+#include "muster/grid/services/wake.hpp"
 
 /// The messages between an agent and a replica, which travel as `node_protocol::agent_data`; see
 /// docs/internals/protocols/agents.md. The order of the members and alternatives here is the wire format.
@@ -71,8 +71,8 @@ struct http_cancel {
   std::uint64_t id{0};
 };
 
-using from_agent =
-    std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call, http_cancel>;
+using from_agent = std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call,
+                                http_cancel, services::wake_request>;
 
 // --- From a replica to every agent ---
 

@@ -28,7 +28,8 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
                    {"running", nullptr},
                    {"load", nullptr},
                    {"version", nullptr},
-                   {"host", nullptr}};
+                   {"host", nullptr},
+                   {"runs_programs", nullptr}};
   const auto* node = grid.nodes.find(name);
   if (node == nullptr) return out;
   const auto condition = node->condition.value_or(node_protocol::node_condition{});
@@ -39,6 +40,7 @@ json::object summarise_node(const deployment::grid_state& grid, const std::strin
   if (node->load[0] >= 0) out["load"] = std::round(static_cast<double>(node->load[0]) * 100) / 100;
   out["version"] = text_or_null(condition.daemon.version);
   out["host"] = text(node->facts.hostname);
+  if (node->runs_programs) out["runs_programs"] = *node->runs_programs;
   return out;
 }
 

@@ -62,6 +62,7 @@ struct query {
   std::uint64_t known_index{0};
   duration wait{};
   bool needs_master{false};
+  bool wakes{false};  ///< the answer waits up to `wait` for a sleeping service to start
 };
 
 }  // namespace muster::consul

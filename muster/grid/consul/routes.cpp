@@ -74,7 +74,7 @@ edit_result deregister_in_catalog(const arguments& given, std::string_view body)
 
 struct route_row {
   std::string_view path;  ///< a name follows a last slash
-  std::array<std::string_view, 4> parameters{};
+  std::array<std::string_view, 5> parameters{};
   edit_result (*edit)(const arguments&, std::string_view body){nullptr};
   result<written> (*write)(const reading&){nullptr};
   consul::extent extent{};
@@ -84,7 +84,7 @@ struct route_row {
 };
 
 constexpr route_row read_row(std::string_view path, decltype(route_row::write) write, extent needed,
-                             index_scope scope = index_scope::none, std::array<std::string_view, 4> parameters = {}) {
+                             index_scope scope = index_scope::none, decltype(route_row::parameters) parameters = {}) {
   return {path, parameters, /*edit=*/nullptr, write, needed, scope};
 }
 
@@ -116,11 +116,11 @@ constexpr auto route_rows = std::to_array<route_row>({
     read_row("catalog/datacenters", catalog_datacenters, extent::own),
     read_row("catalog/services", catalog_services, extent::outlines, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/service/", catalog_service, extent::service, index_scope::service,
-             {"filter", "node-meta", "tag"}),
+             {"filter", "node-meta", "tag", "wake"}),
     read_row("catalog/nodes", catalog_nodes, extent::everything, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/node/", catalog_node, extent::everything, index_scope::all, {"filter"}),
     read_row("health/service/", health_service, extent::service, index_scope::service,
-             {"filter", "node-meta", "tag", "passing"}),
+             {"filter", "node-meta", "tag", "passing", "wake"}),
     read_row("health/checks/", health_checks, extent::service, index_scope::service, {"filter", "node-meta"}),
     read_row("health/node/", health_node, extent::everything, index_scope::all, {"filter"}),
     read_row("health/state/", health_state, extent::everything, index_scope::all, {"filter", "node-meta"}),
@@ -159,11 +159,12 @@ result<void> check_parameters(const route_row& row, const arguments& given) {
 }
 
 result<query> read_query(const route_row& row, const arguments& given) {
-  constexpr duration wait_default = std::chrono::minutes{5};
   constexpr duration wait_max = std::chrono::minutes{10};
   const auto& parameters = given.target.parameters;
   const auto passing = given.flag("passing");
-  if (!passing) return fail(passing.error());
+  const auto wakes = given.flag("wake");
+  if (!passing || !wakes) return fail(passing ? wakes.error() : passing.error());
+  const duration wait_default = *wakes ? std::chrono::seconds{30} : std::chrono::minutes{5};
   query out{row.path,
             row.write,
             row.scope,
@@ -181,6 +182,10 @@ result<query> read_query(const route_row& row, const arguments& given) {
   if (const auto index = given.value("index");
       std::from_chars(index.begin(), index.end(), out.known_index).ptr != index.end()) {
     return fail(errc::invalid_argument, "the index must be the number in an earlier X-Consul-Index");
+  }
+  out.wakes = *wakes;
+  if (out.wakes && out.known_index != 0) {
+    return fail(errc::invalid_argument, "'wake' and 'index' exclude each other, because a watch wakes no service");
   }
   const auto wait = given.value("wait").empty() ? wait_default : parse_go_duration(given.value("wait"));
   if (!wait) return fail(errc::invalid_argument, "the parameter 'wait' must be a time such as 30s or 5m");
@@ -225,6 +230,7 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
   auto read = read_query(*row, given);
   if (!read) return refuse(read.error().message, 400);
   out.read = *std::move(read);
+  if (out.read.wakes) out.right = api::right::register_services;
   if (path.starts_with("status/")) out.right = api::right::none;  // clients send no token for these
   return out;
 }

@@ -12,8 +12,12 @@ namespace muster::deployment {
 /// A node that has a session with this replica and has reported its servers.
 struct active_node final : catalog::counted<active_node> {
   active_node(descriptor::node_facts in_facts, std::string in_address, const node_protocol::load_averages& in_load,
-              std::optional<node_protocol::node_condition> in_condition = {})
-      : facts{std::move(in_facts)}, address{std::move(in_address)}, load{in_load}, condition{std::move(in_condition)} {}
+              std::optional<node_protocol::node_condition> in_condition = {}, std::optional<bool> in_runs_programs = {})
+      : facts{std::move(in_facts)},
+        address{std::move(in_address)},
+        load{in_load},
+        condition{std::move(in_condition)},
+        runs_programs{in_runs_programs} {}
 
   [[nodiscard]] std::string_view id() const noexcept { return facts.name; }
 
@@ -21,6 +25,7 @@ struct active_node final : catalog::counted<active_node> {
   std::string address;  ///< the network address from which the node has connected
   node_protocol::load_averages load;
   std::optional<node_protocol::node_condition> condition;  ///< a node of release 0.1.0 reports none
+  std::optional<bool> runs_programs;                       ///< a node of release 0.2.0 does not say
 };
 
 struct reported_server final : catalog::counted<reported_server> {

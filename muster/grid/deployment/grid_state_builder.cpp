@@ -71,6 +71,7 @@ result<void> grid_state_builder::handle_report(const std::string& node, node_pro
     reporter.servers.set(server);
     add_server(reporter, *server);
   }
+  reporter.runs_programs = report.runs_programs;
   const bool has_new_condition = std::exchange(reporter.condition, report.node) != report.node;
   if (!std::exchange(reporter.has_reported, true) || has_new_condition) {
     awaited_.erase(node);
@@ -141,7 +142,8 @@ void grid_state_builder::update_node(const std::string& name) {
   auto& node_activities = current_.activity.nodes;
   if (const auto found = nodes_.find(name); found != nodes_.end() && found->second.has_reported) {
     const auto& node = found->second;
-    const auto record = make_record<active_node>(node.facts, node.address, node.load, node.condition);
+    const auto record =
+        make_record<active_node>(node.facts, node.address, node.load, node.condition, node.runs_programs);
     current_.nodes.set(record);
     if (current_.seen_nodes.find(name) == nullptr && current_.seen_nodes.size() < shared_.settings.nodes_max) {
       current_.seen_nodes.set(record);

@@ -54,6 +54,7 @@ class grid_state_builder {
     node_protocol::load_averages load;
     reported_server_map servers{};
     std::optional<node_protocol::node_condition> condition{};
+    std::optional<bool> runs_programs{};
     bool has_reported{false};
     bool is_silent{false};
   };

@@ -7,7 +7,7 @@
 
 #include "muster/grid/descriptor/communicators.hpp"
 #include "muster/grid/descriptor/expand_adapters.hpp"
-#include "muster/grid/descriptor/health_check.hpp"
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/descriptor/service_properties.hpp"
 #include "muster/grid/descriptor/templates.hpp"
 #include "muster/grid/descriptor/values.hpp"
@@ -50,10 +50,21 @@ void check_endpoints(const descriptor_scope& owner_scope, const IceGrid::Communi
   }
 }
 
-void check_health_check(descriptor_scope& scope, const IceGrid::ServerDescriptor& expanded) {
+void check_muster_properties(descriptor_scope& scope, const IceGrid::ServerDescriptor& expanded, bool is_box) {
   const property_index properties{expanded.propertySet.properties};
-  const auto check = read_health_check([&](const std::string& name) -> std::string_view { return properties[name]; });
-  if (!check) scope.refuse(check.error().message);
+  const property_source value_of = [&](const std::string& name) { return properties[name]; };
+  const auto service = read_service_properties(expanded);
+  if (!service) return scope.refuse(service.error().message);
+  if (const auto valid = check_program_traits(value_of); !valid) return scope.refuse(valid.error().message);
+  const auto check = read_server_check(value_of, /*chosen_port=*/0);
+  if (!check) return scope.refuse(check.error().message);
+  const auto traits = read_program_traits(value_of);
+  if (traits.wakes_by_name && parse_activation(expanded.activation) != activation_mode::on_demand) {
+    scope.refuse("Muster.Service.OnDemand=1 needs activation=\"on-demand\"");
+  }
+  if (!traits.uses_ice && (is_box || !expanded.adapters.empty() || properties["Muster.Check"] == "ice")) {
+    scope.refuse("a server with Muster.Ice=0 has no adapters, no IceBox services and no Muster.Check=ice");
+  }
 }
 
 /// Expands one server. If it comes from a template, the template's parameters must already be set in the scope.
@@ -76,8 +87,7 @@ class server_expansion {
     expand_communicator(scope_, source_, *out_.server);
     scope_.flatten(instance.propertySet, out_.server->propertySet.properties);
     check_endpoints(scope_, *out_.server);
-    check_health_check(scope_, *out_.server);
-    if (const auto service = read_service_properties(*out_.server); !service) scope_.refuse(service.error().message);
+    check_muster_properties(scope_, *out_.server, is_box);
     for (const auto& [service, set] : instance.servicePropertySets) {
       scope_.flatten(set, service_properties_[scope_.text(service, "service")]);
     }

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "muster/grid/descriptor/communicators.hpp"
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/descriptor/values.hpp"
 #include "muster/grid/descriptor/variables.hpp"
 
@@ -121,7 +122,8 @@ class configuration_writer {
 
   void write_admin_properties() {
     set(has_admin_object() ? "Ice.Admin.ServerId" : "Ice.ServerId", server_.id);
-    if (!has_admin_object()) {
+    const auto traits = read_program_traits([this](const std::string& name) { return descriptor_properties_[name]; });
+    if (!has_admin_object() || !traits.uses_ice) {
       plan_.registers_process = false;
     } else if (descriptor_properties_.contains("Ice.Admin.Enabled")) {
       plan_.registers_process = parse_integer(descriptor_properties_["Ice.Admin.Enabled"]).value_or(0) > 0;

@@ -2,6 +2,8 @@
 
 #include <set>
 
+#include "muster/grid/descriptor/program_traits.hpp"
+
 namespace muster::descriptor {
 namespace {
 
@@ -20,7 +22,11 @@ server_plan fixed_at_start(server_plan plan) {
 }  // namespace
 
 bool needs_restart(const server_plan& before, const server_plan& after) {
-  return fixed_at_start(before) != fixed_at_start(after);
+  const auto start_of = [](const server_plan& plan) {
+    const auto traits = read_program_traits(properties_of(plan));
+    return std::pair{traits.uses_ice, traits.has_chosen_port};
+  };
+  return fixed_at_start(before) != fixed_at_start(after) || start_of(before) != start_of(after);
 }
 
 }  // namespace muster::descriptor

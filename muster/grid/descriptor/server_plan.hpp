@@ -72,7 +72,7 @@ struct server_plan {
   std::string application{};
   std::string executable{};
   std::vector<std::string> options{};
-  std::vector<std::string> environment{};  ///< `NAME=value`; the node expands `$NAME`
+  std::vector<std::string> environment{};  ///< `NAME=value`; the node expands `$NAME` for Ice programs
   std::string working_directory{};
   std::string user{};
   activation_mode activation{activation_mode::manual};
@@ -91,7 +91,7 @@ struct server_plan {
 
 /// Whether a running server must restart when its plan changes. Only properties can change without a restart: the node
 /// delivers them to the running server. But a change to an adapter's endpoints or a service's entry point needs a
-/// restart, because Ice reads these properties only once.
+/// restart, because Ice reads these properties only once. So does a change to how the node starts the program.
 [[nodiscard]] bool needs_restart(const server_plan& before, const server_plan& after);
 
 }  // namespace muster::descriptor

@@ -52,14 +52,17 @@ result<service_instance> read_service_properties(const IceGrid::ServerDescriptor
       out.tags = split_tags(value);
     } else if (key.starts_with("Meta.")) {
       out.meta[key.substr(key.find('.') + 1)] = value;
-    } else {
-      return fail(errc::invalid_argument, "{}: no such property; there are Name, Port, Address, Tags and Meta.KEY",
+    } else if (key != "OnDemand") {
+      return fail(errc::invalid_argument,
+                  "{}: no such property; there are Name, Port, Address, Tags, Meta.KEY and OnDemand",
                   name.substr(0, 100));
     }
   }
-  const bool has_port = std::from_chars(port.begin(), port.end(), out.port).ptr == port.end() && out.port != 0;
+  const bool has_port =
+      port == "auto" || (std::from_chars(port.begin(), port.end(), out.port).ptr == port.end() && out.port != 0);
   if (out.name.empty() ? !port.empty() : !has_port) {
-    return fail(errc::invalid_argument, "Muster.Service.Name goes together with a Muster.Service.Port from 1 to 65535");
+    return fail(errc::invalid_argument,
+                "Muster.Service.Name goes together with a Muster.Service.Port from 1 to 65535, or auto");
   }
   auto sample = out;
   if (sample.name.empty()) sample.name = "adapter";

@@ -53,6 +53,12 @@ bytes server_failure(byte_view query) {
   return with_id_of(query, write_reply(read_question(query), {response_code::server_failure}));
 }
 
+bool is_negative(byte_view reply) {
+  if (reply.size() < header_bytes) return false;
+  const auto code = static_cast<response_code>(reply[3] & 0x0fU);
+  return code == response_code::no_such_name || (code == response_code::no_error && answer_count(reply) == 0);
+}
+
 bytes responder::answer(byte_view query, const config::ip_address& sender, carrier over, const services::view* view) {
   if (!is_query(query)) return {};
   limit_memory();
@@ -77,6 +83,10 @@ lookups responder::lookups_of(byte_view query, const config::ip_address& sender,
       if (kept.name.meaning == zone_name::kind::service) {
         for (const auto service : service_names_in(kept.name.prefix, view)) {
           if (!service.empty()) out.services.emplace(service);
+        }
+        if (auto [service, tags] = choose_service(kept.name.prefix, view); service != nullptr) {
+          services::wake_request wanted{service->name, std::move(tags)};
+          if (!sleepers_for(wanted, view).empty()) out.asleep.insert(std::move(wanted));
         }
       }
       if (!kept.content.is_alias() || !follows_aliases(asked.type)) continue;

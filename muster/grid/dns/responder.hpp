@@ -11,6 +11,7 @@
 #include "muster/base/prng.hpp"
 #include "muster/grid/dns/packet.hpp"
 #include "muster/grid/dns/zone.hpp"
+#include "muster/grid/services/wake.hpp"
 
 namespace muster::dns {
 
@@ -20,12 +21,16 @@ enum class carrier : std::uint8_t { udp, tcp };
 struct lookups {
   std::set<std::string> services{};
   std::set<std::string> nodes{};
+  std::set<muster::services::wake_request> asleep{};  ///< the answer has no instance until one of these has started
 
   friend bool operator==(const lookups&, const lookups&) = default;
 };
 
 /// The reply SERVFAIL. Returns no bytes for what is no query. Any input is safe, on any thread.
 [[nodiscard]] bytes server_failure(byte_view query);
+
+/// Whether the reply says that its name, or the target of its alias, does not exist or has no such records.
+[[nodiscard]] bool is_negative(byte_view reply);
 
 /// Answers DNS queries from the `services::view`. It never recurses. Sans-IO, and owned by one thread.
 ///

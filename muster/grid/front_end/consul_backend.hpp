@@ -5,6 +5,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/api/gatekeeper.hpp"
 #include "muster/grid/consul/query.hpp"
+#include "muster/grid/services/wake.hpp"
 
 namespace muster::front_end {
 
@@ -33,6 +34,8 @@ class consul_backend {
   virtual void confirm(const api::responder& done) = 0;
   /// Reads the files that define services again.
   virtual void reload(const api::responder& done) = 0;
+  /// The request may be lost, so the door repeats it while a caller waits.
+  virtual void start_service(const services::wake_request& wanted) = 0;
 
   /// Carries out `wanted`, which `asked` has been parsed into. Any thread may call it.
   virtual void edit(const api::credentials& sender, const std::string& user, api::request asked,

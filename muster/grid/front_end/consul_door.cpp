@@ -70,18 +70,22 @@ void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, cons
                        done);
         });
   }
-  if (!routed.read.needs_master) return read(exchange, routed.read);
+  // Otherwise a caller that has hung up would go on starting a program that fails.
+  if (routed.read.wakes) exchange->watch_client();
+  if (!routed.read.needs_master) return read(exchange, routed.read, strand_.now());
   backend_.confirm([this, exchange, asked = routed.read](const api::response& answer) {
     if (answer.status != 200) return responder_of(exchange)(answer);
-    strand_.post([this, exchange, asked] { read(exchange, asked); });
+    strand_.post([this, exchange, asked] { read(exchange, asked, strand_.now()); });
   });
 }
 
-void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked) {
-  const auto is_ready = backend_.can_answer(asked);
+void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked,
+                       instant arrival) {
+  auto is_ready = backend_.can_answer(asked);
+  if (asked.wakes && is_ready.value_or(false)) is_ready = wake_service(asked, arrival);
   if (!is_ready) return responder_of(exchange)(consul::refusal_of(is_ready.error()));
   if (!*is_ready) {
-    if (exchange->is_open()) held_.emplace_back(exchange, asked);
+    held_.push_back({exchange, asked, arrival});
     return;
   }
   auto respond = [exchange, &backend = backend_,
@@ -93,14 +97,31 @@ void consul_door::read(const std::shared_ptr<os::http_exchange>& exchange, const
   if (queries_.handle_query(asked, std::move(from), backend_.current(), strand_.now())) exchange->watch_client();
 }
 
+result<bool> consul_door::wake_service(const consul::query& asked, instant arrival) {
+  const auto state = backend_.current();
+  const services::wake_request wanted{asked.wanted.name, asked.wanted.tags};
+  const auto sleepers = sleepers_for(wanted, state->services);
+  if (sleepers.empty()) return true;
+  if (woken_.insert(wanted).second) backend_.start_service(wanted);
+  if (strand_.now() < arrival + asked.wait) return false;
+  return fail(errc::unavailable, "no instance of '{}' passes yet; the first, '{}', does not because {}", wanted.service,
+              sleepers.front()->id(), sleepers.front()->verdict.reason);
+}
+
 instant consul_door::turn() {
   const auto now = strand_.now();
   if (auto state = backend_.current(); !held_.empty() && (state != held_for_ || now >= retry_at_)) {
     held_for_ = std::move(state);
     retry_at_ = now + held_retry_interval;
-    for (const auto& [exchange, asked] : std::exchange(held_, {})) read(exchange, asked);
+    woken_.clear();
+    for (const auto& [exchange, asked, arrival] : std::exchange(held_, {})) {
+      if (exchange->is_open()) read(exchange, asked, arrival);
+    }
   }
-  if (held_.empty()) held_for_.reset();
+  if (held_.empty()) {
+    held_for_.reset();
+    woken_.clear();
+  }
   return std::min(queries_.handle_turn(backend_.current(), now), held_.empty() ? instant_never : retry_at_);
 }
 

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <memory>
+#include <set>
 #include <utility>
 #include <vector>
 #include "muster/grid/consul/query_table.hpp"
@@ -26,16 +27,24 @@ class consul_door {
   [[nodiscard]] instant turn();
 
  private:
+  struct held_read {
+    std::shared_ptr<os::http_exchange> exchange;
+    consul::query asked;
+    instant arrival;
+  };
+
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const std::string& user, const consul::routed_request& routed);
-  void read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked);
+  void read(const std::shared_ptr<os::http_exchange>& exchange, const consul::query& asked, instant arrival);
+  /// Starts the service if the read asks for that. Returns whether it is awake, and fails once the read's time is over.
+  [[nodiscard]] result<bool> wake_service(const consul::query& asked, instant arrival);
 
   consul_backend& backend_;
   const consul::identity self_;
   os::strand& strand_;
   consul::query_table queries_{self_};
-  /// The reads that the backend cannot answer yet.
-  std::vector<std::pair<std::shared_ptr<os::http_exchange>, consul::query>> held_;
+  std::vector<held_read> held_;             ///< the backend cannot answer these yet, or their service is starting
+  std::set<services::wake_request> woken_;  ///< since `held_` was last tried
   std::shared_ptr<const services::picture> held_for_;  ///< the state that did not suffice
   instant retry_at_{};
 };

@@ -78,8 +78,8 @@ std::vector<discovery::listing_part> parts_of(discovery::listing_part empty, con
 
 class gateway_actor final : public actor<gateway_message> {
  public:
-  gateway_actor(std::shared_ptr<cluster::node> node, receptionist::handle keys, state_sink publish)
-      : node_{std::move(node)}, keys_{std::move(keys)}, publish_{std::move(publish)} {}
+  gateway_actor(std::shared_ptr<cluster::node> node, receptionist::handle keys, state_sink publish, wake_sink wake)
+      : node_{std::move(node)}, keys_{std::move(keys)}, publish_{std::move(publish)}, wake_{std::move(wake)} {}
 
   void on_start(context& self) override {
     node_->subscribe(self.self());
@@ -124,6 +124,7 @@ class gateway_actor final : public actor<gateway_message> {
       (void)sender.agent.try_tell(discovery::offers_wanted{self.self()});
     }
     for (const auto& [name, index] : sender.followed) send_listing(self, sender, name);
+    for (auto& name : told.awaited) wake_({std::move(name)});
   }
 
   void handle(context& self, new_view& news) {
@@ -222,6 +223,7 @@ class gateway_actor final : public actor<gateway_message> {
   const std::shared_ptr<cluster::node> node_;
   const receptionist::handle keys_;
   const state_sink publish_;
+  const wake_sink wake_;
   std::shared_ptr<const cluster::member_snapshot> members_{node_->members()};
   std::optional<services::view> view_;
   bool is_warm_{false};
@@ -233,9 +235,9 @@ class gateway_actor final : public actor<gateway_message> {
 }  // namespace
 
 view_sink start(actor_system& system, std::shared_ptr<cluster::node> node, receptionist::handle keys,
-                state_sink publish) {
+                state_sink publish, wake_sink wake) {
   const conflated_ref<new_view> target{
-      system.spawn<gateway_actor>("gateway", std::move(node), std::move(keys), std::move(publish))};
+      system.spawn<gateway_actor>("gateway", std::move(node), std::move(keys), std::move(publish), std::move(wake))};
   return [target](services::view view) { target.tell({std::move(view)}); };
 }
 

@@ -24,11 +24,12 @@ struct gateways : ::testing::Test {
     nodes.start_all(4);
     for (const auto* name : {"A", "B"}) {
       auto& own = replicas[name];
-      own.show =
-          start(nodes.cluster.system(name), nodes.cluster.at(name).handle, nodes.at(name), [&own](const auto& state) {
-            own.builder.update({.offers = state->offers}, /*wall_clock_ms=*/0);
-            own.show(own.builder.current());
-          });
+      const auto publish = [&own](const auto& state) {
+        own.builder.update({.offers = state->offers}, /*wall_clock_ms=*/0);
+        own.show(own.builder.current());
+      };
+      const auto wake = [this](const services::wake_request& request) { woken.push_back(request.service); };
+      own.show = start(nodes.cluster.system(name), nodes.cluster.at(name).handle, nodes.at(name), publish, wake);
     }
     at("D").subscribe("Web",
                       nodes.cluster.system("D").spawn<service_listing>(
@@ -47,8 +48,16 @@ struct gateways : ::testing::Test {
 
   std::map<std::string, replica> replicas;
   std::vector<std::size_t> sizes;
+  std::vector<std::string> woken;
   receptionist::testing::receptionists nodes;
 };
+
+TEST_F(gateways, wake_a_service_for_a_program_that_asks_and_not_for_one_that_only_subscribes) {
+  EXPECT_TRUE(woken.empty());
+  at("C").wake("web", nodes.cluster.system("C").spawn<service_listing>("", [](const service_listing&) {}));
+  EXPECT_TRUE(nodes.cluster.run_until([&] { return !woken.empty(); }, 10s));
+  EXPECT_EQ(woken, std::vector<std::string>{"web"});
+}
 
 TEST_F(gateways, list_an_offer_within_a_hop_and_drop_it_with_its_owner) {
   const auto owner = offer(80);

@@ -36,7 +36,7 @@ config::ip_address to_ip_address(const asio::ip::address& address) {
 /// Calls the handler, and keeps the queries that it postpones. Only the server's thread uses it.
 class dns_dispatcher {
  public:
-  dns_dispatcher(dns_server::postponing_handler answer, std::size_t waiting_max, asio::io_context& context)
+  dns_dispatcher(dns_server::handler answer, std::size_t waiting_max, asio::io_context& context)
       : answer_{std::move(answer)}, waiting_max_{waiting_max}, inbox_{std::make_shared<loop_inbox>(context)} {}
   dns_dispatcher(const dns_dispatcher&) = delete;
   dns_dispatcher& operator=(const dns_dispatcher&) = delete;
@@ -67,7 +67,7 @@ class dns_dispatcher {
     return [finish, on_last_copy](bytes reply) { finish(std::move(reply)); };
   }
 
-  const dns_server::postponing_handler answer_;
+  const dns_server::handler answer_;
   const std::size_t waiting_max_;
   const std::shared_ptr<loop_inbox> inbox_;
   std::unordered_map<std::uint64_t, std::function<void(bytes)>> waiting_;
@@ -146,7 +146,7 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
 class asio_dns_server final : public dns_server {
  public:
   /// Throws `system_error`.
-  asio_dns_server(const options& settings, postponing_handler answer)
+  asio_dns_server(const options& settings, handler answer)
       : networks_{settings.stream_networks}, dispatcher_{std::move(answer), settings.waiting_max, context_} {
     const tcp::endpoint wanted = *tcp::resolver{context_}.resolve(settings.host, std::to_string(settings.port)).begin();
     acceptor_ = tcp::acceptor{context_, wanted};
@@ -229,11 +229,6 @@ class asio_dns_server final : public dns_server {
 }  // namespace
 
 result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, handler answer) {
-  return start(settings, [answer = std::move(answer)](byte_view query, const config::ip_address& sender, bool is_stream,
-                                                      const postponer&) { return answer(query, sender, is_stream); });
-}
-
-result<std::unique_ptr<dns_server>> dns_server::start(const options& settings, postponing_handler answer) {
   try {
     return std::make_unique<asio_dns_server>(settings, std::move(answer));
   } catch (const boost::system::system_error& failure) {

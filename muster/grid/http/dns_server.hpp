@@ -15,18 +15,16 @@ namespace muster::os {
 /// The sockets of a DNS server, for UDP and TCP, with one thread of its own.
 class dns_server {
  public:
-  /// Called on the server's thread. No bytes mean no reply.
-  using handler = std::function<bytes(byte_view query, const config::ip_address& sender, bool is_stream)>;
-
   /// Sends the reply to a query that waits. Any thread may call it, also after the server has ended, and it does not
   /// block. Only the first call counts. The query waits until then, or until the last copy is destroyed.
   using late_reply = std::function<void(bytes)>;
   /// Lets the current query wait. Returns an empty function if `waiting_max` queries wait already.
   using postponer = std::function<late_reply()>;
-  /// A handler that may call `postpone`, once and before it returns. If that succeeds, its result is ignored. `query`
-  /// is valid only during the call. On a connection, later queries wait behind this one, and it closes after 10 s.
-  using postponing_handler = std::function<bytes(byte_view query, const config::ip_address& sender, bool is_stream,
-                                                 const postponer& postpone)>;
+  /// Called on the server's thread. No bytes mean no reply. It may call `postpone`, once and before it returns. If that
+  /// succeeds, its result is ignored. `query` is valid only during the call. On a connection, later queries wait behind
+  /// this one, and it closes after 10 s.
+  using handler = std::function<bytes(byte_view query, const config::ip_address& sender, bool is_stream,
+                                      const postponer& postpone)>;
 
   struct options {
     std::string host;
@@ -37,7 +35,6 @@ class dns_server {
 
   /// Fails with `unavailable`.
   [[nodiscard]] static result<std::unique_ptr<dns_server>> start(const options& settings, handler answer);
-  [[nodiscard]] static result<std::unique_ptr<dns_server>> start(const options& settings, postponing_handler answer);
 
   dns_server(const dns_server&) = delete;
   dns_server& operator=(const dns_server&) = delete;

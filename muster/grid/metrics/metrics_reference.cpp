@@ -78,7 +78,8 @@ Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.y
 each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
 slaves that keep dropping out, and changes that are refused for lack of space.
 
-[Recovery](recovery.md) says how to free space, and what to do about replicas that are refused.
+See [how to free space](recovery.md#the-disk-or-the-map-is-full), and
+[what to do about a refused replica](guide-master.md#a-replica-is-refused).
 )";
   return out;
 }

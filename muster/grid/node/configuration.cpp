@@ -41,6 +41,7 @@ std::string escaped_name(std::string_view name) { return escape(name, "#=") + (n
 }  // namespace
 
 descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings) {
+  if (plan.user.empty()) plan.user = node_settings.default_user;
   for (descriptor::communicator_plan& communicator : plan.communicators) {
     if (communicator.service.empty() && !node_settings.output_directory.empty()) {
       const std::string stem = node_settings.output_directory + "/" + plan.id;

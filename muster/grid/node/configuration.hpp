@@ -19,6 +19,7 @@ struct configuration {
   property_map overrides{};        ///< for all communicators; an override replaces the descriptor's value
   std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
   bool redirects_error_to_output{false};
+  std::string default_user{};  ///< for servers without a `user`
 };
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.

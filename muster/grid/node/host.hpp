@@ -76,11 +76,20 @@ struct host_action {
       content;
 };
 
+/// What the host knows about the start of a server's process.
+struct start_facts {
+  std::uint16_t port{0};          ///< 0 unless the host has chosen one
+  std::uint64_t error_offset{0};  ///< where the output of this process begins in its file for standard error
+
+  friend bool operator==(const start_facts&, const start_facts&) = default;
+};
+
 struct action_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
   std::int32_t pid{0};  ///< the server's process after `spawn_process` and `note_registration`
+  start_facts start{};  ///< after `spawn_process`
 };
 
 /// The host reports a process's end only after the `action_done` for its start.
@@ -113,7 +122,8 @@ struct found_server {
   std::int32_t pid{0};
   /// How long the process `pid` may take to stop. The value comes from the plan with which that process was started.
   std::int32_t deactivation_timeout_s{0};
-  bytes adoption{};  ///< the last `adoption_record::content`; empty if `pid` is only a leftover
+  bytes adoption{};     ///< the last `adoption_record::content`; empty if `pid` is only a leftover
+  start_facts start{};  ///< of the last process
 };
 
 }  // namespace muster::grid_node

@@ -320,10 +320,13 @@ void node::send_reports() {
   const node_protocol::node_condition condition{condition_, shared_.drained_at.has_value()};
   const bool has_new_condition = std::exchange(reported_condition_, condition) != condition;
   for (const auto link : links) {
-    const bool takes_conditions = sessions_.version_of(link) >= node_protocol::version_with_conditions;
-    changes.node = takes_conditions ? std::optional{condition} : std::nullopt;
+    const auto version = sessions_.version_of(link);
+    changes.node = version >= node_protocol::version_with_conditions ? std::optional{condition} : std::nullopt;
+    changes.runs_programs =
+        version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
     if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
-      shared_.effects.messages.push_back({link, node_protocol::report{statuses(), changes.node}});
+      shared_.effects.messages.push_back(
+          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs}});
     } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }

@@ -24,6 +24,7 @@ struct options {
   bool traces_replicas{false};            ///< log each message in which a replica assigns servers to this node
   bool is_drained{false};                 ///< as `store_drained` has last stored it
   bool is_agent{false};                   ///< an agent shares the node's sessions; see `ready::for_agent`
+  bool runs_programs{true};               ///< only for reports; the driver enforces it
 };
 
 }  // namespace muster::grid_node

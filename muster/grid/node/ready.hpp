@@ -52,6 +52,7 @@ struct check_port {
 /// Reads the last lines of the server's error output.
 struct read_error_output {
   shared_plan plan;
+  std::uint64_t not_before{0};  ///< `start_facts::error_offset`
 };
 
 /// The driver answers each call with one `call_done`, within a bounded time.

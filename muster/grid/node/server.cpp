@@ -27,6 +27,7 @@ server::server(const found_server& directory, context& shared)
       shared_{shared},
       is_disabled_{!directory.is_enabled},
       pid_{directory.pid},
+      last_start_{directory.start},
       restart_backoff_{restart_delay_first} {
   if (pid_ == 0 || adopt(directory.adoption)) return;
   log(severity::warning, "server_left_over")
@@ -187,6 +188,8 @@ void server::finish_spawn(const action_done& done) {
     return;
   }
   pid_ = done.pid;
+  last_start_ = done.start;
+  configure_check();
   log(severity::info, "server_started").with("pid", pid_);
   deadline_ = shared_.now + timeout_or_default(running_plan_->activation_timeout_s);
   check_activation();  // The process may have registered before this report of its start arrived.
@@ -280,6 +283,7 @@ node_protocol::server_status server::status() const {
     return snapshot;
   }
   snapshot.condition = condition_;
+  snapshot.port.number = last_start_.port;
   snapshot.condition.awaits_check = check_ && !checking_.has_passed;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/context.hpp"
 #include "muster/grid/node/property_changes.hpp"
@@ -135,6 +136,8 @@ class server {
   void configure_check();
   [[nodiscard]] instant next_check_time() const noexcept;
   [[nodiscard]] bool is_warming_up() const noexcept;
+  /// The time from a failed check to the next one, for a process that is awaited eagerly.
+  [[nodiscard]] std::optional<duration> warm_up_pause() const noexcept;
   void begin_check();
   void finish_check(const call_done& done);
 
@@ -222,6 +225,7 @@ class server {
   /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
   bool is_stopping_itself_{false};
   std::int32_t pid_{0};
+  start_facts last_start_;
   bool is_identified_{false};  ///< the host has been told to make the registering process the server's process
   std::optional<held_registration> held_registration_;
   std::optional<ending> ending_;
@@ -258,6 +262,7 @@ class server {
   std::uint32_t failure_count_{0};
   duration probation_{};  ///< how long the next process must be active until the failures are forgiven
   std::uint64_t output_ticket_{0};
+  descriptor::program_traits traits_;  ///< of `desired_plan_`
   std::optional<descriptor::health_check> check_;
   check_state checking_;
 

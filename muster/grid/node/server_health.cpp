@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "muster/grid/node/configuration.hpp"
 #include "muster/grid/node/server.hpp"
 
 namespace muster::grid_node {
@@ -15,10 +14,6 @@ constexpr std::uint32_t crashes_in_a_row = 3;
 constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
 
-std::string_view server_property(const descriptor::server_plan& plan, std::string_view name) {
-  return plan.communicators.empty() ? std::string_view{} : property_value(plan.communicators.front(), name);
-}
-
 }  // namespace
 
 // --- Failures ---
@@ -28,7 +23,9 @@ void server::judge_end(const process_ended& ended) {
     if (activation_time_ && ended.has_exited_with_0 && condition_.check_failure.empty()) forgive_failures();
     return;
   }
-  const bool is_early = !activation_time_ ||
+  // Callers who wait for a woken program would start it again and again.
+  const bool has_never_passed = traits_.wakes_by_name && check_ && !checking_.has_passed;
+  const bool is_early = !activation_time_ || has_never_passed ||
                         (has_mode(descriptor::activation_mode::always) && ending_->time - start_time_ < start_period);
   if (ended.has_failed || (!ending_->was_expected && (is_early || !ended.has_exited_with_0))) {
     record_failure("it ended with " + ended.cause, ending_->time);
@@ -53,8 +50,9 @@ void server::record_failure(std::string cause, instant time) {
   last.cause = std::move(cause);
   last.time_ms = shared_.wall_clock_ms();
   const bool has_account = step_ != step::mapping && install_failure_.empty();
-  const bool has_output = pid_ != 0 && mapped_plan_ && !server_property(*mapped_plan_, "Ice.StdErr").empty();
-  output_ticket_ = has_account && has_output ? call_remote(read_error_output{mapped_plan_}) : 0;
+  const bool has_output = pid_ != 0 && mapped_plan_ && !descriptor::properties_of(*mapped_plan_)("Ice.StdErr").empty();
+  output_ticket_ =
+      has_account && has_output ? call_remote(read_error_output{mapped_plan_, last_start_.error_offset}) : 0;
 }
 
 void server::forgive_failures() {
@@ -69,10 +67,11 @@ instant server::forgiveness_time() const noexcept {
 // --- Checks ---
 
 void server::configure_check() {
+  const descriptor::server_plan none;
+  const auto value_of = descriptor::properties_of(desired_plan_ ? *desired_plan_ : none);
+  traits_ = descriptor::read_program_traits(value_of);
   // The master has validated the properties. An older master has not, and then the server has no check.
-  auto check = descriptor::read_health_check([&](const std::string& name) {
-                 return desired_plan_ ? server_property(*desired_plan_, name) : std::string_view{};
-               }).value_or(std::nullopt);
+  auto check = descriptor::read_server_check(value_of, last_start_.port).value_or(std::nullopt);
   if (check == check_) return;
   check_ = std::move(check);
   checking_ = {};
@@ -85,6 +84,16 @@ instant server::next_check_time() const noexcept {
 
 bool server::is_warming_up() const noexcept {
   return !checking_.has_passed && shared_.now < *activation_time_ + check_->grace;
+}
+
+std::optional<duration> server::warm_up_pause() const noexcept {
+  // Only a check shows when a program without Ice is ready, and callers may be waiting for one that they have woken.
+  if (!is_warming_up() || (traits_.uses_ice && !traits_.wakes_by_name)) return std::nullopt;
+  constexpr duration resolvers_patience = std::chrono::seconds{5};
+  constexpr duration pause_min = std::chrono::milliseconds{5};
+  const duration age = shared_.now - *activation_time_;
+  if (traits_.wakes_by_name && age < resolvers_patience) return pause_min;
+  return std::min(pause_min + age / 10, check_->interval);
 }
 
 void server::begin_check() {
@@ -109,7 +118,12 @@ void server::finish_check(const call_done& done) {
     if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
     return;
   }
-  if (++checking_.failure_count < check_->failures) return;
+  ++checking_.failure_count;
+  if (const auto pause = warm_up_pause()) {
+    checking_.due_at = std::min(shared_.now + *pause, *activation_time_ + check_->grace);
+    return;
+  }
+  if (checking_.failure_count < check_->failures) return;
   if (std::exchange(condition_.check_failure, *failure).empty()) {
     log(severity::warning, "server_check_failed").with("message", *failure);
   }

@@ -47,4 +47,11 @@ struct node_condition {
   friend bool operator==(const node_condition&, const node_condition&) = default;
 };
 
+/// The port that the node has chosen for the server's last process; 0 if there is none.
+struct chosen_port {
+  std::uint16_t number{0};
+
+  friend bool operator==(const chosen_port&, const chosen_port&) = default;
+};
+
 }  // namespace muster::node_protocol

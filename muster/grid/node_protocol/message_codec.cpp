@@ -21,11 +21,15 @@ class message_writer : public record_writer<message_writer> {
     for (const float average : load) put(std::bit_cast<std::uint32_t>(average));
   }
   void put(const server_condition& /*sent at the end of its report*/) {}
+  void put(const chosen_port& /*sent at the end of its report*/) {}
   void put(const report& message) {
     put(message.servers);
     if (!message.node) return;
     put(*message.node);
     for (const auto& server : message.servers) put<server_condition>(server.condition);
+    if (!message.runs_programs) return;
+    put(*message.runs_programs);
+    for (const auto& server : message.servers) put(server.port.number);
   }
 };
 
@@ -63,11 +67,15 @@ class message_reader : public record_reader<message_reader> {
     }
   }
   void get(server_condition& /*sent at the end of its report*/) {}
+  void get(chosen_port& /*sent at the end of its report*/) {}
   void get(report& message) {
     get(message.servers);
     if (in_.at_end()) return;
     get(message.node.emplace());
     for (auto& server : message.servers) get<server_condition>(server.condition);
+    if (in_.at_end()) return;
+    get(message.runs_programs.emplace());
+    for (auto& server : message.servers) get(server.port.number);
   }
 };
 

@@ -114,6 +114,14 @@ TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
   EXPECT_EQ(received.node, sent.node);
 }
 
+TEST(wire, version_5_appends_ports_to_a_report) {
+  const report sent{{{.id = "s", .port = {300}}}, node_condition{}, /*runs_programs=*/true};
+  EXPECT_EQ(encode(sent), tests::golden("nodes-5")["report"]);
+  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
+  EXPECT_EQ(received.servers, sent.servers);
+  EXPECT_EQ(received.runs_programs, true);
+}
+
 TEST(a_running_server, is_stored_in_format_1) {
   const running_server server{1, {.id = "s"}, {.id = "t"}, {{"f", {{"P", "v"}}}}, 2, {}, {{"a", {}}}, 3, 4, "c", true};
   const auto stored = tests::golden("nodes-4")["running_server"];

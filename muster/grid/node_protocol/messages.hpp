@@ -29,7 +29,7 @@ inline constexpr std::uint32_t version_newest = 5;
 inline constexpr std::uint32_t version_with_restarts = 3;
 /// From this version on, reports carry conditions, and a node can be drained and reloaded.
 inline constexpr std::uint32_t version_with_conditions = 4;
-/// From this version on, a session also carries `agent_data`.
+/// From this version on, a session also carries `agent_data`, and reports carry chosen ports.
 inline constexpr std::uint32_t version_with_agents = 5;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
@@ -87,6 +87,7 @@ struct server_status {
   duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
   std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
   server_condition condition{};            ///< see `report::node`
+  chosen_port port{};                      ///< see `report::runs_programs`
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -111,6 +112,8 @@ struct report {
   std::vector<server_status> servers{};
   /// Only with `version_with_conditions`. If it is set, the message ends with it and each server's `condition`.
   std::optional<node_condition> node{};
+  /// Only with `version_with_agents`. If it is set, it follows the conditions, and each server's `port` follows it.
+  std::optional<bool> runs_programs{};
 };
 
 /// The answer to `ping`.

@@ -42,11 +42,12 @@ environment environment::inherited() {
   return out;
 }
 
-environment environment::with_changes(std::span<const std::string> changes) const {
+environment environment::with_changes(std::span<const std::string> changes, values kind) const {
   environment out = *this;
   for (const std::string& change : changes) {
     if (const std::size_t equals = change.find('='); equals != std::string::npos) {
-      out.variables_[change.substr(0, equals)] = expanded(std::string_view{change}.substr(equals + 1));
+      const auto value = change.substr(equals + 1);
+      out.variables_[change.substr(0, equals)] = kind == values::expanded ? expanded(value) : value;
     } else {
       out.variables_.erase(change);
     }

@@ -11,13 +11,15 @@ namespace muster::os {
 
 class environment {
  public:
+  enum class values : bool { expanded, literal };
+
   /// This process's variables, except those that a service manager sets for this process only, such as NOTIFY_SOCKET.
   [[nodiscard]] static environment inherited();
 
-  /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. `$NAME` and `${NAME}` in a value
-  /// are expanded from the unchanged environment; an unset variable expands to the empty string, and so does a `$`
-  /// that no name follows, except at the end.
-  [[nodiscard]] environment with_changes(std::span<const std::string> changes) const;
+  /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. Unless values are literal, `$NAME`
+  /// and `${NAME}` in them are expanded from the unchanged environment; an unset variable expands to the empty string,
+  /// and so does a `$` that no name follows, except at the end.
+  [[nodiscard]] environment with_changes(std::span<const std::string> changes, values kind = values::expanded) const;
 
   /// `NAME=value` for each variable.
   [[nodiscard]] std::vector<std::string> entries() const;

@@ -70,12 +70,19 @@ class text_file {
   [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
   [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
 
-  [[nodiscard]] result<file_position> find_last_lines(std::int32_t count) const {
-    if (count < 0 || is_empty()) return position_at(0);
+  /// Whether the file has the bytes that preceded the position, whichever file that was in.
+  [[nodiscard]] bool leads_to(const file_position& position) const {
+    const auto own = position_at(std::min(position.offset, size_));
+    return own && own->offset == position.offset && own->preceding == position.preceding;
+  }
+
+  [[nodiscard]] result<file_position> find_last_lines(std::int32_t count, std::uint64_t not_before = 0) const {
+    const auto first = not_before <= size_ ? not_before : 0;
+    if (count < 0 || is_empty()) return position_at(first);
     if (count == 0) return position_at(size_);
     // Skip the last byte, because a final line break does not begin a new line.
-    for (std::uint64_t end = size_ - 1; end > 0;) {
-      const auto begin = end - std::min(end, scan_block_bytes);
+    for (std::uint64_t end = size_ - 1; end > first;) {
+      const auto begin = end - std::min(end - first, scan_block_bytes);
       const auto block = read(begin, end - begin);
       if (!block) return fail(block.error());
       for (auto index = block->size(); index > 0; --index) {
@@ -83,17 +90,13 @@ class text_file {
       }
       end = begin;
     }
-    return position_at(0);
+    return position_at(first);
   }
 
   /// Reads at the position `from`. If the file has been truncated or replaced since that position was recorded, reads
   /// from the beginning instead.
   [[nodiscard]] result<file_chunk> read_from(const file_position& from, std::uint32_t bytes_max) const {
-    const auto current = position_at(std::min(from.offset, size_));
-    if (!current) return fail(current.error());
-    const bool is_same_content =
-        current->file == from.file && from.offset <= size_ && current->preceding == from.preceding;
-    const std::uint64_t offset = is_same_content ? from.offset : 0;
+    const std::uint64_t offset = identity() == from.file && leads_to(from) ? from.offset : 0;
     auto text = read(offset, std::min<std::uint64_t>(bytes_max, size_ - offset));
     if (!text) return fail(text.error());
     const bool is_chunk_full = fit_text(*text, bytes_max);
@@ -151,7 +154,14 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
   }
   const auto& from = *request.from;
   const auto bytes_max = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
-  if (file && file->identity() == from.file) return file->read_from(from, bytes_max);
+  if (file && file->identity() == from.file) {
+    if (file->leads_to(from)) return file->read_from(from, bytes_max);
+    const auto copy = text_file::open(path.string() + ".1");
+    if (!copy || !copy->leads_to(from)) return file->read_from(from, bytes_max);
+    auto rest = copy->read_from({copy->identity(), from.offset, from.preceding}, bytes_max);
+    if (rest) rest->is_at_end = false;
+    return rest && !rest->text.empty() ? rest : file->read_from(from, bytes_max);
+  }
 
   if (const auto rotated = find_rotated(path, from.file)) {
     auto rest = rotated->read_from(from, bytes_max);
@@ -162,6 +172,12 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
   }
   if (!file) return fail(file.error());
   return file->read_from(from, bytes_max);
+}
+
+result<file_chunk> read_last_lines(const std::filesystem::path& path, std::uint64_t not_before) {
+  const auto file = text_file::open(path);
+  const auto start = file ? file->find_last_lines(/*count=*/3, not_before) : fail(file.error());
+  return start ? file->read_from(*start, /*bytes_max=*/1000) : fail(start.error());
 }
 
 }  // namespace muster::os

@@ -41,6 +41,19 @@ result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan
   return full_path(std::filesystem::path{plan.working_directory} / path);
 }
 
+template <typename Read>
+auto as_user_of(const descriptor::server_plan& plan, bool allows_root, const std::filesystem::path& path,
+                const Read& read) {
+  return [user_name = plan.user, allows_root, path, read]() -> result<node_protocol::file_chunk> {
+    const auto user = account_for(user_name, allows_root);
+    if (!user) return fail(user.error());
+    if (!*user) return read(path);  // the server runs under the node's account
+    const file_user_guard guard{**user};
+    if (guard.is_active()) return read(path);
+    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+  };
+}
+
 }  // namespace
 
 void file_reader::read_own_file(const streams& own_streams, const node_protocol::file_read& request,
@@ -60,18 +73,19 @@ void file_reader::read_server_file(const descriptor::server_plan& plan, bool all
                                    const node_protocol::inspection_done& done) {
   const auto file = file_of_server(plan, request);
   if (!file) return done(fail(file.error()));
-  auto read = [path = *file, user_name = plan.user, allows_root, request]() -> result<node_protocol::file_chunk> {
-    const auto user = account_for(user_name, allows_root);
-    if (!user) return fail(user.error());
-    if (!*user) return read_chunk(path, request);  // the server runs under the node's account
-    const file_user_guard guard{**user};
-    if (guard.is_active()) return read_chunk(path, request);
-    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
-  };
-  post(*file, std::move(read), done);
+  const auto read = [request](const std::filesystem::path& path) { return read_chunk(path, request); };
+  post(*file, as_user_of(plan, allows_root, *file, read), done);
 }
 
-void file_reader::post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
+void file_reader::read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
+                                    const node_protocol::inspection_done& done) {
+  const auto file = file_of_server(plan, {.kind = file_kind::standard_error});
+  if (!file) return done(fail(file.error()));
+  const auto read = [not_before](const std::filesystem::path& path) { return read_last_lines(path, not_before); };
+  post(*file, as_user_of(plan, allows_root, *file, read), done);
+}
+
+void file_reader::post(const std::filesystem::path& path, chunk_source read,
                        const node_protocol::inspection_done& done) {
   if (++waiting_reads_ > waiting_reads_max) {
     --waiting_reads_;

@@ -27,12 +27,16 @@ class file_reader {
   /// IceGrid.Node.AllowRunningServersAsRoot.
   void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
                         const node_protocol::inspection_done& done);
+  /// Likewise for `read_last_lines` of the server's standard error.
+  void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
+                         const node_protocol::inspection_done& done);
   /// Waits for the reads in progress. Reads that are requested later get no answer.
   void stop() { jobs_.stop(); }
 
  private:
-  void post(const std::filesystem::path& path, std::function<result<node_protocol::file_chunk>()> read,
-            const node_protocol::inspection_done& done);
+  using chunk_source = std::function<result<node_protocol::file_chunk>()>;
+
+  void post(const std::filesystem::path& path, chunk_source read, const node_protocol::inspection_done& done);
 
   std::atomic<std::size_t> waiting_reads_{0};
   job_queues jobs_;

@@ -74,7 +74,9 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
   auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
   auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
   auto adoption_dir = state_dir->open_or_make_child("adoption", /*owner=*/std::nullopt);
-  for (const auto* opened : {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &adoption_dir}) {
+  auto starts_dir = state_dir->open_or_make_child("starts", /*owner=*/std::nullopt);
+  for (const auto* opened :
+       {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &adoption_dir, &starts_dir}) {
     if (!*opened) return fail(opened->error());
   }
   if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
@@ -85,6 +87,7 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
                         *std::move(processes_dir),
                         *std::move(trash_dir),
                         *std::move(adoption_dir),
+                        *std::move(starts_dir),
                         *std::move(state_dir)};
 }
 

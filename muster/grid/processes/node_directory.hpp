@@ -18,6 +18,7 @@ struct node_directory {
   directory processes;         ///< `muster/processes/`: a record for each running server
   directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
   directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
+  directory starts;            ///< `muster/starts/`: see start_records.hpp
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
 
   /// Fails with `locked` if another node uses the directory.

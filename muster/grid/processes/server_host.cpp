@@ -8,14 +8,17 @@
 #include <set>
 
 #include "muster/base/invariant.hpp"
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/processes/job_queues.hpp"
 #include "muster/grid/processes/node_directory.hpp"
+#include "muster/grid/processes/output_limiter.hpp"
 #include "muster/grid/processes/process_mark.hpp"
 #include "muster/grid/processes/process_records.hpp"
 #include "muster/grid/processes/process_table.hpp"
 #include "muster/grid/processes/server_files.hpp"
 #include "muster/grid/processes/server_launcher.hpp"
 #include "muster/grid/processes/signal_names.hpp"
+#include "muster/grid/processes/start_records.hpp"
 
 namespace muster::os {
 namespace {
@@ -37,6 +40,13 @@ tl::unexpected<error> property_error(std::string_view property, const std::files
   return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
 }
 
+std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
+  const auto name = descriptor::properties_of(plan)("Ice.StdErr");
+  std::error_code missing;
+  const auto size = name.empty() ? 0 : file_size(std::filesystem::path{plan.working_directory} / name, missing);
+  return missing ? 0 : size;
+}
+
 }  // namespace
 
 /// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
@@ -56,7 +66,10 @@ class server_host::parts {
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
   [[nodiscard]] bool is_drained() const { return node_.is_drained(); }
 
-  result<void> start() {
+  result<void> start(std::uint64_t output_bytes_max) {
+    if (output_bytes_max != 0 && !output_dir_.empty()) {
+      limiter_.emplace(output_dir_, node_.servers, output_bytes_max, handlers_.output_lost);
+    }
     if (auto started = jobs_.start(); !started) return started;
     auto watching = processes_.start([this](const std::string& server, process_table::time_point time) {
       jobs_.post(server, process_lane, [this, id = server, time] { handle_end(id, time); });
@@ -67,6 +80,7 @@ class server_host::parts {
   }
 
   void stop() {
+    limiter_.reset();
     files_.cancel_emptying();
     processes_.stop();
     jobs_.stop();
@@ -123,7 +137,10 @@ class server_host::parts {
       by_id[id].deactivation_timeout_s = family->server().deactivation_timeout_s;
       if (auto added = processes_.add(id, *std::move(family)); !added) return added;
     }
-    for (const auto& [id, server] : by_id) found_servers_.emplace_back(server).id = id;
+    for (const auto& [id, server] : by_id) {
+      found_servers_.emplace_back(server).id = id;
+      found_servers_.back().start = starts_.last_of(id);
+    }
     return {};
   }
 
@@ -155,6 +172,7 @@ class server_host::parts {
     } else if (std::holds_alternative<grid_node::spawn_process>(action.content) ||
                std::holds_alternative<grid_node::note_registration>(action.content)) {
       if (const auto* family = processes_.find(action.server)) done.pid = family->watched().pid();
+      done.start = starts_.last_of(action.server);
     }
     return done;
   }
@@ -169,8 +187,10 @@ class server_host::parts {
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
     if (auto erased = files_.erase(server, action.service); !erased) return erased;
     empty_trash();
+    if (!action.service.empty()) return {};
+    starts_.store(server, /*facts=*/{});
     // Erasing the whole server also removes the file that marks it as disabled.
-    return action.service.empty() ? node_.store_enabled(server, /*is_enabled=*/true) : result<void>{};
+    return node_.store_enabled(server, /*is_enabled=*/true);
   }
 
   result<void> run(const std::string& server, const grid_node::store_enabled& action) const {
@@ -208,12 +228,18 @@ class server_host::parts {
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
 
+    const bool needs_port = descriptor::read_program_traits(descriptor::properties_of(plan)).has_chosen_port;
+    const auto port = needs_port ? starts_.choose_port(server) : result<std::uint16_t>{};
+    if (!port) return fail(port.error());
+    starts_.store(server, {*port, size_of_error_output(plan)});
+
     const auto mark = mark_for(node_.servers, server);
     const auto protection = processes_.reaper().protect_new_child();
-    const auto child = launcher_.launch(plan, *user, files_.configuration_path(server), mark);
+    const auto child =
+        launcher_.launch(needs_port ? with_port(plan, *port) : plan, *user, files_.configuration_path(server), mark);
     if (!child) return fail(child.error());
     auto outcome = process::open(child->pid).and_then([&](process running) {
-      const process_family::description described{mark, failure_hint(server, *child), plan.deactivation_timeout_s,
+      const process_family::description described{mark, failure_hint(plan, *child), plan.deactivation_timeout_s,
                                                   files_.configuration_path(server)};
       return processes_.add(server, {std::move(running), described, processes_.reaper()});
     });
@@ -225,8 +251,9 @@ class server_host::parts {
     return outcome;
   }
 
-  std::string failure_hint(const std::string& server, const spawned_process& child) const {
-    const std::string configuration = files_.configuration_path(server);
+  std::string failure_hint(const descriptor::server_plan& plan, const spawned_process& child) const {
+    if (!descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice) return {};
+    const std::string configuration = files_.configuration_path(plan.id);
     if (!child.can_read_configuration) return fmt::format(" (its user cannot read '{}')", configuration);
     if (configuration.find_first_of(",\"'") == std::string::npos) return {};
     return fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
@@ -270,7 +297,9 @@ class server_host::parts {
   const callbacks handlers_;
   const server_launcher launcher_;
   const process_records records_{node_.processes};
+  start_records starts_{node_.starts};
   server_files files_{node_};
+  std::optional<output_limiter> limiter_;
   std::vector<grid_node::found_server> found_servers_;
   process_table processes_;
   job_queues jobs_;
@@ -287,7 +316,7 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
     output = logs->path();
   }
   auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(handlers));
-  if (auto started = state->start(); !started) return fail(started.error());
+  if (auto started = state->start(settings.output_bytes_max); !started) return fail(started.error());
   return std::unique_ptr<server_host>{new server_host{std::move(state)}};
 }
 

@@ -11,13 +11,15 @@
 namespace muster::os {
 
 /// Performs the actions that a node daemon requests, such as installing or starting a server. The host owns the node's
-/// data directory and the processes of its servers. An idle host has two threads. Any thread may call the host.
+/// data directory and the processes of its servers. An idle host has two threads, and a third if it limits output. Any
+/// thread may call the host.
 class server_host {
  public:
   struct options {
     std::filesystem::path data_directory{};    ///< IceGrid.Node.Data; made if its parent exists
     std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
+    std::uint64_t output_bytes_max{0};         ///< for each file in `output_directory`; 0: no limit
   };
 
   /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
@@ -30,6 +32,8 @@ class server_host {
     /// Optional. Reports that the host could not delete some data of removed servers. The host tries again after the
     /// next `erase_data` action, and after a restart.
     std::function<void(const error&)> trash_failed{};
+    /// Needed with `output_bytes_max`. Reports that a file was emptied although its content could not be kept.
+    std::function<void(const error&)> output_lost{};
   };
 
   /// Locks the data directory and looks for servers in it. Fails with `locked` if another node uses the directory.

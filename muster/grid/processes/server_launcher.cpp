@@ -8,6 +8,7 @@
 #include <cerrno>
 #include <iterator>
 
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
 
 namespace muster::os {
@@ -71,9 +72,15 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
   if (!errors) return fail(errors.error());
 
   std::vector<std::string> arguments{plan.executable};
-  std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
-  arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
-  const environment variables = environment_.with_changes(plan.environment);
+  const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+  if (uses_ice) {
+    std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
+    arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
+  } else {
+    arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+  }
+  const environment variables = environment_.with_changes(
+      plan.environment, uses_ice ? environment::values::expanded : environment::values::literal);
   return spawn({
       .paths = variables.paths_for(plan.executable),
       .arguments = std::move(arguments),

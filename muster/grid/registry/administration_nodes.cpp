@@ -68,12 +68,13 @@ enum class readiness : std::uint8_t { none, idle, serving };
 
 readiness readiness_of(const published_state& state, const services::instance& one) {
   if (!one.server.empty() && state.nodes.servers.find(one.server) == nullptr) return readiness::none;
-  if (one.verdict.status != catalog::health::critical) return readiness::serving;
+  const bool wakes = one.verdict.can_wake && one.verdict.is_idle;
+  if (one.verdict.status != catalog::health::critical || wakes) return readiness::serving;
   return one.verdict.is_idle ? readiness::idle : readiness::none;
 }
 
 /// The deployed services whose best instance is on this node. A query in DNS does not wait for a server to start, as a
-/// locate request does. So an idle instance does not replace one that serves.
+/// locate request does, unless it wakes that server. So other idle instances do not replace one that serves.
 std::vector<std::string> services_that_need(const published_state& state, const std::string& node) {
   std::vector<std::string> names;
   for (const auto* service : state.services.sorted()) {

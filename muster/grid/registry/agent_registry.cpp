@@ -22,6 +22,7 @@ void agent_registry::serve() {
     const node_protocol::to_node data = node_protocol::agent_data{std::move(content)};
     for (const auto link : links) ports_.nodes.send_to_agent(link, data);
   }
+  for (auto& wanted : effects.wakes) ports_.waker.wake(std::move(wanted));
   for (auto& [link, content] : effects.tunnel) {
     auto* call = std::get_if<agents::http_call>(&content);
     call != nullptr ? begin_call(link, std::move(*call))

@@ -12,6 +12,7 @@
 #include "muster/grid/agents/hub.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/waker.hpp"
 
 namespace muster::registry {
 
@@ -31,6 +32,7 @@ class agent_registry {
     event_log& log;
     registry::publisher& publisher;
     node_registry& nodes;
+    registry::waker& waker;
   };
 
   agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints,

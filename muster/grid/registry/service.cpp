@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/grid/registry/allocations.hpp"
+#include "muster/grid/registry/new_descriptors.hpp"
 
 namespace muster::registry {
 namespace {
@@ -76,7 +77,10 @@ service::service(const service_options& options, const ports& dependencies, std:
           options.services,
           {dependencies.strand, publisher_, audit_, dependencies.prober, std::bind_front(&service::propose_here, this),
            std::bind_front(&replication_driver::barrier, &driver_), dependencies.wall_clock_ms, inspections_}},
-      agents_{options.services, options.arbiter_endpoints, {dependencies.strand, dependencies.log, publisher_, nodes_}},
+      waker_{dependencies.strand, publisher_, nodes_, dependencies.log},
+      agents_{options.services,
+              options.arbiter_endpoints,
+              {dependencies.strand, dependencies.log, publisher_, nodes_, waker_}},
       accepts_deployments_{options.accepts_deployments},
       old_sessions_end_{instant{} + options.nodes.session_timeout} {}
 
@@ -242,6 +246,9 @@ void service::propose_here(const catalog::change& change, change_done done) {
   }
   const auto checked = check_all_run(std::string{catalog::version_needed_for(change)});
   if (!checked) return done(fail(checked.error()));
+  if (const auto all_are_new = deploys(change) ? check_all_run("0.3") : result<void>{}; !all_are_new) {
+    if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
+  }
   driver_.propose(change, std::move(done));
 }
 

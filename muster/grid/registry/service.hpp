@@ -116,6 +116,9 @@ class service {
   void register_adapter(adapter_registration registration, registration_done done);
   void register_process(process_registration registration, registration_done done);
 
+  /// See `waker::wake`.
+  void start_service(services::wake_request wanted) { waker_.wake(std::move(wanted)); }
+
   [[nodiscard]] session_registry& sessions() noexcept { return sessions_; }
   [[nodiscard]] allocations& allocation_service() noexcept { return *allocations_; }
   [[nodiscard]] node_registry& nodes() noexcept { return nodes_; }
@@ -209,6 +212,7 @@ class service {
   session_registry sessions_;
   std::unique_ptr<allocations> allocations_;
   instance_registry instances_;
+  waker waker_;
   agent_registry agents_;
   bool accepts_deployments_;
   /// When nodes give up the sessions that they had before this machine's boot, at which the strand's clock begins.

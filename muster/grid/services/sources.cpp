@@ -7,7 +7,9 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/descriptor/communicators.hpp"
 #include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/descriptor/program_traits.hpp"
 #include "muster/grid/descriptor/service_properties.hpp"
 #include "muster/grid/observation/map_difference.hpp"
 #include "muster/grid/services/idle.hpp"
@@ -64,6 +66,23 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   const bool is_starting = status.state == server_state::activating || server.server->activation == "always";
   if (is_starting || status.condition.is_withdrawn) return idle("its server is starting");
   return can_be_demanded ? idle(std::string{on_demand_reason}) : failing("its server is stopped");
+}
+
+/// Whether a server that is not serving may do so soon. One that has failed gets another try.
+bool can_start(const descriptor::server_entry& server, const verdict& judged, const deployment::grid_state& grid) {
+  if (judged.status == health::passing || judged.is_idle) return judged.is_idle;
+  const auto* node = grid.activity.nodes.find(server.node);
+  const auto* reported = grid.servers.find(server.id);
+  if (!server.problem.empty() || reported == nullptr || !reported->status.is_enabled) return false;
+  const auto state = reported->status.state;
+  return node != nullptr && node->presence != locator::node_presence::silent && state != server_state::active &&
+         state != server_state::activation_timed_out;
+}
+
+descriptor::program_traits traits_of(const descriptor::server_entry& server) {
+  if (!descriptor::has_service_properties(*server.server)) return {};
+  const descriptor::property_index properties{server.server->propertySet.properties};
+  return descriptor::read_program_traits([&](const std::string& name) { return properties[name]; });
 }
 
 service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node) {
@@ -144,9 +163,16 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const std::vector<const descriptor::adapter_entry*>& adapters,
                                    const deployment::grid_state& grid) {
   auto declared = declared_by(server, grid.nodes.find(server.node));
-  // Only a locate request or an allocation is a demand.
+  const auto traits = traits_of(server);
+  // Otherwise only a locate request or an allocation is a demand.
   const bool can_be_demanded =
-      !adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server));
+      traits.wakes_by_name ||
+      (!adapters.empty() && (server.server->activation == "on-demand" || has_session_activation(server)));
+  const auto judge = [&](const descriptor::adapter_entry* adapter) {
+    auto judged = judge_deployed(server, adapter, can_be_demanded, grid);
+    judged.can_wake = traits.wakes_by_name && can_start(server, judged, grid);
+    return judged;
+  };
   std::vector<instance> out;
   for (const auto* adapter : adapters) {
     const bool is_member = !adapter->replica_group.empty();
@@ -155,14 +181,20 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
                                .tags = declared.tags,
                                .meta = declared.meta};
     if (const auto* active = grid.activity.adapters.find(adapter->id)) set_endpoint(described, active->proxy());
-    out.push_back({source::ice, record_of(std::move(described)), judge_deployed(server, adapter, can_be_demanded, grid),
-                   server.node, server.id, can_be_demanded || is_member});
+    out.push_back({source::ice, record_of(std::move(described)), judge(adapter), server.node, server.id,
+                   can_be_demanded || is_member});
   }
   if (declared.name.empty()) return out;
   declared.id = server.id;
-  out.push_back({source::deployed, record_of(std::move(declared)),
-                 judge_deployed(server, /*adapter=*/nullptr, can_be_demanded, grid), server.node, server.id,
-                 can_be_demanded});
+  if (const auto* reported = grid.servers.find(server.id); reported != nullptr && traits.has_chosen_port) {
+    declared.port = reported->status.port.number;
+  }
+  auto judged = judge(/*adapter=*/nullptr);
+  if (judged.status == health::passing && traits.has_chosen_port && declared.port == 0) {
+    judged = failing("its node is too old to choose a port");
+  }
+  out.push_back(
+      {source::deployed, record_of(std::move(declared)), std::move(judged), server.node, server.id, can_be_demanded});
   return out;
 }
 

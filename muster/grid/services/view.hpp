@@ -28,7 +28,8 @@ inline constexpr auto source_names =
 struct verdict {
   health status{health::passing};
   std::string reason{};
-  bool is_idle{false};  ///< it does not pass yet, but is starting or would start on demand
+  bool is_idle{false};   ///< it does not pass yet, but is starting or would start on demand
+  bool can_wake{false};  ///< a caller who asks for its service should wait for its server to start
 
   friend bool operator==(const verdict&, const verdict&) = default;
 };
@@ -70,6 +71,7 @@ struct service {
   std::array<int, source_names.size()> by_source{};
   int idle{0};
   int may_fail{0};
+  int wakeable{0};
 
   [[nodiscard]] int count(health status) const { return by_status.at(static_cast<std::size_t>(status)); }
   /// The service `consul`, which only Consul's clients and DNS expect in their lists.

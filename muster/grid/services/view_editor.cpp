@@ -13,6 +13,7 @@ void tally(service& whole, const instance& one, int step) {
   whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
   whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
   whole.idle += one.verdict.is_idle ? step : 0;
+  whole.wakeable += one.verdict.can_wake ? step : 0;
   whole.may_fail += one.may_fail ? step : 0;
   for (const auto& tag : one.record->instance.tags) {
     const auto known = whole.by_tag.erase(tag);

@@ -49,6 +49,8 @@ struct node_settings {
   std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
   std::optional<agent_settings> agent{};
   bool runs_programs{true};
+  std::uint64_t output_bytes_max{};  ///< of each file in `output_directory`; 0: no limit
+  std::string default_user{};
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };

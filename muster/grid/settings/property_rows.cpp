@@ -368,6 +368,10 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "server's own Ice.StdOut or Ice.StdErr takes precedence. If unset, servers write to the node's standard output "
      "and error.",
      ""},
+    {"Muster.Node.OutputSizeMax", mebibytes, "0", 0, mib_per_tib, supported,
+     "When a file in IceGrid.Node.Output grows beyond this size, its content replaces that of <file>.1. 0 means no "
+     "limit. `muster agent` sets 10.",
+     ""},
     {"IceGrid.Node.RedirectErrToOut", boolean, "0", 0, int_max, supported,
      "Write a server's standard error to <server>.out instead of <server>.err. This needs IceGrid.Node.Output.", ""},
     {"IceGrid.Node.WaitTime", seconds, "60", 1, int_max, supported,
@@ -389,6 +393,8 @@ constexpr auto node_rows = std::to_array<property_spec>({
      "Allow servers to run as root. Even then, if the node runs as root, a server whose descriptor has no `user` "
      "attribute gets the user `nobody`, which the next two properties may map to another account.",
      ""},
+    {"Muster.Node.DefaultUser", text, "", 0, 0, supported,
+     "The `user` of servers whose descriptors have none. `muster agent --dev` sets it to root if root starts it.", ""},
     {"IceGrid.Node.UserAccountMapper", proxy, "", 0, 0, supported,
      "Proxy of an IceGrid::UserAccountMapper that maps the `user` attribute of a server's descriptor to the account "
      "that runs the server on this machine.",

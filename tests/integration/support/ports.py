@@ -5,8 +5,9 @@ import contextlib
 import random
 import socket
 
-# The kernel picks only higher ports for outgoing connections: see ip_local_port_range in ip(7).
-_FIRST_PORT, _END_PORT = 15000, 32000
+# The kernel picks only higher ports for outgoing connections: see ip_local_port_range in ip(7). Nodes choose
+# ports for their servers from 20000 on.
+_FIRST_PORT, _END_PORT = 10100, 20000
 _reservations = contextlib.ExitStack()
 atexit.register(_reservations.close)
 

@@ -1,0 +1,37 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "apps/common/show_text.hpp"
+#include "muster/base/result.hpp"
+
+namespace muster::config {
+
+/// `muster run NAME … -- PROGRAM …`
+struct deploy_program {
+  std::string name{};
+  std::vector<std::string> command{};  ///< the program and its arguments; never empty
+  int copies{1};
+  std::string check{};  ///< a path, `tcp`, `none`, or a value of `Muster.Check`
+  std::string grace{};
+  std::string delay{};
+  std::vector<std::string> environment{};  ///< `NAME=VALUE`
+  std::string directory{};
+  std::string user{};
+  std::vector<std::string> tags{};
+  std::vector<std::string> nodes{};
+  bool is_on_demand{false};
+  bool prints{false};
+  std::vector<std::pair<std::string, std::string>> properties{};  ///< they lead to the grid
+};
+
+using run_command = std::variant<show_text, deploy_program>;
+
+/// Parses the arguments after `run`. Wrong usage fails with `invalid_argument` and one sentence.
+[[nodiscard]] result<run_command> parse_run(std::span<const std::string> arguments);
+
+}  // namespace muster::config

@@ -1,0 +1,1 @@
+muster_folder(DEPENDS grid/dns grid/http)

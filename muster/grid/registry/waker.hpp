@@ -1,0 +1,34 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include "muster/base/event.hpp"
+#include "muster/base/executor.hpp"
+#include "muster/grid/registry/node_registry.hpp"
+#include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/services/wake.hpp"
+
+namespace muster::registry {
+
+/// Starts one server of a sleeping service. It needs no master. All replicas choose the same server, so callers that
+/// wait at different replicas share one start.
+class waker {
+ public:
+  waker(executor& strand, const publisher& published, node_registry& nodes, event_log& log)
+      : strand_{strand}, published_{published}, nodes_{nodes}, log_{log} {}
+
+  /// Any thread may call it. It has no answer: a caller watches the view, and repeats the request while it waits.
+  void wake(services::wake_request wanted);
+
+ private:
+  void start_one(const services::wake_request& wanted);
+
+  executor& strand_;
+  const publisher& published_;
+  node_registry& nodes_;
+  event_log& log_;
+  /// When this replica has last asked for each server, within the last second. `instant_never` until the node answers.
+  std::map<std::string, instant> asked_at_;
+};
+
+}  // namespace muster::registry
