@@ -1,10 +1,31 @@
 # Everything comes from Debian's packages (tools/packages.txt). Ice and LMDB have no CMake package there.
 
 find_package(Threads REQUIRED)
-find_package(fmt REQUIRED)
-find_package(OpenSSL 3 REQUIRED)
-find_package(Boost 1.81 REQUIRED)
-find_path(TL_EXPECTED_INCLUDE_DIR tl/expected.hpp REQUIRED)
+find_package(fmt QUIET)
+find_package(OpenSSL 3 QUIET)
+find_package(Boost 1.81 QUIET)
+find_path(TL_EXPECTED_INCLUDE_DIR tl/expected.hpp)
+
+# One message names all that is missing. A row has what to find, its title, and its package in Debian and conda-forge.
+set(missing "")
+foreach(row "Boost_FOUND|Boost 1.81 or later (only its headers)|libboost1.81-dev|libboost-devel"
+            "fmt_FOUND|fmt|libfmt-dev|fmt"
+            "TL_EXPECTED_INCLUDE_DIR|tl::expected|libexpected-dev|cpp-expected"
+            "OPENSSL_FOUND|OpenSSL 3 or later|libssl-dev|openssl")
+  string(REPLACE "|" ";" row ${row})
+  list(POP_FRONT row found title debian conda)
+  if(NOT ${found})
+    string(APPEND missing "  ${title}\n")
+    string(APPEND missing_in_debian " ${debian}")
+    string(APPEND missing_in_conda " ${conda}")
+  endif()
+endforeach()
+if(missing)
+  message(FATAL_ERROR "Muster needs these libraries:\n${missing}Install them, and configure again:\n"
+      "  on Debian 12:      apt install${missing_in_debian}\n"
+      "  from conda-forge:  micromamba install -c conda-forge${missing_in_conda}\n"
+      "If they are installed in a folder of their own, name it in CMAKE_PREFIX_PATH.")
+endif()
 
 # Ice 3.7 in the C++11 mapping. Without it there is muster::actors, but no muster::runtime and no registry.
 set(ice_need "")

@@ -2,12 +2,14 @@ find_package(GTest REQUIRED)
 find_package(rapidcheck REQUIRED)
 include(GoogleTest)
 
-# Test names begin with the sanitizer's name, because ./dev test runs several builds together.
+# Test names begin with the kind of build, because ./dev test runs several builds together.
 set(MUSTER_TEST_PREFIX "")
 if(MUSTER_SANITIZE MATCHES "address")
   set(MUSTER_TEST_PREFIX "asan:")
 elseif(MUSTER_SANITIZE MATCHES "thread")
   set(MUSTER_TEST_PREFIX "tsan:")
+elseif(NOT MUSTER_REGISTRY)
+  set(MUSTER_TEST_PREFIX "library:")
 endif()
 
 # Most test code runs once, so optimising it costs more time than it saves. The libraries under test stay optimised.
@@ -54,7 +56,7 @@ endfunction()
 
 # muster_test(<target> [BUSY] LABEL label SOURCES file... [LIBRARIES lib...] [PROPERTIES name value...])
 #
-# Builds a GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). With a sanitizer it
+# Builds a GoogleTest program. ctest lists its tests one by one under the label (ctest -L label). With a prefix it
 # lists whole suites, because starting the program takes longer than most tests. BUSY optimises tests that run long.
 function(muster_test target)
   cmake_parse_arguments(PARSE_ARGV 1 arg "BUSY" "LABEL" "SOURCES;LIBRARIES;PROPERTIES")
@@ -74,7 +76,7 @@ function(muster_test target)
   file(APPEND ${MUSTER_TEST_TARGETS} "${prefix}\t${target}\t${arg_SOURCES}\n")
   set(properties LABELS ${arg_LABEL} TIMEOUT 300 PROCESSORS ${MUSTER_SLOTS_BUSY}
       ${MUSTER_TEST_ENVIRONMENT} ${arg_PROPERTIES})
-  if(MUSTER_SANITIZE)
+  if(MUSTER_TEST_PREFIX)
     set(program ${PROJECT_BINARY_DIR}/tests/${target})
     configure_file(${PROJECT_SOURCE_DIR}/cmake/test_suites.cmake.in ${target}_suites.cmake @ONLY)
     set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES ${CMAKE_CURRENT_BINARY_DIR}/${target}_suites.cmake)

@@ -4,17 +4,14 @@
 //   example-carts carts.db --name anna           start two or three; type "CART ITEM", such as "4711 tea"
 #include <sqlite3.h>
 
-#include <chrono>
-#include <memory>
-#include <stdexcept>
-#include <string>
-#include <utility>
-#include <vector>
+#include <iostream>
 
-#include "examples/program.hpp"
+#include <fmt/ranges.h>
+
+#include "examples/print_line.hpp"
+#include "muster/muster.hpp"
 #include "muster/placement/entities.hpp"
 
-namespace example {
 namespace {
 
 using texts = std::vector<std::string>;
@@ -44,11 +41,11 @@ texts query(const std::string& file, const char* sql, const texts& values = {}) 
 
 struct add_item {
   static constexpr std::string_view message_name = "example.add_item";
+  using reply = std::string;
   std::string name;
-  muster::actor_ref<std::string> reply_to{};
 };
 
-class cart : public muster::actor<add_item> {
+class cart : public muster::actor_of<add_item> {
  public:
   cart(std::string key, std::string file) : key_{std::move(key)}, file_{std::move(file)} {}
 
@@ -58,14 +55,14 @@ class cart : public muster::actor<add_item> {
     items_ = *rows;
   }
 
-  void receive(context& self, add_item message) override {
+  muster::awaitable<std::string> receive(context& self, add_item message) {
     // Store first, then answer. While this process was paused, another node may have taken over the cart and added
     // an item. Then this insert violates the primary key, and this actor fails.
     auto stored = self.run_blocking(query, file_, "INSERT INTO items VALUES (?, ?, ?)",
                                     texts{key_, std::to_string(items_.size()), message.name});
     co_await stored;
     items_.push_back(std::move(message.name));
-    message.reply_to.tell(fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name));
+    co_return fmt::format("{} (on {})", fmt::join(items_, ", "), self.self().address().node.name);
   }
 
  private:
@@ -74,27 +71,20 @@ class cart : public muster::actor<add_item> {
   texts items_;
 };
 
-void run(const arguments& args) {
-  const std::string file{args.words.empty() ? "carts.db" : args.words[0]};
-  query(file, "CREATE TABLE IF NOT EXISTS items (cart TEXT, position INT, name TEXT, PRIMARY KEY (cart, position))");
-  muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
-  const auto cluster = muster::cluster::join(
-      system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .keep_majority = true, .rejoin = true});
-  const muster::entities<add_item> carts{system, cluster, "cart", {.members_min = 2}};
-  carts.host<cart>(file);  // constructs each cart as `cart(key, file)`
-  print_line("{} listens: {}", args.name, cluster->address());
-
-  for (std::string key, item; std::cin >> key >> item;) {
-    const auto answer = system.ask(carts.ref(key), add_item{item}, std::chrono::seconds{30}).get();
-    print_line("cart {}: {}", key, answer ? *answer : answer.error().message);
-  }
-}
-
 }  // namespace
-}  // namespace example
 
 int main(int argc, char** argv) try {
-  example::run(example::read_arguments(argc, argv, "example-carts [FILE]"));
+  const muster::node node{argc, argv, {.keep_majority = true}};
+  const std::string file{node.arguments().empty() ? "carts.db" : node.arguments().front()};
+  query(file, "CREATE TABLE IF NOT EXISTS items (cart TEXT, position INT, name TEXT, PRIMARY KEY (cart, position))");
+  const muster::entities<add_item> carts{node.system(), node.cluster(), "cart", {.members_min = 2}};
+  carts.host<cart>(file);  // constructs each cart as `cart(key, file)`
+  print_line("the carts are in {}", file);
+
+  for (std::string key, item; std::cin >> key >> item;) {
+    const auto answer = node.system().ask(carts.ref(key), add_item{item}, std::chrono::seconds{30}).get();
+    print_line("cart {}: {}", key, answer ? *answer : answer.error().message);
+  }
 } catch (const std::exception& exception) {
   fmt::print(stderr, "example-carts: {}\n", exception.what());
   return 1;

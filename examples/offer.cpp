@@ -1,5 +1,5 @@
-// offer: a tiny web server that offers its port as a service, and prints where another service can be reached. A
-// replica of the registry must be in the cluster; see docs/actors/guide-services.md.
+// offer: a tiny web server that offers its port as a service, and prints where another service can be reached. It
+// wakes that service if it sleeps. A replica of the registry must be in the cluster; see docs/actors/guide-services.md.
 //
 //   example-offer OFFERED FOLLOWED --name anna --seed ...     a line of input stops the server; Ctrl-D ends the program
 #include <array>
@@ -10,10 +10,10 @@
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 
-#include "examples/program.hpp"
+#include "examples/print_line.hpp"
 #include "muster/discovery/discovery.hpp"
+#include "muster/muster.hpp"
 
-namespace example {
 namespace {
 
 using boost::asio::ip::tcp;
@@ -23,7 +23,7 @@ struct serve_a_while {
 };
 
 // Answers each request with a text.
-class web_server : public muster::actor<serve_a_while> {
+class web_server : public muster::actor_of<serve_a_while> {
  public:
   web_server(muster::discovery::handle services, std::string service, std::string text)
       : services_{std::move(services)}, service_{std::move(service)}, text_{std::move(text)} {}
@@ -33,7 +33,7 @@ class web_server : public muster::actor<serve_a_while> {
     accept();
     self.self().tell({});
   }
-  void receive(context& self, serve_a_while again) override {
+  void receive(context& self, serve_a_while again) {
     sockets_.run_for(std::chrono::milliseconds{100});
     self.self().tell(again);
   }
@@ -58,29 +58,22 @@ class web_server : public muster::actor<serve_a_while> {
   tcp::acceptor acceptor_{sockets_, {tcp::v4(), 0}};
 };
 
-int run(const arguments& args) {
-  muster::actor_system system{"examples", {.runs_on = muster::os::actor_pool::make({}).value()}};
-  const auto cluster =
-      muster::cluster::join(system, {.name = args.name, .listen = args.listen, .seeds = args.seeds, .rejoin = true});
-  const auto services = muster::discovery::start(system, muster::receptionist::start(system, cluster));
+}  // namespace
 
-  const auto server = system.spawn<web_server>({.name = "web", .threads = muster::actor_threads::own}, services,
-                                               args.words.empty() ? "web" : args.words.front(), args.name);
-  const auto printer = system.spawn<muster::discovery::service_listing>(
-      "printer", [](const muster::discovery::service_listing& listing) {
+int main(int argc, char** argv) {
+  const muster::node node{argc, argv};
+  const auto words = node.arguments().empty() ? std::vector<std::string>{"web"} : node.arguments();
+  const auto services = muster::discovery::start(node.system(), node.receptionist());
+
+  const auto server = node.system().spawn<web_server>({.name = "web", .threads = muster::actor_threads::own}, services,
+                                                      words.front(), node.name());
+  const auto printer =
+      node.spawn<muster::discovery::service_listing>("printer", [](const muster::discovery::service_listing& listing) {
         std::string places;
         for (const auto& one : listing.instances) places += fmt::format(" {}={}:{}", one.id, one.address, one.port);
         print_line("{} has {}:{}", listing.name, listing.instances.size(), places);
       });
-  services.subscribe(args.words.empty() ? "web" : args.words.back(), printer);
+  services.wake(words.back(), printer);
 
-  for (std::string line; std::getline(std::cin, line);) system.stop(server);
-  return 0;
-}
-
-}  // namespace
-}  // namespace example
-
-int main(int argc, char** argv) {
-  return example::run(example::read_arguments(argc, argv, "example-offer OFFERED FOLLOWED"));
+  for (std::string line; std::getline(std::cin, line);) node.system().stop(server);
 }

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Includes everything that a program needs to run actors, join a cluster and use its receptionist. See
-/// docs/actors/guide-actors.md, docs/actors/guide-cluster.md and docs/actors/guide-receptionist.md.
+/// docs/actors/guide-start.md.
 
 // Programs may rely on each header that a release brought in, even indirectly. So this list never shrinks.
 #include <algorithm>
@@ -92,3 +92,4 @@
 #include "muster/receptionist/receptionist.hpp"
 #include "muster/receptionist/service_key.hpp"
 #include "muster/runtime/join.hpp"
+#include "muster/runtime/node.hpp"

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/ask.hpp"
 #include "muster/actor/cell.hpp"
 #include "muster/actor/request.hpp"
 #include "muster/actor/spawning.hpp"
@@ -22,7 +23,9 @@ class awaitable;
 namespace actor_kernel {
 template <typename M>
 class typed_cell;
-}
+/// Marks the classes that derive from `actor_of`.
+struct has_handlers {};
+}  // namespace actor_kernel
 
 /// The base class of an actor that handles messages of type M, one at a time. Its state needs no lock: its functions
 /// never run concurrently, though they may run on different threads. If the actor makes blocking calls, set
@@ -32,7 +35,8 @@ class typed_cell;
 /// alternative. An exception from the constructor or from a virtual function below is handled according to the actor's
 /// `supervision`.
 ///
-/// `on_start` and `receive` may be coroutines: include coroutine.hpp, and see `awaitable`.
+/// `on_start` and `receive` may be coroutines: include coroutine.hpp, and see `awaitable`. An `actor_of` has one
+/// `receive` for each message type instead, and answers by `return`.
 template <typename M>
 class actor {
  public:
@@ -113,11 +117,17 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
   void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
 
-  // The next four functions start work that a coroutine can await. They are defined in coroutine.hpp.
+  // The next five functions start work that a coroutine can await. They are defined in coroutine.hpp.
 
-  /// Sets `request.reply_to`, and sends the request. The outcomes are those of the `ask` with a callback.
-  template <typename Target, request_message Request>
-  awaitable<reply_of<Request>> ask(const actor_ref<Target>& target, Request request, duration timeout);
+  /// Sends a request that names its reply, or sets `request.reply_to` and sends it. The outcomes are those of the `ask`
+  /// with a callback, or the error that the handler has returned.
+  template <typename Target, actor_kernel::askable Request>
+  awaitable<actor_kernel::answer_type<Request>> ask(const actor_ref<Target>& target, Request request,
+                                                    duration timeout = default_ask_timeout);
+  /// The same for a service or another router; see `router::ask`.
+  template <actor_kernel::ask_target Router, actor_kernel::askable Request>
+  awaitable<actor_kernel::answer_type<Request>> ask(const Router& target, Request request,
+                                                    duration timeout = default_ask_timeout);
   /// Sends `make_request(reply_to)`. Use it for a request that has no typed member `reply_to`.
   template <typename Reply, typename Target, typename MakeRequest>
   awaitable<Reply> ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout);
@@ -146,7 +156,7 @@ template <typename T>
 concept actor_class = requires {
   typename T::message_type;
 }
-&&std::derived_from<T, actor<typename T::message_type>>;
+&&(std::derived_from<T, actor<typename T::message_type>> || std::derived_from<T, actor_kernel::has_handlers>);
 
 }  // namespace muster
 

@@ -21,6 +21,17 @@
 
 namespace muster {
 
+namespace actor_kernel {
+
+/// Completes an ask from outside any actor.
+template <typename Reply>
+struct future_answer {
+  std::promise<result<Reply>> promise;
+  void operator()(result<Reply> answer) { promise.set_value(std::move(answer)); }
+};
+
+}  // namespace actor_kernel
+
 struct actor_system_options {
   /// The executor, such as `os::actor_pool`. Required. Several systems may share one.
   std::shared_ptr<actor_executor> runs_on{};
@@ -80,18 +91,20 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   template <typename Reply, typename Request, typename MakeRequest>
   [[nodiscard]] std::future<result<Reply>> ask(const actor_ref<Request>& target, MakeRequest&& make_request,
                                                duration timeout) {
-    std::promise<result<Reply>> promise;
-    auto future = promise.get_future();
-    actor_kernel::ask<Reply>(
-        kernel_, target, std::forward<MakeRequest>(make_request), timeout,
-        [promise = std::move(promise)](result<Reply> reply) mutable { promise.set_value(std::move(reply)); });
+    actor_kernel::future_answer<Reply> answer;
+    auto future = answer.promise.get_future();
+    actor_kernel::ask<Reply>(kernel_, target, std::forward<MakeRequest>(make_request), timeout, std::move(answer));
     return future;
   }
-  /// Sets `request.reply_to`, and sends the request.
-  template <typename Target, request_message Request>
-  [[nodiscard]] std::future<result<reply_of<Request>>> ask(const actor_ref<Target>& target, Request request,
-                                                           duration timeout) {
-    return ask<reply_of<Request>>(target, actor_kernel::with_reply_to(std::move(request)), timeout);
+  /// Sends a request that names its reply, or sets `request.reply_to` and sends it.
+  template <typename Target, actor_kernel::askable Request>
+  [[nodiscard]] std::future<result<actor_kernel::answer_type<Request>>> ask(const actor_ref<Target>& target,
+                                                                            Request request,
+                                                                            duration timeout = default_ask_timeout) {
+    actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
+    auto future = answer.promise.get_future();
+    actor_kernel::ask_request(kernel_, target, std::move(request), timeout, std::move(answer));
+    return future;
   }
 
   [[nodiscard]] const std::string& name() const noexcept;
@@ -166,7 +179,7 @@ result<actor_ref<M>> actor_system::resolve(const actor_address& address) const {
   }
   const auto accept_message = actor_kernel::acceptor_of<M>(**target);
   if (accept_message == nullptr) {
-    return fail(errc::incompatible, "{} does not accept messages of type '{}'", address,
+    return fail(errc::incompatible, "{} does not accept messages of type '{}'", to_string(address),
                 actor_kernel::type_of<M>.log_name);
   }
   return refs::typed<M>(*std::move(target), accept_message);

@@ -81,9 +81,9 @@ bool pending_ask::end() {
   return true;
 }
 
-void pending_ask::fail_with(error cause) {
+void pending_ask::fail_with(error cause, request_fate fate) {
   const endpoint_ptr keep_alive{this};
-  if (!is_answer_queued_ && end()) complete(std::move(cause));
+  if (!is_answer_queued_ && end()) complete(std::move(cause), fate);
 }
 
 void pending_ask::handle_terminated(const endpoint_ptr&) {
@@ -103,10 +103,10 @@ void pending_ask::release_holder() {
   if (has_ended_.load()) target_->remove_watcher(this);
 }
 
-void pending_ask::handle_undelivered(const actor_address& to, const error& cause) {
+void pending_ask::handle_undelivered(const actor_address& to, const error& cause, request_fate fate) {
   // The `reply_to` may also have been passed on to others, whose failure does not end the ask.
   if (target_ && target_->path() == to.path && (target_->stands_for_key() || target_->node() == to.node)) {
-    fail_with(cause);
+    fail_with(cause, was_sent_again_ ? request_fate::unknown : fate);
   }
 }
 

@@ -7,8 +7,9 @@
 #include <type_traits>
 #include <utility>
 
-#include "muster/actor/actor_ref.hpp"
+#include "muster/actor/request.hpp"
 #include "muster/actor/timer_key.hpp"
+#include "muster/actor/warnings.hpp"
 #include "muster/actor/watcher_set.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
@@ -41,7 +42,7 @@ class pending_ask : public endpoint {
   /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
   [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
   /// Fails the ask with this error, unless it has already ended.
-  void fail_with(error cause);
+  void fail_with(error cause, request_fate fate = request_fate::unknown);
   void handle_system_stopped();
   /// True if the target is a remote actor on that node.
   [[nodiscard]] bool targets_node(const actor_node& target_node) const {
@@ -54,7 +55,9 @@ class pending_ask : public endpoint {
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered(std::string_view asked_path) final;
-  void handle_undelivered(const actor_address& to, const error& cause) final;
+  void handle_undelivered(const actor_address& to, const error& cause, request_fate fate) final;
+  /// Only a `reply_to` that has come back from another node points to this object.
+  void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
     fail_with(cause);
     return true;
@@ -71,7 +74,7 @@ class pending_ask : public endpoint {
   class answer_signal;
 
   /// Passes the error to the asker. Runs on the thread that ended the ask.
-  virtual void complete(error cause) = 0;
+  virtual void complete(error cause, request_fate fate) = 0;
   void unregister();
   void end_without_answer();
 
@@ -86,8 +89,19 @@ class pending_ask : public endpoint {
   std::atomic<std::int64_t> holders_{0};
   std::atomic<bool> target_stopped_{false};
   std::atomic<bool> is_watching_{false};
+  std::atomic<bool> was_sent_again_{false};  ///< so an undelivered message with `reply_to` may not be the request
   watcher_set watchers_;
 };
+
+/// A completion may take the `request_fate` as a second argument.
+template <typename Complete, typename Reply>
+void complete_with(Complete& complete, result<Reply> outcome, [[maybe_unused]] request_fate fate) {  // NOLINT(*-param)
+  if constexpr (std::is_invocable_v<Complete&, result<Reply>, request_fate>) {
+    complete(std::move(outcome), fate);
+  } else {
+    complete(std::move(outcome));
+  }
+}
 
 template <typename Reply, typename Complete>
 class typed_ask final : public pending_ask {
@@ -101,7 +115,7 @@ class typed_ask final : public pending_ask {
     auto& self = static_cast<typed_ask&>(to);
     // `end` drops the actor system's references to `self`, but the sender's ref keeps `self` alive.
     if (!self.end()) return self.refuse_late_answer(type_of<A>, refusal_mode);
-    self.complete_(result<Reply>{Reply(std::forward<A>(answer))});
+    complete_with(self.complete_, result<Reply>{Reply(std::forward<A>(answer))}, request_fate::unknown);
     return tell_outcome::accepted;
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
@@ -109,7 +123,9 @@ class typed_ask final : public pending_ask {
   }
 
  private:
-  void complete(error cause) override { complete_(result<Reply>{fail(std::move(cause))}); }
+  void complete(error cause, request_fate fate) override {
+    complete_with(complete_, result<Reply>{fail(std::move(cause))}, fate);
+  }
 
   Complete complete_;
 };
@@ -158,6 +174,11 @@ class reply_endpoint final : public endpoint {
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
          duration timeout, Complete&& complete, cell* asker = nullptr) {
+  if constexpr (request_message<Request>) {
+    if constexpr (!std::is_convertible_v<actor_ref<Reply>, actor_ref<reply_of<Request>>>) {
+      warn_of_reply_type<Reply, reply_of<Request>>();
+    }
+  }
   using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
   const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel, next_unique_number(*kernel), refs::target(target),
                                                             timeout, std::forward<Complete>(complete)}};
@@ -168,7 +189,43 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
       refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
   auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));
   pending->set_request_type(held_type(request));
-  if (auto sent = target.try_tell(std::move(request)); !sent) pending->fail_with(std::move(sent).error());
+  if (auto sent = target.try_tell(std::move(request)); !sent) {
+    pending->fail_with(std::move(sent).error(), request_fate::not_delivered);
+  }
 }
+
+/// Like `ask`, for a request of either kind (request.hpp).
+template <typename Target, askable Request, typename Complete>
+void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Target>& target, Request request,
+                 duration timeout, Complete complete, cell* asker = nullptr) {
+  using reply = answer_type<Request>;
+  if constexpr (request_message<Request>) {
+    ask<reply>(kernel, target, with_reply_to(std::move(request)), timeout, std::move(complete), asker);
+  } else {
+    static_assert(accepts_message<Target, Request>, "the actor does not accept this request");
+    const auto callee = target.template as<call<Request>>();
+    if (target && !callee) {
+      return complete_with(complete, result<reply>{fail(unanswerable(*refs::target(target), type_of<Request>))},
+                           request_fate::not_delivered);
+    }
+    auto unwrap = [complete = std::move(complete)](result<call_reply<Request>> answer, request_fate fate) mutable {
+      if (!answer) return complete_with(complete, result<reply>{fail(std::move(answer).error())}, fate);
+      if constexpr (std::is_void_v<reply>) {
+        complete_with(complete, result<void>{}, fate);
+      } else {
+        complete_with(complete, result<reply>{tl::in_place, std::move(answer->value)}, fate);
+      }
+    };
+    const auto make_call = [&](const auto& reply_to) { return call<Request>{std::move(request), reply_to}; };
+    ask<call_reply<Request>>(kernel, callee.value_or(actor_ref<call<Request>>{}), make_call, timeout, std::move(unwrap),
+                             asker);
+  }
+}
+
+/// Something that can be asked in place of a ref, such as a router.
+template <typename T>
+concept ask_target = requires {
+  typename T::routee_type;
+};
 
 }  // namespace muster::actor_kernel

@@ -8,7 +8,26 @@
 #include "muster/actor/work_state.hpp"
 #include "muster/base/invariant.hpp"
 
+/// 1 if `co_await self.ask(...)` compiles. g++ 12 would destroy the members of temporaries in such a statement twice.
+#if defined(__clang__) || __GNUC__ >= 13
+#define MUSTER_AWAITS_TEMPORARIES 1
+#else
+#define MUSTER_AWAITS_TEMPORARIES 0
+#endif
+
 namespace muster {
+
+/// The value of `co_await self.ask(...)`. As with an `awaitable`, reading a missing value throws `refused`.
+template <typename T>
+struct awaited : result<T> {
+  std::add_lvalue_reference_t<T> operator*() {
+    if (!this->has_value()) throw refused{this->error()};
+    if constexpr (!std::is_void_v<T>) return this->value();
+  }
+  std::add_lvalue_reference_t<const T> operator*() const { return *const_cast<awaited&>(*this); }
+  [[nodiscard]] T* operator->() { return std::addressof(**this); }
+  [[nodiscard]] const T* operator->() const { return std::addressof(**this); }
+};
 
 namespace actor_kernel {
 class basic_promise;
@@ -20,8 +39,9 @@ class basic_promise;
 ///     co_await price;
 ///     if (price) total += *price;
 ///
-/// `co_await` takes only a variable and has no value. That keeps temporaries out of its statement, where g++ 12 would
-/// destroy their members twice. Reading the outcome before `co_await` throws `std::logic_error`.
+/// With g++ 13 and clang, `auto price = co_await self.ask(...)` works too, and takes the outcome out of the work.
+/// `co_await` of a variable has no value. Reading the outcome before `co_await` throws
+/// `std::logic_error`.
 ///
 /// Copies share the outcome. Only the instance of the actor that has started the work may use them. Dropping them does
 /// not cancel the work. A coroutine that returns an `awaitable` can itself be awaited. See
@@ -31,6 +51,8 @@ class [[nodiscard]] awaitable {
  public:
   /// Internal.
   explicit awaitable(std::shared_ptr<actor_kernel::typed_work_state<T>> state) noexcept : state_{std::move(state)} {}
+  /// Internal.
+  [[nodiscard]] actor_kernel::typed_work_state<T>* state() const noexcept { return state_.get(); }
 
   [[nodiscard]] result<T>& outcome() const {
     state_->check_readable();

@@ -20,26 +20,51 @@ awaitable<void> start_sleep(cell& owner, duration delay);
 /// is stopping.
 void start_blocking_call(const spawn_location& location, std::shared_ptr<work_state> state, task call);
 
+/// Completes an ask of an actor.
+template <typename Reply>
+struct awaited_answer {
+  explicit awaited_answer(cell& owner) : state{std::make_shared<typed_work_state<Reply>>(owner)}, asker{&owner} {}
+
+  // The ask lives as long as any copy of its `reply_to`, so it gives up the state: it must not keep the answer alive.
+  void operator()(result<Reply> answer) {
+    state->outcome.emplace(std::move(answer));
+    asker->signal(done_signal(std::move(state)));
+  }
+
+  std::shared_ptr<typed_work_state<Reply>> state;
+  boost::intrusive_ptr<cell> asker;
+};
+
 }  // namespace actor_kernel
 
 template <typename M>
-template <typename Target, request_message Request>
-awaitable<reply_of<Request>> actor_context<M>::ask(const actor_ref<Target>& target, Request request, duration timeout) {
-  return ask<reply_of<Request>>(target, actor_kernel::with_reply_to(std::move(request)), timeout);
+template <typename Target, actor_kernel::askable Request>
+awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const actor_ref<Target>& target, Request request,
+                                                                    duration timeout) {
+  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
+  awaitable work{answer.state};
+  actor_kernel::ask_request(cell_.shared_kernel(), target, std::move(request), timeout, std::move(answer), &cell_);
+  return work;
+}
+
+template <typename M>
+template <actor_kernel::ask_target Router, actor_kernel::askable Request>
+awaitable<actor_kernel::answer_type<Request>> actor_context<M>::ask(const Router& target, Request request,
+                                                                    duration timeout) {
+  actor_kernel::awaited_answer<actor_kernel::answer_type<Request>> answer{cell_};
+  awaitable work{answer.state};
+  target.start_ask(std::move(request), timeout, std::move(answer), &cell_);
+  return work;
 }
 
 template <typename M>
 template <typename Reply, typename Target, typename MakeRequest>
 awaitable<Reply> actor_context<M>::ask(const actor_ref<Target>& target, MakeRequest&& make_request, duration timeout) {
-  auto state = std::make_shared<actor_kernel::typed_work_state<Reply>>(cell_);
-  // The ask lives as long as any copy of its `reply_to`, so it gives up the state: it must not keep the answer alive.
-  auto complete = [state, asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}](result<Reply> answer) mutable {
-    state->outcome.emplace(std::move(answer));
-    asker->signal(actor_kernel::done_signal(std::move(state)));
-  };
+  actor_kernel::awaited_answer<Reply> answer{cell_};
+  awaitable work{answer.state};
   actor_kernel::ask<Reply>(cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
-                           std::move(complete), &cell_);
-  return awaitable<Reply>{std::move(state)};
+                           std::move(answer), &cell_);
+  return work;
 }
 
 template <typename M>

@@ -57,12 +57,20 @@ class slow_starter final : public actor<std::string> {
   }
   void receive(context&, std::string text) override { notes_.push_back(std::move(text)); }
   void on_drained(context&) override { notes_.emplace_back("drained"); }
+  // This mistake compiles with a warning, as it did without one in 0.2.0.
+#pragma GCC diagnostic push
+#ifdef __clang__
+#pragma GCC diagnostic ignored "-Wuser-defined-warnings"
+#else
+#pragma GCC diagnostic ignored "-Wattribute-warning"
+#endif
   void on_stop(context& self) override {
     notes_.emplace_back("stops");
     auto pause = self.sleep(0s);
     co_await pause;
     notes_.emplace_back("not reached");
   }
+#pragma GCC diagnostic pop
 
  private:
   texts& notes_;

@@ -43,6 +43,9 @@ enum class tell_outcome : std::uint8_t {
 /// Whether a refused message becomes a dead letter or is only reported to the sender.
 enum class on_refusal : std::uint8_t { dead_letter, report };
 
+/// What is known about a request whose ask has failed. One that was not delivered is safe to repeat.
+enum class request_fate : std::uint8_t { unknown, not_delivered };
+
 /// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
 template <typename M>
 using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
@@ -103,8 +106,8 @@ class endpoint {
   /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering. The
   /// argument is the path to which that ref had been sent, or empty.
   virtual void handle_unanswered(std::string_view) {}
-  /// Called on a `pending_ask` when a message to this address, which holds its `reply_to`, was not delivered.
-  virtual void handle_undelivered(const actor_address& /*to*/, const error& /*cause*/) {}
+  /// Called on a `pending_ask` when a message to this address, which holds its `reply_to`, was reported as lost.
+  virtual void handle_undelivered(const actor_address& /*to*/, const error& /*cause*/, request_fate /*fate*/) {}
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }

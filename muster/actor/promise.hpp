@@ -6,12 +6,15 @@
 #include <coroutine>
 #include <exception>
 #include <memory>
+#include <span>
 #include <stdexcept>
+#include <string_view>
 #include <type_traits>
 #include <utility>
 
 #include "muster/actor/actor.hpp"
 #include "muster/actor/awaitable.hpp"
+#include "muster/actor/warnings.hpp"
 
 namespace muster::actor_kernel {
 
@@ -30,13 +33,24 @@ class work_awaiter {
     state_->check_readable();
   }
 
- private:
+ protected:
   std::shared_ptr<work_state> state_;
+
+ private:
   coroutine_set::position waiter_;
 };
 
+/// `co_await temporary` takes the outcome out of it.
+template <typename T>
+struct temporary_awaiter : work_awaiter {
+  awaited<T> await_resume() const {  // NOLINT(*-nodiscard,*-shadowing-*): it adds a value, which may be void
+    work_awaiter::await_resume();
+    return awaited<T>{static_cast<typed_work_state<T>&>(*state_).take_outcome()};
+  }
+};
+
 /// A coroutine begins when it is called. Until it ends, it is in its actor's `coroutine_set`.
-class basic_promise {
+class basic_promise : public eager_start {
  public:
   // The compiler passes the coroutine's parameters. For a member function or a lambda, the object comes first.
   template <typename M>
@@ -48,28 +62,38 @@ class basic_promise {
   basic_promise& operator=(const basic_promise&) = delete;
   ~basic_promise() { owner_.coroutines().remove(position_); }
 
-  [[nodiscard]] std::suspend_never initial_suspend() const noexcept { return {}; }
   [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
 
   template <typename T>
   [[nodiscard]] work_awaiter await_transform(const awaitable<T>& work) const {
-    if (!work.state_ || !work.state_->belongs_to(owner_)) {
-      throw std::logic_error{"this awaitable was moved from, or belongs to another actor or an earlier instance"};
-    }
-    return {work.state_, position_};
+    return awaiter_of(work.state_);
   }
+#if MUSTER_AWAITS_TEMPORARIES
+  template <typename T>
+  [[nodiscard]] temporary_awaiter<T> await_transform(awaitable<T>&& work) const {
+    return {awaiter_of(std::move(work).state_)};
+  }
+#else
   template <typename T>
   [[nodiscard]] work_awaiter await_transform(const awaitable<T>&& work) const {
     static_assert(!std::is_same_v<T, T>,
                   "co_await takes a variable, because g++ 12 destroys temporaries in its statement twice: write "
-                  "auto answer = self.ask(...); co_await answer; and then read *answer");
+                  "auto answer = self.ask(...); co_await answer; and then read *answer, or use g++ 13 or clang");
     return await_transform(work);
   }
+#endif
 
  protected:
   cell& owner_;
 
  private:
+  [[nodiscard]] work_awaiter awaiter_of(std::shared_ptr<work_state> state) const {
+    if (!state || !state->belongs_to(owner_)) {
+      throw std::logic_error{"this awaitable was moved from, or belongs to another actor or an earlier instance"};
+    }
+    return {std::move(state), position_};
+  }
+
   const coroutine_set::position position_;
 };
 
@@ -89,7 +113,10 @@ class basic_step_promise : public basic_promise {
  public:
   using basic_promise::basic_promise;
 
-  awaitable<T> get_return_object() const noexcept { return awaitable<T>{state_}; }
+  awaitable<T> get_return_object() const noexcept {
+    state_->is_coroutine = true;
+    return awaitable<T>{state_};
+  }
   void unhandled_exception() const {
     state_->exception = std::current_exception();
     state_->handle_done();
@@ -134,13 +161,44 @@ concept coroutine_return = requires {
   typename promise_for<Return>::promise_type;
 };
 
+template <typename T>
+inline constexpr bool is_view = false;
+template <typename Letter, typename Traits>
+inline constexpr bool is_view<std::basic_string_view<Letter, Traits>> = true;
+template <typename Item, std::size_t Size>
+inline constexpr bool is_view<std::span<Item, Size>> = true;
+
+template <typename Return, typename Parameter>
+constexpr auto check_parameter() {
+  if constexpr (is_view<std::remove_cv_t<Parameter>>) warn_of_view<Parameter>();
+  if constexpr (std::is_void_v<Return> && names_reply<Parameter>) {
+    if constexpr (std::is_void_v<typename Parameter::reply>) warn_of_early_answer<Parameter>();
+  }
+  return true;
+}
+
 template <typename Return, typename... Parameters>
 struct checked_traits : promise_for<Return> {
   static_assert(!(std::is_reference_v<Parameters> || ...),
                 "a coroutine outlives its caller, so it must take all parameters after the context by value");
+  static_assert((check_parameter<Return, Parameters>() && ...));
+};
+
+/// For a coroutine without a context. It is a promise only so that the compiler reports nothing else.
+template <typename Return>
+struct promise_without_context : promise_for<Return>::promise_type {
+  static_assert(!std::is_same_v<Return, Return>,
+                "a coroutine of an actor takes the actor's context as its first parameter: (context& self, ...)");
+  promise_without_context();
 };
 
 }  // namespace muster::actor_kernel
+
+// Any other specialisation is more specific, so this one takes nothing away from a program's own coroutines.
+template <muster::actor_kernel::coroutine_return Return, typename... Parameters>
+struct std::coroutine_traits<Return, Parameters...> {
+  using promise_type = muster::actor_kernel::promise_without_context<Return>;
+};
 
 template <muster::actor_kernel::coroutine_return Return, typename M, typename... Parameters>
 struct std::coroutine_traits<Return, muster::actor_context<M>&, Parameters...>

@@ -1,5 +1,6 @@
 #include "muster/actor/remote.hpp"
 
+#include <algorithm>
 #include <charconv>
 
 #include "muster/actor/kernel_state.hpp"
@@ -33,6 +34,19 @@ tell_outcome outcome_of(errc code) noexcept {
   }
 }
 
+/// `message::write_ref` writes the node after the path and the actor's number, and `cluster::write_address` before
+/// them.
+bool stands_beside_path(const actor_node& node, byte_view before, byte_view after) {
+  byte_reader ref{after};
+  (void)ref.u64();
+  if (ref.string() == node.name && ref.u64() == node.incarnation.value()) return true;
+  byte_writer address;
+  address.string(node.name);
+  address.size(node.incarnation.value());
+  const bytes start = std::move(address).take();
+  return before.size() >= start.size() && std::ranges::equal(before.last(start.size()), start);
+}
+
 }  // namespace
 
 decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver) noexcept {
@@ -45,7 +59,7 @@ endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
   return &address == decoding.address ? decoding.receiver : nullptr;
 }
 
-std::vector<std::uint64_t> asks_named_in(byte_view content) {
+std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& asker) {
   const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
   std::vector<std::uint64_t> numbers;
   for (auto at = text.find(ask_path_prefix, 1); at != text.npos; at = text.find(ask_path_prefix, at + 1)) {
@@ -54,7 +68,8 @@ std::vector<std::uint64_t> asks_named_in(byte_view content) {
     if (path.size() <= ask_path_prefix.size()) continue;
     std::uint64_t number = 0;
     const char* const end = path.data() + path.size();
-    if (std::from_chars(path.data() + ask_path_prefix.size(), end, number).ptr == end) numbers.push_back(number);
+    if (std::from_chars(path.data() + ask_path_prefix.size(), end, number).ptr != end) continue;
+    if (stands_beside_path(asker, content.first(at - 1), content.subspan(at + path.size()))) numbers.push_back(number);
   }
   return numbers;
 }
@@ -75,25 +90,38 @@ void remote_target::handle_ref_received() {
 }
 
 remote_target::~remote_target() {
-  if (owes_answer_.load(std::memory_order_relaxed)) report_unanswered(tell_outcome::accepted);
+  if (owes_answer_.load(std::memory_order_relaxed)) report_unanswered(/*reason=*/std::nullopt);
 }
 
-void remote_target::report_unanswered(tell_outcome refusal) const {
+bool remote_target::try_fail_ask(const error& cause) {
+  if (!path().starts_with(ask_path_prefix)) return false;
+  owes_answer_.store(false, std::memory_order_relaxed);
+  report_unanswered(unanswered_reason::refused, cause);
+  return true;
+}
+
+void remote_target::report_unanswered(std::optional<unanswered_reason> reason, const error& cause) const {
   class notice final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
    public:
-    notice(std::string_view asked_path, tell_outcome outcome) noexcept : asked_path_{asked_path}, refusal_{outcome} {}
+    notice(std::string_view asked_path, std::optional<unanswered_reason> why, const error& failure) noexcept
+        : asked_path_{asked_path}, reason_{why}, cause_{failure} {}
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer& out) const override {
-      if (!asked_path_.empty() || refusal_ != tell_outcome::accepted) out.string(asked_path_);
-      if (refusal_ != tell_outcome::accepted) out.u8(refusal_ == tell_outcome::unsendable ? 0 : 1);
+      constexpr std::size_t message_bytes_max = 4096;
+      if (!asked_path_.empty() || reason_) out.string(asked_path_);
+      if (reason_) out.u8(static_cast<std::uint8_t>(*reason_));
+      if (reason_ != unanswered_reason::refused) return;
+      out.u8(static_cast<std::uint8_t>(cause_.code));
+      out.string(std::string_view{cause_.message}.substr(0, message_bytes_max));
     }
 
    private:
     const std::string_view asked_path_;
-    const tell_outcome refusal_;
+    const std::optional<unanswered_reason> reason_;
+    const error& cause_;
   };
   // If the notice is lost, the ask fails at its timeout.
-  if (const auto route = kernel_->route()) (void)route->tell(address_, notice{asked_path_, refusal});
+  if (const auto route = kernel_->route()) (void)route->tell(address_, notice{asked_path_, reason, cause});
 }
 
 tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal refusal_mode) {
@@ -111,7 +139,8 @@ tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_
   if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
   kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
   if (outcome != tell_outcome::unreachable && owes_answer_.exchange(false, std::memory_order_relaxed)) {
-    report_unanswered(outcome);
+    report_unanswered(outcome == tell_outcome::unsendable ? unanswered_reason::unsendable
+                                                          : unanswered_reason::beyond_limit);
   }
   return outcome;
 }

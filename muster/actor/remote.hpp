@@ -3,6 +3,7 @@
 #include <atomic>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
@@ -84,12 +85,13 @@ namespace actor_kernel {
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
-/// the path of the singleton or entity that was asked, or empty. A further byte says that the answer was unsendable
-/// (0), or has exceeded a limit (1).
+/// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
+/// After `refused` come the handler's `errc` as one byte, and its message. Release 0.2.0 ignores all of these.
+enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
-/// The numbers of the asks whose `reply_to` an encoded message may hold. It needs no codec, so it may find too many.
-[[nodiscard]] std::vector<std::uint64_t> asks_named_in(byte_view content);
+/// The numbers of this node's asks whose `reply_to` an encoded message holds. It needs no codec.
+[[nodiscard]] std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& asker);
 
 /// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
 class remote_target : public endpoint {
@@ -104,6 +106,7 @@ class remote_target : public endpoint {
   void remove_watcher(const endpoint_ptr& watcher) override;
   void handle_stop(stop_when stop_mode) override;
   void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
+  bool try_fail_ask(const error& cause) override;
   ~remote_target() override;
 
   /// Called when a ref to this endpoint arrives in a message. If the ref is the `reply_to` of an `ask`, this process
@@ -120,8 +123,8 @@ class remote_target : public endpoint {
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
-  /// Tells the asker that this `reply_to` brings no answer. `refusal` is why an answer was not sent, or `accepted`.
-  void report_unanswered(tell_outcome refusal) const;
+  /// Tells the asker that this `reply_to` brings no answer. `cause` goes with `refused`.
+  void report_unanswered(std::optional<unanswered_reason> reason, const error& cause = {}) const;
 
   const std::shared_ptr<kernel_state> kernel_;
   const actor_address address_;

@@ -1,13 +1,24 @@
 #pragma once
 
+#include <chrono>
 #include <concepts>
+#include <string_view>
+#include <type_traits>
 #include <utility>
+#include <variant>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/base/instant.hpp"
 
+/// There are two kinds of request. One carries a member `reply_to`. The other only names its reply, and is wrapped in
+/// a `call` when it is asked:
+///
+///     struct greet { using reply = std::string; std::string who; };
 namespace muster {
 
-/// The type of the answer to a request.
+inline constexpr duration default_ask_timeout = std::chrono::seconds{5};
+
+/// The type of the answer to a request with a `reply_to`.
 template <typename Request>
 using reply_of = typename decltype(Request::reply_to)::message_type;
 
@@ -16,6 +27,95 @@ template <typename T>
 concept request_message = std::same_as<decltype(T::reply_to), actor_ref<reply_of<T>>>;
 
 namespace actor_kernel {
+
+template <typename T>
+concept reply_type = std::is_void_v<T> ||(sizeof(T) != 0 && std::is_move_constructible_v<T>);
+
+/// A message with a member type `reply`, and without a `reply_to`. g++ also finds that name in a class called `reply`.
+template <typename T>
+concept names_reply = !requires {
+  &T::reply_to;
+}
+&&reply_type<typename T::reply> && !std::is_base_of_v<typename T::reply, T>;
+
+template <typename T>
+concept askable = request_message<T> || names_reply<T>;
+
+template <typename Request>
+struct answer_to : std::type_identity<reply_of<Request>> {};
+template <names_reply Request>
+struct answer_to<Request> : std::type_identity<typename Request::reply> {};
+/// What an ask of either kind of request yields.
+template <askable Request>
+using answer_type = typename answer_to<Request>::type;
+
+/// The request's `message_name` with a suffix, or an empty name if it has none.
+template <typename Request, char... Suffix>
+struct derived_name {
+  static constexpr std::size_t stem = message_name<Request>.size();
+  struct letters {
+    char
+        text[stem + sizeof...(Suffix)];  // NOLINT(modernize-avoid-c-arrays): a std::array for each name compiles slowly
+  };
+  static constexpr letters stored = [] {
+    letters out{};
+    std::size_t size = 0;
+    for (const char letter : message_name<Request>) out.text[size++] = letter;
+    ((out.text[size++] = Suffix), ...);
+    return out;
+  }();
+  static constexpr std::string_view value{stored.text, stem == 0 ? 0 : sizeof stored.text};
+};
+
+/// The reply to a `call`. It lends the value a name, so any type that can be serialised may be a reply.
+template <typename Request>
+struct call_reply {
+  static constexpr std::string_view message_name = derived_name<Request, '#', 'r'>::value;
+  std::conditional_t<std::is_void_v<typename Request::reply>, std::monostate, typename Request::reply> value;
+};
+
+template <typename Request>
+struct call {
+  static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
+  Request content;
+  actor_ref<call_reply<Request>> reply_to;
+};
+
+template <typename T>
+inline constexpr bool is_call = false;
+template <typename Request>
+inline constexpr bool is_call<call<Request>> = true;
+
+/// Appends `call<A>` to the variant for each A that names its reply.
+template <typename Variant, typename... As>
+struct add_calls : std::type_identity<Variant> {};
+template <typename... Ms, typename A, typename... As>
+struct add_calls<std::variant<Ms...>, A, As...>
+    : add_calls<std::conditional_t<names_reply<A> && !(std::is_same_v<Ms, call<A>> || ...),
+                                   std::variant<Ms..., call<A>>, std::variant<Ms...>>,
+                As...> {};
+
+template <typename M>
+struct calls_added : std::conditional<names_reply<M>, std::variant<M, call<M>>, M> {};
+template <typename... Ms>
+struct calls_added<std::variant<Ms...>> : add_calls<std::variant<Ms...>, Ms...> {};
+/// The message type of an actor that accepts M, and answers those of its alternatives that name a reply.
+template <typename M>
+using with_calls = typename calls_added<M>::type;
+
+/// `select_acceptor` for an endpoint that passes messages on, and so cannot know whether the actor answers calls.
+template <typename M, typename Endpoint>
+[[nodiscard]] erased_acceptor select_acceptor_with_calls(const message_type& type) noexcept {
+  const auto found = select_acceptor<M, Endpoint>(type);
+  if constexpr (std::is_same_v<M, with_calls<M>>) {
+    return found;
+  } else {
+    return found != nullptr ? found : select_acceptor<with_calls<M>, Endpoint>(type);
+  }
+}
+
+/// Why an actor that accepts the request does not accept its `call`.
+[[nodiscard]] error unanswerable(const endpoint& target, const message_type& request);
 
 /// Returns the `make_request` of an ask, for one call.
 template <request_message Request>

@@ -51,7 +51,8 @@ template <typename M>
 /// - `spawn<api_actor>("api", args...)` constructs an instance from copies of the arguments, when the actor first runs
 ///   and at each restart.
 /// - `spawn<message>("name", function)` calls `function(self, message)` or `function(message)` for each message. `self`
-///   is the `actor_context`. A restart begins with a fresh copy of the function.
+///   is the `actor_context`. A restart begins with a fresh copy of the function. If the message names its reply, the
+///   function returns it.
 /// - On failure, `spawn` throws `refused` and `try_spawn` returns an error.
 /// - Both accept `spawn_options` instead of the name.
 template <typename Derived>

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "muster/actor/actor.hpp"
+#include "muster/actor/actor_of.hpp"
 #include "muster/actor/ask.hpp"
 #include "muster/actor/cell.hpp"
 #include "muster/actor/conflated_ref.hpp"
@@ -179,11 +180,9 @@ class typed_instance_factory final : public instance_factory<typename A::message
 
   [[nodiscard]] std::unique_ptr<actor<typename A::message_type>> make() override {
     if constexpr (is_copyable) {
-      return std::apply([](const Args&... args) { return make_as<actor<typename A::message_type>, A>(Args(args)...); },
-                        arguments_);
+      return std::apply([](const Args&... args) { return make_actor<A>(Args(args)...); }, arguments_);
     } else {
-      return std::apply([](Args&... args) { return make_as<actor<typename A::message_type>, A>(std::move(args)...); },
-                        arguments_);
+      return std::apply([](Args&... args) { return make_actor<A>(std::move(args)...); }, arguments_);
     }
   }
   [[nodiscard]] bool can_restart() const noexcept override { return is_copyable; }
@@ -202,8 +201,6 @@ class function_actor final : public actor<M> {
     if constexpr (std::is_invocable_v<Function&, actor_context<M>&, M>) {
       std::invoke(function_, self, std::move(message));
     } else {
-      static_assert(std::is_invocable_v<Function&, M>,
-                    "the function of an actor must take (self, message) or (message)");
       std::invoke(function_, std::move(message));
     }
   }
@@ -212,20 +209,61 @@ class function_actor final : public actor<M> {
   Function function_;
 };
 
+/// Unlike `std::is_constructible`, this allows a private destructor. An actor is destroyed through its base class.
+template <typename A, typename... Args>
+concept made_from = requires {
+  new A(std::declval<Args>()...);
+};
+
+/// Whether `spawn<M>(name, function)` makes an actor that answers by `return`. In releases it has ignored what the
+/// function returns, also if M happens to have a member type `reply`. Such functions return nothing.
+template <typename M, typename Function>
+consteval bool answers_calls() {
+  if constexpr (std::is_same_v<with_calls<M>, M> || is_variant<M>) {
+    return false;
+  } else if constexpr (std::is_void_v<answer_type<M>> || !handler_for<Function, M, M>) {
+    return true;
+  } else {
+    return !std::is_void_v<returned_by<Function, M, M>>;
+  }
+}
+
+template <typename A, typename... Args>
+result<actor_ref<typename A::message_type>> spawn_class_at(const spawn_location& location, const spawn_options& options,
+                                                           std::string_view actor_type, Args&&... args) {
+  using message = typename A::message_type;
+  return spawn_at<message>(location, options, actor_type,
+                           make_as<instance_factory<message>, typed_instance_factory<A, std::decay_t<Args>...>>(
+                               std::in_place, std::forward<Args>(args)...));
+}
+
 template <typename Derived>
 template <typename T, typename... Args>
 auto spawning<Derived>::start(const spawn_location& location, const spawn_options& options, Args&&... args) {
+  // After a failed assertion, a branch returns a value of the right type, so that the compiler reports nothing else.
   if constexpr (actor_class<T>) {
-    return spawn_at<typename T::message_type>(
-        location, options, compiler_name<T>(),
-        make_as<instance_factory<typename T::message_type>, typed_instance_factory<T, std::decay_t<Args>...>>(
-            std::in_place, std::forward<Args>(args)...));
-  } else {
+    if constexpr (made_from<T, std::decay_t<Args>...>) {
+      return spawn_class_at<T>(location, options, compiler_name<T>(), std::forward<Args>(args)...);
+    } else {
+      static_assert(!std::is_abstract_v<T>, "an actor's class must override receive(context&, Message)");
+      static_assert(std::is_abstract_v<T>,
+                    "the arguments of spawn after the name must fit a public constructor of the actor's class, which "
+                    "gets copies of them");
+      return result<actor_ref<typename T::message_type>>{};
+    }
+  } else if constexpr (sizeof...(Args) != 1) {
     static_assert(sizeof...(Args) == 1,
                   "use spawn<ActorClass>(name, constructor arguments) or spawn<Message>(name, function)");
-    using factory_type = typed_instance_factory<function_actor<T, std::decay_t<Args>...>, std::decay_t<Args>...>;
-    return spawn_at<T>(location, options, type_of<T>.log_name,
-                       make_as<instance_factory<T>, factory_type>(std::in_place, std::forward<Args>(args)...));
+    return result<actor_ref<T>>{};
+  } else if constexpr (answers_calls<T, std::decay_t<Args>...>()) {
+    return spawn_class_at<handler_actor<with_calls<T>, std::decay_t<Args>...>>(location, options, type_of<T>.log_name,
+                                                                               std::forward<Args>(args)...);
+  } else if constexpr ((handler_for<std::decay_t<Args>, T, T> && ...)) {
+    return spawn_class_at<function_actor<T, std::decay_t<Args>...>>(location, options, type_of<T>.log_name,
+                                                                    std::forward<Args>(args)...);
+  } else {
+    static_assert(!std::is_same_v<T, T>, "the function of an actor must take (self, message) or (message)");
+    return result<actor_ref<T>>{};
   }
 }
 

@@ -1,5 +1,6 @@
 #include "muster/actor/work_state.hpp"
 
+#include <coroutine>
 #include <stdexcept>
 #include <utility>
 
@@ -16,16 +17,62 @@ class work_done_signal final : public envelope {
   const std::shared_ptr<work_state> state_;
 };
 
+/// A coroutine of the work's owner that suspends until the work is done.
+struct waiting_call {
+  class promise_type {
+   public:
+    promise_type(const std::shared_ptr<work_state>& work, const task& /*then*/)
+        : work_{*work}, coroutines_{work->owner().coroutines()}, position_{coroutines_.add()} {}
+    promise_type(const promise_type&) = delete;
+    promise_type& operator=(const promise_type&) = delete;
+    ~promise_type() { coroutines_.remove(position_); }
+
+    waiting_call get_return_object() {
+      position_->frame = std::coroutine_handle<promise_type>::from_promise(*this);
+      work_.add_waiter(position_);
+      return {};
+    }
+    [[nodiscard]] std::suspend_always initial_suspend() const noexcept { return {}; }
+    [[nodiscard]] std::suspend_never final_suspend() const noexcept { return {}; }
+    void return_void() const noexcept {}
+    void unhandled_exception() const { coroutines_.handle_exception(std::current_exception()); }
+
+   private:
+    work_state& work_;
+    coroutine_set& coroutines_;
+    const coroutine_set::position position_;
+  };
+};
+
+waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, task then) {
+  then();
+  co_return;
+}
+
 }  // namespace
 
 void work_state::handle_done() {
   is_done_ = true;
   if (!owner_->is_running() || !belongs_to(*owner_)) return;
   for (const auto waiter : std::exchange(waiters_, {})) owner_->coroutines().wake(waiter);
+  if (then_) std::exchange(then_, {})();
+}
+
+void work_state::when_done(task then) {
+  if (std::exchange(has_successor_, true) || is_taken) {
+    throw std::logic_error{"one awaitable cannot answer two requests"};
+  }
+  if (is_done_) return then();
+  if (is_coroutine) {
+    then_ = std::move(then);
+  } else {
+    await_and_call(shared_from_this(), std::move(then));
+  }
 }
 
 void work_state::check_readable() const {
   if (!was_awaited_) throw std::logic_error{"an awaitable has no outcome yet: co_await it first"};
+  if (is_taken) throw std::logic_error{"the outcome of an awaitable is gone: to share it, co_await it as a variable"};
   if (exception) std::rethrow_exception(exception);
 }
 

@@ -4,17 +4,19 @@
 #include <exception>
 #include <memory>
 #include <optional>
+#include <utility>
 #include <vector>
 
 #include "muster/actor/cell.hpp"
 #include "muster/actor/coroutine_set.hpp"
 #include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
 
 namespace muster::actor_kernel {
 
 /// What an `awaitable` shares with its work. The work writes its `outcome` or `exception` on any thread, and then sends
 /// the `done_signal`. All else happens in the turns of the *owner*, the actor that has started the work.
-class work_state {
+class work_state : public std::enable_shared_from_this<work_state> {
  public:
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.generation()} {}
 
@@ -26,6 +28,9 @@ class work_state {
 
   [[nodiscard]] bool is_done() const noexcept { return is_done_; }
   void add_waiter(coroutine_set::position waiter) { waiters_.push_back(waiter); }
+  /// Calls `then` in place of a waiter, at once if the work is done. Until then the work counts as one of the
+  /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
+  void when_done(task then);
   /// Wakes the waiters, unless a stop or restart has destroyed them.
   void handle_done();
   void handle_awaited() noexcept { was_awaited_ = true; }
@@ -34,11 +39,15 @@ class work_state {
   void check_readable() const;
 
   std::exception_ptr exception;
+  bool is_coroutine{false};
+  bool is_taken{false};
 
  private:
   const boost::intrusive_ptr<cell> owner_;
   const std::uint64_t generation_;
   std::vector<coroutine_set::position> waiters_;
+  task then_;
+  bool has_successor_{false};
   bool is_done_{false};
   bool was_awaited_{false};
 };
@@ -46,6 +55,12 @@ class work_state {
 template <typename T>
 struct typed_work_state : work_state {
   using work_state::work_state;
+
+  /// Afterwards `check_readable` throws, so that no copy of the `awaitable` reads a value that was moved from.
+  [[nodiscard]] result<T> take_outcome() {
+    is_taken = true;
+    return *std::move(outcome);
+  }
 
   std::optional<result<T>> outcome;
 };

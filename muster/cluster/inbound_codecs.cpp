@@ -4,6 +4,25 @@
 #include "muster/cluster/path_messages.hpp"
 
 namespace muster::cluster {
+namespace {
+
+error read_missing_answer(byte_reader& reader) {
+  using actor_kernel::unanswered_reason;
+  const unanswered_reason reason{reader.u8()};
+  if (reason == unanswered_reason::refused) {
+    // A later release may know more codes.
+    const int code = reader.u8();
+    return {code <= static_cast<int>(errc::unsupported) ? static_cast<errc>(code) : errc::outcome_unknown,
+            std::string{reader.string()}};
+  }
+  if (reason == unanswered_reason::beyond_limit) {
+    return {errc::limit_exceeded,
+            "the answer is larger than cluster.frame-bytes-max, or the send queue of its node is full"};
+  }
+  return {errc::unsupported, "the answer cannot be sent: its type needs a message_name and serialisable members"};
+}
+
+}  // namespace
 
 inbound_codecs::decoder inbound_codecs::find(std::string_view name) const {
   if (const auto found = decoders_.find(name); found != decoders_.end()) return found->second;
@@ -19,12 +38,7 @@ std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& syst
     if (asker && reader.at_end()) {
       asker->handle_unanswered(asked_path);
     } else if (asker) {
-      asker->try_fail_ask(
-          reader.u8() == 1
-              ? error{errc::limit_exceeded,
-                      "the answer is larger than cluster.frame-bytes-max, or the send queue of its node is full"}
-              : error{errc::unsupported,
-                      "the answer cannot be sent: its type needs a message_name and serialisable members"});
+      asker->try_fail_ask(read_missing_answer(reader));
     }
     return std::nullopt;
   }

@@ -28,7 +28,8 @@ lost_message to_lost_message(const peer_link::setup& link, const links::message&
     return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
             std::vector<std::uint64_t>{}};
   }
-  return {address_at(link.peer, item.to), reason, std::string{item.to.name}, actor_kernel::asks_named_in(item.content)};
+  return {address_at(link.peer, item.to), reason, std::string{item.to.name},
+          actor_kernel::asks_named_in(item.content, link.self)};
 }
 
 }  // namespace

@@ -52,10 +52,13 @@ void report_lost(actor_system& system, const lost_message& message) {
     }
     return;
   }
+  using actor_kernel::request_fate;
+  const auto fate =
+      message.reason == dead_letter_reason::may_have_arrived ? request_fate::unknown : request_fate::not_delivered;
   for (const std::uint64_t number : *message.asks) {
     const std::string path = fmt::format("{}{}", actor_kernel::ask_path_prefix, number);
     if (const auto ask = system.kernel()->find(path, actor_incarnation{number})) {
-      ask->handle_undelivered(message.to, error_of(message, *to));
+      ask->handle_undelivered(message.to, error_of(message, *to), fate);
     }
   }
 }

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/node_core.hpp"

@@ -181,9 +181,9 @@ void peer_link::handle_credit(std::string_view path, const links::progress& cred
 
 bool peer_link::report_late_failure(const links::heading& to, byte_view content, delivery_failure reason) {
   state_.with([](shared_state& locked) { ++locked.traffic.undelivered; });
-  return outcome::accepted ==
-         send_notice({to.path, to.incarnation, link_notice::undelivered},
-                     link_notice::encode({reason, std::string{to.name}, actor_kernel::asks_named_in(content)}));
+  return outcome::accepted == send_notice({to.path, to.incarnation, link_notice::undelivered},
+                                          link_notice::encode({reason, std::string{to.name},
+                                                               actor_kernel::asks_named_in(content, settings().peer)}));
 }
 
 // --- the node's actor ---

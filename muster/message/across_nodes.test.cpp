@@ -1,6 +1,11 @@
 // Tests messages between actors on two nodes of a cluster, without hand-written codecs.
 
+#if __has_include(<MusterTest/parts.h>)  // a build of the library alone has no Ice
 #include <MusterTest/parts.h>
+#else
+#include "muster/message/ice_streams.hpp"
+class Ice::InputStream {};
+#endif
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -62,11 +67,6 @@ struct unheard_of {
   static constexpr std::string_view message_name = "across.unheard_of";
 };
 
-struct with_instance {
-  static constexpr std::string_view message_name = "across.with_instance";
-  std::shared_ptr<MusterTest::Room> room;
-};
-
 /// Decoding an instance of a Slice class needs an Ice input stream. This fake counts the requests for one. It returns
 /// null, so the decoding fails.
 class counting_streams final : public ice_streams {
@@ -83,7 +83,6 @@ class counting_streams final : public ice_streams {
   make_decodable<account_message>();
   make_decodable<parcel>();
   make_decodable<choice>();
-  make_decodable<with_instance>();
 }
 
 class two_nodes : public ::testing::Test {
@@ -259,7 +258,14 @@ TEST_F(two_nodes, drop_malformed_messages_and_notify_the_sender) {
   EXPECT_EQ(balance_, 5) << "the actor still works";
 }
 
+#if __has_include(<MusterTest/parts.h>)
+struct with_instance {
+  static constexpr std::string_view message_name = "across.with_instance";
+  std::shared_ptr<MusterTest::Room> room;
+};
+
 TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
+  make_decodable<with_instance>();
   probe<with_instance> receiver{b_.system, {.name = "receiver"}};
   remote_to<with_instance>(receiver.ref()).tell({std::make_shared<MusterTest::Room>()});
   ASSERT_TRUE(run_until([&] { return a_.dead_letter_count(dead_letter_reason::unhandled) == 1; }))
@@ -267,6 +273,7 @@ TEST_F(two_nodes, read_class_instances_with_the_configured_streams) {
   EXPECT_EQ(streams_->request_count, 1);
   EXPECT_TRUE(receiver.messages().empty());
 }
+#endif
 
 TEST_F(two_nodes, reject_a_ref_with_the_wrong_message_type) {
   const auto account = start_account();

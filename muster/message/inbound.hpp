@@ -76,8 +76,8 @@ struct inbound_registration {
       (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>}), true);
 };
 
-/// Adds M to the table if M is sendable. For a variant it adds each sendable alternative. It is enough to instantiate
-/// this function; no call is needed.
+/// Adds M to the table if M is sendable. For a variant it adds each sendable alternative, and for a request that names
+/// its reply also the call. It is enough to instantiate this function; no call is needed.
 template <typename M>
 void make_decodable() noexcept {
   const auto add_type = []<typename A>(std::type_identity<A>) {
@@ -86,10 +86,11 @@ void make_decodable() noexcept {
       static_cast<void>(&inbound_registration<A>::is_registered);
     }
   };
-  if constexpr (actor_kernel::is_variant<M>) {
+  using accepted = actor_kernel::with_calls<M>;
+  if constexpr (actor_kernel::is_variant<accepted>) {
     [&]<typename... Alternatives>(std::type_identity<std::variant<Alternatives...>>) {
       (add_type(std::type_identity<Alternatives>{}), ...);
-    }(std::type_identity<M>{});
+    }(std::type_identity<accepted>{});
   } else {
     add_type(std::type_identity<M>{});
   }

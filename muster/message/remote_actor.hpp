@@ -36,7 +36,7 @@ class remote_actor final : public actor_kernel::remote_target {
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(
       const actor_kernel::message_type& type) const noexcept override {
-    return actor_kernel::select_acceptor<M, remote_actor>(type);
+    return actor_kernel::select_acceptor_with_calls<M, remote_actor>(type);
   }
 };
 

@@ -45,7 +45,7 @@ struct member_that_cannot_be_sent {
 template <typename T>
 constexpr void check_members() {
   [&]<std::size_t... Indices>(std::index_sequence<Indices...>) {
-    const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
+    [[maybe_unused]] const auto check = []<std::size_t Index>(std::integral_constant<std::size_t, Index>) {
       using type = member_type<Index, T>;
       if constexpr (!is_serialisable<type, T>()) (void)sizeof(member_that_cannot_be_sent<T, label<T, Index>, type>);
     };
@@ -77,6 +77,10 @@ constexpr void require_sendable() {
     if constexpr (request_message<T>) {
       if constexpr (!required_detail::has_named_answer<reply_of<T>>) {
         required_detail::warn_of_unnamed_reply<T, reply_of<T>>();
+      }
+    } else if constexpr (actor_kernel::names_reply<T>) {
+      if constexpr (!has_codec<actor_kernel::call_reply<T>>) {
+        required_detail::warn_of_unsendable_reply<T, typename T::reply>();
       }
     }
     if constexpr (kind_of<T>() == kind::aggregate) {

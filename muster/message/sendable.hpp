@@ -7,16 +7,52 @@
 #include <utility>
 #include <variant>
 
-#include "muster/actor/message_name.hpp"
+#include "muster/actor/request.hpp"
 #include "muster/base/codec.hpp"
 #include "muster/message/kinds.hpp"
 #include "muster/message/values.hpp"
 
 namespace muster {
+
+/// A call is its request, followed by the ref for the reply.
+template <message::serialisable Request>
+struct codec<actor_kernel::call<Request>> {
+  using call = actor_kernel::call<Request>;
+  static void write(const call& value, message::writer& into) {
+    message::write(into, value.content);
+    message::write(into, value.reply_to);
+  }
+  static call read(message::reader& from) {
+    return {message::read<Request>(from), message::read<decltype(call::reply_to)>(from)};
+  }
+};
+
+/// A reply is its value, or nothing if that is `void`.
+template <typename Request>
+requires std::is_void_v<typename Request::reply> || message::serialisable<typename Request::reply>
+struct codec<actor_kernel::call_reply<Request>> {
+  using reply = typename Request::reply;
+  static void write([[maybe_unused]] const actor_kernel::call_reply<Request>& answer,
+                    [[maybe_unused]] message::writer& into) {
+    if constexpr (!std::is_void_v<reply>) message::write(into, answer.value);
+  }
+  static actor_kernel::call_reply<Request> read([[maybe_unused]] message::reader& from) {
+    if constexpr (std::is_void_v<reply>) {
+      return {};
+    } else {
+      return {message::read<reply>(from)};
+    }
+  }
+};
+
 namespace message {
 
+/// A concept stops at the first false term, so the members of a type without a name are not examined.
 template <typename T>
-inline constexpr bool is_sendable = named_message<T>&& is_serialisable<T>();
+concept named_and_serialisable = named_message<T> && is_serialisable<T>();
+
+template <typename T>
+inline constexpr bool is_sendable = named_and_serialisable<T>;
 template <typename... Alternatives>
 inline constexpr bool is_sendable<std::variant<Alternatives...>> = (is_sendable<Alternatives> && ...);
 

@@ -16,6 +16,17 @@ template <typename Reply>
     "a message_name, or wrap it in a struct that has one")]] constexpr void
 reply_without_a_name() noexcept {}
 
+template <typename Reply>
+[[deprecated(
+    "this request's reply cannot be sent to another node (such as a pointer): see "
+    "docs/actors/guide-messages.md")]] constexpr void
+reply_cannot_be_sent() noexcept {}
+
+template <typename Request, typename Reply>
+constexpr void warn_of_unsendable_reply() noexcept {
+  reply_cannot_be_sent<Reply>();
+}
+
 /// Instantiating this makes the compiler warn. It shows both types, and the line of the program that needs them.
 template <typename Request, typename Reply>
 constexpr void warn_of_unnamed_reply() noexcept {

@@ -35,10 +35,10 @@ std::string expiry_of(const X509* certificate) {
 }
 
 result<void> check_validity(const X509* certificate) {
-  if (X509_cmp_current_time(X509_get0_notBefore(certificate)) > 0) {
+  if (ASN1_TIME_cmp_time_t(X509_get0_notBefore(certificate), std::time(nullptr)) > 0) {
     return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate is not valid yet");
   }
-  if (X509_cmp_current_time(X509_get0_notAfter(certificate)) < 0) {
+  if (ASN1_TIME_cmp_time_t(X509_get0_notAfter(certificate), std::time(nullptr)) < 0) {
     return fail(errc::invalid_argument, "IceSSL.CertFile: the certificate has expired");
   }
   return {};

@@ -64,7 +64,7 @@ template <typename T, actor_class A, typename Make>
     return boost::intrusive_ptr<actor_kernel::cell>{
         new actor_kernel::typed_cell<actor_message>{std::move(args), std::move(factory)}};
   };
-  return {std::move(make_cell), &deliver_as<T, actor_message>};
+  return {std::move(make_cell), &deliver_as<actor_kernel::with_calls<T>, actor_message>};
 }
 
 }  // namespace muster::placement

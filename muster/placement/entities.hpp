@@ -12,16 +12,6 @@
 
 namespace muster {
 
-namespace placement {
-
-/// Unlike `std::is_constructible`, this allows a private destructor. An actor is destroyed through its base class.
-template <typename A, typename... Args>
-concept made_from_key = requires(const std::string& key, const Args&... args) {
-  new A(key, args...);
-};
-
-}  // namespace placement
-
 /// Runs one actor, an *entity*, for each key, on some node of the cluster. An entity starts at its first message and
 /// stops when it is idle. With the cluster option `keep_majority`, a key never has two actors at the same time. Without
 /// it, each side of a partition may run its own actor for the key.
@@ -45,14 +35,14 @@ class entities {
   /// `A(key, args...)`, where `key` is a `std::string` and `args` are copies. A second call throws `refused`.
   template <actor_class A, typename... Args>
   void host(Args... args) const {
-    constexpr bool takes_key = placement::made_from_key<A, Args...>;
+    constexpr bool takes_key = actor_kernel::made_from<A, const std::string&, const Args&...>;
     static_assert(takes_key || std::is_abstract_v<A>,
                   "an entity's constructor must take its key, a std::string, and then the arguments of host");
     static_assert(!std::is_abstract_v<A>,
                   "an entity's class must override receive and all other pure virtual functions");
     if constexpr (takes_key) {
       region_.host({placement::make_factory<T, A>([... stored_args = std::move(args)](const std::string& key) {
-        return actor_kernel::make_as<actor<typename A::message_type>, A>(key, stored_args...);
+        return actor_kernel::make_actor<A>(key, stored_args...);
       })});
     }
   }

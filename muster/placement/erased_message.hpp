@@ -65,7 +65,13 @@ void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
     }(std::type_identity<T>{});
   } else if (item.type() == &actor_kernel::type_of<T>) {
     auto& typed = static_cast<typed_message<T>&>(item);
-    static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));
+    if constexpr (actor_kernel::accepts_message<M, T>) {
+      static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));
+    } else {  // T is a call
+      actor_kernel::answer_with_error(
+          receiver, typed.take().reply_to,
+          actor_kernel::unanswerable(receiver, actor_kernel::type_of<decltype(T::content)>));
+    }
   }
 }
 

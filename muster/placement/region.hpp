@@ -37,7 +37,8 @@ class region {
   [[nodiscard]] static key_endpoint::accepted_types acceptors_for() noexcept {
     message::require_sendable<T>();
     message::make_decodable<T>();
-    return {&actor_kernel::select_acceptor<T, key_endpoint>, &key_endpoint::find_type<T>};
+    return {&actor_kernel::select_acceptor_with_calls<T, key_endpoint>,
+            &key_endpoint::find_type<actor_kernel::with_calls<T>>};
   }
 
   void host(host_request request) const;

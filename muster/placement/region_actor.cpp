@@ -4,6 +4,8 @@
 #include <chrono>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 #include "muster/message/inbound.hpp"
 
 namespace muster::placement {

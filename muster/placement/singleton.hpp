@@ -39,7 +39,7 @@ class singleton {
   template <actor_class A, typename... Args>
   void host(Args... args) const {
     auto make = [... stored_args = std::move(args)](const std::string&) {
-      return actor_kernel::make_as<actor<typename A::message_type>, A>(stored_args...);
+      return actor_kernel::make_actor<A>(stored_args...);
     };
     auto register_actor = [services = services_, key = key_](const any_ref& new_actor) {
       const auto& target = actor_kernel::refs::target(new_actor);

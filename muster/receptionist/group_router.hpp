@@ -8,7 +8,8 @@
 namespace muster {
 
 /// Distributes messages among the reachable actors that are currently registered under a key. If there is none, a
-/// message becomes a dead letter addressed to the receptionist. The base class `router` has `tell` and `broadcast`.
+/// message becomes a dead letter addressed to the receptionist. The base class `router` has `tell`, `ask` and
+/// `broadcast`.
 ///
 ///     muster::group_router<job> workers{receptionist, worker_key};                     // round robin
 ///     muster::group_router<job> by_user{receptionist, worker_key,
@@ -25,12 +26,16 @@ class group_router : public router<T, group_router<T>> {
   /// Returns the actors that the router currently chooses from.
   [[nodiscard]] ref_list<T> routees() const { return receptionist_.lookup(key_).refs; }
   [[nodiscard]] const service_key<T>& key() const noexcept { return key_; }
+  /// Internal.
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept {
+    return receptionist_.kernel();
+  }
 
  private:
   friend base;
   void publish_unrouted() const { receptionist_.publish_unrouted(actor_kernel::type_of<T>); }
   [[nodiscard]] tl::unexpected<error> no_actor_error() const {
-    return fail(errc::unavailable, "no reachable actor is registered under '{}'", key_);
+    return fail(errc::unavailable, "no reachable actor is registered under '{}'", key_.id());
   }
 
   receptionist::handle receptionist_;

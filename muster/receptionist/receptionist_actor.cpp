@@ -255,7 +255,16 @@ void receptionist_actor::warn_of_unnamed_type(context& self, const register_& co
 
 void receptionist_actor::refuse(context& self, const register_& command, refusal reason, std::string explanation) {
   increment(shared_->counters.refused);
-  if (!command.reply_to) return self.unhandled<register_>();
+  const auto log_refusal = [&] {
+    self.write(event{severity::error, "registration_refused"}
+                   .with("key", command.key)
+                   .with("reason", to_string(reason))
+                   .with("sentence", explanation));
+  };
+  if (!command.reply_to) {
+    log_refusal();
+    return self.unhandled<register_>();
+  }
   if (const auto recipient = command.reply_to.as<register_refused>()) {
     return recipient->tell(register_refused{command.key, command.ref, reason, std::move(explanation)});
   }
@@ -264,10 +273,7 @@ void receptionist_actor::refuse(context& self, const register_& command, refusal
                     : reason == refusal::closed   ? errc::unavailable
                                                   : errc::invalid_argument;
   if (actor_kernel::refs::target(command.reply_to)->try_fail_ask({code, explanation})) return;
-  self.write(event{severity::error, "registration_refused"}
-                 .with("key", command.key)
-                 .with("reason", to_string(reason))
-                 .with("sentence", explanation));
+  log_refusal();
   shared_->resolver->system()->dead_letter_sink().publish(command.reply_to, actor_kernel::type_of<register_refused>,
                                                           dead_letter_reason::unhandled);
 }

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <algorithm>
 #include <atomic>
 #include <concepts>
 #include <cstdint>
@@ -10,9 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "muster/actor/actor_ref.hpp"
+#include "muster/actor/actor_system.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/gossip/stable_hash.hpp"
+#include "muster/receptionist/routed_ask.hpp"
 #include "muster/receptionist/routing.hpp"
 
 namespace muster {
@@ -24,11 +26,12 @@ using in_flight = std::shared_ptr<const void>;
 /// The base of `group_router` and `path_router`. It chooses among the routees (the possible recipients) and sends to
 /// them. A router is not an actor: any thread may use it, and it never blocks.
 ///
-/// `Derived` supplies `routees()`, `publish_unrouted()` and `no_actor_error()`. `publish_unrouted()` records a dead
-/// letter for a message that found no routee.
+/// `Derived` supplies `routees()`, `kernel()`, `publish_unrouted()` and `no_actor_error()`. `publish_unrouted()`
+/// records a dead letter for a message that found no routee.
 template <typename T, typename Derived>
 class router {
  public:
+  using routee_type = actor_ref<T>;
   /// A routing strategy: returns an index into `refs`, which is never empty.
   using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
 
@@ -78,6 +81,24 @@ class router {
     if (!to) return derived().no_actor_error();
     return to.try_tell(std::move(message));
   }
+  /// Asks one actor, from outside any actor; an actor calls `self.ask(router, request)`. If there is no actor yet, the
+  /// ask waits for one within its timeout, and then fails with `unavailable`. It tries another actor only if the
+  /// request surely was not delivered, so a request is handled at most once.
+  template <actor_kernel::askable Request>
+  [[nodiscard]] auto ask(Request request, duration timeout = default_ask_timeout) const {
+    actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
+    auto future = answer.promise.get_future();
+    start_ask(std::move(request), timeout, std::move(answer), /*asker=*/nullptr);
+    return future;
+  }
+  /// Internal: see `actor_kernel::ask_request`.
+  template <typename Request, typename Complete>
+  void start_ask(Request request, duration timeout, Complete complete, actor_kernel::cell* asker) const {
+    using typed_ask = receptionist::typed_routed_ask<Derived, Request, Complete>;
+    const std::shared_ptr<receptionist::routed_ask> started{actor_kernel::make_as<receptionist::routed_ask, typed_ask>(
+        derived(), std::move(request), timeout, std::move(complete), asker)};
+    started->attempt();
+  }
   /// Sends a copy to every reachable actor, and returns the number of copies.
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     const auto refs = derived().routees();
@@ -112,6 +133,19 @@ class router {
   explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
  private:
+  template <typename, typename, typename>
+  friend class receptionist::typed_routed_ask;
+
+  [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const any_ref> excluded) const {
+    if (excluded.empty()) return pick(message);
+    const auto refs = derived().routees();
+    std::vector<actor_ref<T>> others;
+    for (const auto& routee : refs.view()) {
+      if (std::find(excluded.begin(), excluded.end(), routee) == excluded.end()) others.push_back(routee);
+    }
+    return others.empty() ? actor_ref<T>{} : others[strategy_(others, message)];
+  }
+  [[nodiscard]] error missing_routee() const { return derived().no_actor_error().value(); }
   [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
 
   choice strategy_;

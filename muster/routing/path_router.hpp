@@ -62,6 +62,7 @@ class path_router : public router<T, path_router<T>> {
   path_router(actor_system& system, const std::shared_ptr<cluster::node>& cluster_node, const well_known_path<T>& path,
               std::string role = {}, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)},
+        kernel_{system.kernel()},
         follower_{std::make_shared<routing::path_follower>(
             system, cluster_node, path.text(), std::move(role),
             [kernel = system.kernel(), shared_routees = routees_](std::span<const actor_address> addresses,
@@ -74,6 +75,8 @@ class path_router : public router<T, path_router<T>> {
   [[nodiscard]] routee_list routees() const {
     return routees_->with([](const routee_list& current) { return current; });
   }
+  /// Internal.
+  [[nodiscard]] const std::shared_ptr<actor_kernel::kernel_state>& kernel() const noexcept { return kernel_; }
 
  private:
   friend base;
@@ -96,6 +99,7 @@ class path_router : public router<T, path_router<T>> {
     return refs;
   }
 
+  std::shared_ptr<actor_kernel::kernel_state> kernel_;
   std::shared_ptr<shared_list> routees_{std::make_shared<shared_list>()};
   std::shared_ptr<const routing::path_follower> follower_;
 };

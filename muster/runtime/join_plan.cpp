@@ -7,7 +7,7 @@
 #include <string_view>
 #include <utility>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "muster/actor/actor_address.hpp"
 #include "muster/base/duration_text.hpp"

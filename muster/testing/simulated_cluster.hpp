@@ -57,13 +57,17 @@ class simulated_cluster {
   /// Returns false if `done` has not become true within `timeout`.
   [[nodiscard]] bool run_until(const std::function<bool()>& done, duration timeout);
   /// Like `actor_system::ask` on the node `from`, to which `target` must belong. Runs until the ask has ended.
-  template <typename Target, request_message Request>
-  [[nodiscard]] result<reply_of<Request>> ask(std::string_view from, const actor_ref<Target>& target, Request request,
-                                              duration timeout) {
-    auto answer = (*this)[from].system.ask(target, std::move(request), timeout);
+  template <typename Target, actor_kernel::askable Request>
+  [[nodiscard]] auto ask(std::string_view from, const actor_ref<Target>& target, Request request,
+                         duration timeout = default_ask_timeout) {
+    return wait_for((*this)[from].system.ask(target, std::move(request), timeout), timeout);
+  }
+  /// Runs until the future of an ask is ready, such as that of `service(key).ask(request)`.
+  template <typename Reply>
+  [[nodiscard]] result<Reply> wait_for(std::future<result<Reply>> answer, duration timeout = 2 * default_ask_timeout) {
     const auto has_ended = [&] { return answer.wait_for(duration{0}) == std::future_status::ready; };
     if (run_until(has_ended, timeout)) return answer.get();
-    return fail(errc::timed_out, "the node '{}' has not run, so it has no answer from {}", from, target);
+    return fail(errc::timed_out, "the ask has not ended in time; its node may not have run");
   }
 
   /// Starts a node with a new name.

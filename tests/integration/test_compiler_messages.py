@@ -1,10 +1,12 @@
-"""For common mistakes with requests, entities and coroutines, the compiler's error or warning is a plain sentence."""
+"""For common mistakes, the compiler's error or warning is a plain sentence. So is CMake's for missing libraries."""
 
+import glob
 import itertools
 import os
 import pathlib
 import re
 import subprocess
+import tempfile
 import unittest
 
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
@@ -50,11 +52,47 @@ void by_reference(context&, const quote&) { co_return; }
 void captures(context& self, int number) { auto call = self.run_blocking([&] { return number; }); }
 """
 
+LIKELY_ERRORS = """
+#include "muster/actor/actor_system.hpp"
+#include "muster/actor/coroutine.hpp"
+struct quote { using reply = int; };
+struct refund {};
+struct till : muster::actor_of<quote> { explicit till(int) {} int receive(quote) { return 1; } };
+struct wordy : muster::actor_of<quote> { std::string receive(quote) { return "one"; } };
+struct partial : muster::actor_of<std::variant<quote, refund>> { int receive(quote) { return 1; } };
+
+muster::awaitable<int> without_self(int cents) { co_return cents; }
+void spawn_all(muster::actor_system& system) {
+  system.spawn<till>("wrong argument", "seven");
+  system.spawn<wordy>("wrong reply");
+  system.spawn<partial>("missing receive");
+}
+"""
+
+# Release 0.2.0 compiled these.
+LIKELY_WARNINGS = """
+#include "muster/actor/actor_system.hpp"
+#include "muster/actor/coroutine.hpp"
+struct query { muster::actor_ref<int> reply_to{}; };
+struct flush { using reply = void; };
+void early(muster::actor_context<flush>& self, flush) { co_return; }
+struct saver : muster::actor<int> {
+  void receive(context& self, int) override { save(self, std::string(100, 'x')); }
+  void save(context& self, std::string_view) { co_return; }
+  void on_stop(context& self) override { auto pause = self.sleep({}); co_await pause; }
+};
+void use(muster::actor_system& system, muster::actor_ref<query> account) {
+  system.spawn<saver>("saver");
+  (void)system.ask<std::string>(account, [](auto) { return query{}; }, {});
+}
+"""
+COMPILERS = (os.environ["MUSTER_CXX"], "clang++")
+
 
 class CompilerMessages(unittest.TestCase):
-    def assert_errors(self, program: str, *patterns: str) -> None:
+    def assert_errors(self, program: str, *patterns: str, compiler: str = COMPILERS[0]) -> None:
         """Each pattern matches one error, and there is no other. A program has several mistakes, to save time."""
-        command = [os.environ["MUSTER_CXX"], "-std=c++20", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only"]
+        command = [compiler, "-std=c++20", "-DICE_CPP11_MAPPING", f"-I{SOURCE}", "-fsyntax-only"]
         output = subprocess.run([*command, "-x", "c++", "-"], input=program, capture_output=True, text=True,
                                 check=False).stderr
         errors = re.findall(r" error: (.*)", output)
@@ -63,7 +101,7 @@ class CompilerMessages(unittest.TestCase):
             self.assertEqual(sum(bool(re.search(pattern, error)) for error in errors), 1, f"{pattern}\n{output}")
 
     def test_a_reply_without_a_name_compiles_with_a_warning_even_from_system_headers(self) -> None:
-        for compiler, include in itertools.product((os.environ["MUSTER_CXX"], "clang++"), ("-I", "-isystem")):
+        for compiler, include in itertools.product(COMPILERS, ("-I", "-isystem")):
             with self.subTest(compiler=compiler, include=include):
                 command = [compiler, "-std=c++20", "-pedantic-errors", include, str(SOURCE), "-fsyntax-only"]
                 run = subprocess.run([*command, "-x", "c++", "-"], input=UNNAMED_REPLIES, capture_output=True,
@@ -81,6 +119,40 @@ class CompilerMessages(unittest.TestCase):
     def test_temporaries_references_and_captures_in_coroutines(self) -> None:
         self.assert_errors(COROUTINES, "co_await takes a variable", "conver.*void",
                            "must take all parameters after the context by value", "so it cannot capture")
+
+    def test_each_likely_mistake_gives_one_sentence_and_no_template_error(self) -> None:
+        for compiler in COMPILERS:
+            with self.subTest(compiler=compiler):
+                self.assert_errors(LIKELY_ERRORS, "the arguments of spawn after the name must fit",
+                                   "the handler returns the wrong type", "has no handler: an actor needs a public",
+                                   "takes the actor's context as its first parameter", compiler=compiler)
+
+    def test_the_likely_mistakes_that_a_release_compiled_give_a_warning(self) -> None:
+        for compiler in COMPILERS:
+            with self.subTest(compiler=compiler):
+                # g++ finds the coroutine `on_stop` only when it generates code.
+                command = [compiler, "-std=c++20", "-isystem", str(SOURCE), "-S", "-o", os.devnull, "-x", "c++", "-"]
+                run = subprocess.run(command, input=LIKELY_WARNINGS, capture_output=True, text=True, check=False)
+                self.assertEqual(run.returncode, 0, run.stderr)
+                warnings = re.findall(r" warning: (.*)", run.stderr)
+                self.assertEqual(len(warnings), 4, run.stderr)
+                for sentence in ("a view as its parameter dangles", "on_stop cannot be a coroutine",
+                                 "ask names another reply type", "answers its request at the first co_await"):
+                    self.assertIn(sentence, "\n".join(warnings))
+
+    def test_fetch_content_names_all_missing_libraries_in_one_message(self) -> None:
+        folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
+        (folder / "CMakeLists.txt").write_text(
+            "cmake_minimum_required(VERSION 3.25)\nproject(shop LANGUAGES CXX)\ninclude(FetchContent)\n"
+            f"FetchContent_Declare(muster SOURCE_DIR {SOURCE})\nFetchContent_MakeAvailable(muster)\n")
+        # In a mount namespace of its own, the machine has none of the three libraries.
+        hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake")
+        mounts = "".join(f"mount -t tmpfs none {path} && " for pattern in hidden for path in glob.glob(pattern))
+        script = mounts + "cmake -S . -B build -G Ninja"
+        run = subprocess.run(["unshare", "--map-root-user", "--mount", "sh", "-c", script], cwd=folder,
+                             capture_output=True, text=True, check=False)
+        self.assertEqual(re.findall("CMake (Error|Warning)", run.stderr), ["Error"], run.stderr)
+        self.assertIn("apt install libboost1.81-dev libfmt-dev libexpected-dev\n", run.stderr)
 
 
 if __name__ == "__main__":

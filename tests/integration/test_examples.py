@@ -20,12 +20,12 @@ class ExampleTest(unittest.TestCase):
         """Starts an example and waits until it listens. Returns the program, with its endpoint in `address`."""
         command = [os.path.join(PROGRAMS, f"example-{example}"), *arguments, "--name", name]
         program = self.enterContext(Program(*command, *(["--seed", seed] if seed else [])))
-        program.address = program.wait_line(f"^{name} listens: (.+)$")[1]
+        program.address = program.wait_line(f"^{name} listens: (.+)$", in_errors=True)[1]
         return program
 
-    def end(self, *programs):
+    def end(self, *programs, how=lambda program: program.process.terminate()):
         for program in programs:
-            program.end_input()
+            how(program)
         for program in programs:
             self.assertEqual(program.wait_end(), 0, program.lines)
 
@@ -41,10 +41,8 @@ class HelloTest(ExampleTest):
 
     def test_a_consumer_that_comes_first_waits_for_the_service(self):
         bert = self.start("hello", "ask", name="bert")
-        bert.wait_line("^found at once: 0 greeters$")
-        bert.wait_line("^a listing: 0 greeters$")
         anna = self.start("hello", "offer", name="anna", seed=bert.address)
-        bert.wait_line("^a listing: 1 greeters$")
+        bert.wait_line("^an answer: Hello bert, I am anna$")
         self.assertEqual(bert.wait_end(), 0)
         self.end(anna)
 
@@ -68,7 +66,8 @@ class CachesTest(ExampleTest):
             cache.wait_line("^cleared by carl$")
         dora.write_line("apple")
         dora.wait_line(f"^apple: 5, computed by {owner}$")
-        self.end(anna, bert, *clients)
+        self.end(anna, bert)
+        self.end(*clients, how=Program.end_input)
 
 
 class WorkersTest(ExampleTest):
@@ -135,15 +134,17 @@ class CartsTest(ExampleTest):
                 break
         else:
             self.fail("no cart is on anna")
-        self.end(anna)
+        self.end(anna, how=Program.end_input)
         bert.write_line(f"{key} milk")
         bert.wait_line(rf"^cart {key}: tea, milk \(on bert\)$")
-        self.end(bert)
+        self.end(bert, how=Program.end_input)
 
     def test_no_cart_finds_the_database_locked_while_others_load_their_items(self) -> None:
         file = os.path.join(self.enterContext(tempfile.TemporaryDirectory()), "carts.db")
         anna = self.start("carts", file, name="anna")
         nodes = [anna, *(self.start("carts", file, name=name, seed=anna.address) for name in ("bert", "carl", "dora"))]
+        for node in nodes:
+            node.wait_line("^the carts are in ")
         keys = range(200)
         with contextlib.closing(sqlite3.connect(file)) as database, database:  # commits, then closes
             database.executemany("INSERT INTO items VALUES (?, ?, 'x')", ((key, n) for key in keys for n in range(500)))
@@ -151,7 +152,7 @@ class CartsTest(ExampleTest):
             nodes[key % len(nodes)].write_line(f"{key} tea")
         for key in keys:
             self.assertIn(", tea (on ", nodes[key % len(nodes)].wait_line(f"^cart {key}: .*")[0])
-        self.end(*nodes)
+        self.end(*nodes, how=Program.end_input)
 
 
 class OperatorTest(ExampleTest):
@@ -159,7 +160,7 @@ class OperatorTest(ExampleTest):
 
     def test_a_console_shows_the_services_of_programs_and_when_they_end(self):
         anna = self.start("hello", "offer", name="anna")
-        cluster = self.enterContext(Cluster(properties={**dict.fromkeys(QUICK), "cluster.name": "examples"}))
+        cluster = self.enterContext(Cluster(properties={**dict.fromkeys(QUICK), "cluster.name": "muster"}))
         console = cluster.add("console").start(seeds=[anna.address])
         console.subscribe("hello")
         listing = console.wait_listing("hello", ["anna/user/greeter"])

@@ -28,7 +28,7 @@ find_package(muster 0.2 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.2.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
-add_executable(chat chat.cpp)
+add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
 foreach(program first second chat)
   target_link_libraries(${program} PRIVATE muster::runtime)
 endforeach()
@@ -51,8 +51,6 @@ class ReleasedProgramsTest(unittest.TestCase):
         cls.build = folder / "build"
         run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", cls.prefix, "--component", "dev")
         (folder / "CMakeLists.txt").write_text(PROJECT)
-        readme = (SOURCES / "README.md").read_text("utf-8")
-        (folder / "chat.cpp").write_text(readme.split("```cpp\n")[1].split("```")[0])
         run("cmake", "-S", folder, "-B", cls.build, "-G", "Ninja", f"-DRELEASED={RELEASED}",
             f"-DCMAKE_PREFIX_PATH={cls.prefix}", f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
 
@@ -91,7 +89,7 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_every_include_path_of_0_2_0_leads_to_a_header(self):
         self.check_include_paths("0.2.0")
 
-    def test_the_readmes_program_finds_the_actor_of_another_node(self):
+    def test_the_program_in_the_readme_of_0_2_0_finds_the_actor_of_another_node(self):
         chat = self.built("chat")
         anna = self.enterContext(Program(chat, "anna"))
         bert = self.enterContext(Program(chat, "bert", anna.wait_line("Join me at (.*)")[1]))

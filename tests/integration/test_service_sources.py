@@ -95,6 +95,13 @@ class SourceTest(ServiceTest):
         bert.kill()
         anna.wait_line("web has 1: python", seen)
 
+    def test_an_actor_wakes_the_service_that_it_asks_for(self):
+        self.start_replicas(joins=True)
+        self.start_node()
+        self.deploy(plain_server("a", "exec sleep 600", activation="on-demand", properties={
+            "Muster.Service.Name": "reports", "Muster.Service.Port": "81", "Muster.Service.OnDemand": "1"}))
+        self.start_example("offer", "anna", "web", "reports").wait_line("reports has 1: a=127.0.0.1:81")
+
     def test_the_cluster_shows_its_members_keys_and_singletons(self):
         self.start_replicas(joins=True)
         self.start_example("coordinator", "anna")

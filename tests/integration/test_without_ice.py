@@ -59,10 +59,11 @@ class WithoutIceTest(unittest.TestCase):
         self.folder.mkdir()
         self.addCleanup(shutil.rmtree, self.folder)
 
-    def build_the_readmes_program(self, option):
+    def build_programs(self, option):
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
-        for page, source in (("README.md", "chat.cpp"), ("docs/actors/guide-testing.md", "failover.cpp")):
-            (self.folder / source).write_text((SOURCES / page).read_text("utf-8").split("```cpp\n")[1].split("```")[0])
+        shutil.copy(SOURCES / "tests/released/0.2.0/chat.cpp", self.folder)
+        guide = (SOURCES / "docs/actors/guide-testing.md").read_text("utf-8")
+        (self.folder / "failover.cpp").write_text(guide.split("```cpp\n")[1].split("```")[0])
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", self.folder, "-B", self.folder / "build", "-G", "Ninja", option, *launcher,
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}")
@@ -78,12 +79,12 @@ class WithoutIceTest(unittest.TestCase):
         with self.assertRaisesRegex(AssertionError, "error while loading shared libraries.*libIce"):
             run(os.environ["MUSTER_BINARY"], "--version")
         run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.folder / "prefix", "--component", "dev")
-        self.build_the_readmes_program(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
+        self.build_programs(f"-DCMAKE_PREFIX_PATH={self.folder / 'prefix'}")
         self.assert_they_chat("chat", "chat_by_pkg_config")
         run(self.folder / "build/failover")
 
     def test_fetch_content(self):
-        self.build_the_readmes_program(f"-DMUSTER_SOURCES={SOURCES}")
+        self.build_programs(f"-DMUSTER_SOURCES={SOURCES}")
         self.assert_they_chat("chat", "chat")
 
 

@@ -9,7 +9,7 @@
 #include <sstream>
 #include <string>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "muster/base/bytes.hpp"
 

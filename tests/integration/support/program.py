@@ -51,12 +51,13 @@ class Program:
         with self._changed:
             return list(self._lines)
 
-    def wait_line(self, pattern, after=0):
+    def wait_line(self, pattern, after=0, in_errors=False):
         """Waits for a line that matches the pattern, and returns the match. The first `after` lines are ignored."""
         regex = re.compile(pattern)
+        lines = self._errors if in_errors else self._lines
 
         def first_match():
-            return next((match for line in self._lines[after:] if (match := regex.search(line))), None)
+            return next((match for line in lines[after:] if (match := regex.search(line))), None)
 
         with self._changed:
             self._changed.wait_for(lambda: first_match() or self.process.poll() is not None, PATIENCE_S)

@@ -108,7 +108,7 @@ class ServiceTest(OperatorTest):
         self.seeds = [f"tcp -h 127.0.0.1 -p {free_port()}" for _ in range(1 + len(names))]
         for name, seed in zip(("Master", *names), self.seeds):
             port = free_port()
-            cluster = {"cluster.name": "examples", "cluster.listen": seed, "cluster.seeds": ",".join(self.seeds)}
+            cluster = {"cluster.listen": seed, "cluster.seeds": ",".join(self.seeds)}
             replica = self.grid.add(name, **{
                 "Muster.Registry.Http.Anonymous": "register", "Muster.Registry.Dns.Endpoint": str(port),
                 "Muster.Registry.Services.RemoveAfterMin": "0", **(cluster if joins else {}), **properties}).start()

@@ -1,0 +1,29 @@
+# Builds each whole program in the README and in the first guide as bin/sample-<page>-<number>.
+# tests/integration/samples.py runs them.
+add_custom_target(muster_samples)
+foreach(page README docs/actors/guide-start)
+  set(path ${PROJECT_SOURCE_DIR}/${page}.md)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  file(READ ${path} text)
+  get_filename_component(page_name ${page} NAME)
+  set(number 0)
+  while(text MATCHES "```cpp\n([^`]*)```(.*)")
+    set(source "${CMAKE_MATCH_1}")
+    set(text "${CMAKE_MATCH_2}")
+    math(EXPR number "${number} + 1")
+    if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
+      # This is the form that the guide gives for g++ 12.
+      string(REGEX REPLACE "auto ([a-z]+) = co_await ([^;]*);" "auto \\1 = \\2; co_await \\1;" source "${source}")
+    endif()
+    set(target sample-${page_name}-${number})
+    file(CONFIGURE OUTPUT samples/${target}.cpp CONTENT "@source@" @ONLY)
+    add_executable(${target} ${CMAKE_CURRENT_BINARY_DIR}/samples/${target}.cpp)
+    target_link_libraries(${target} PRIVATE muster::actors muster_warnings)
+    target_compile_options(${target} PRIVATE ${MUSTER_TEST_OPTIONS})
+    add_dependencies(muster_samples ${target})
+  endwhile()
+endforeach()
+
+muster_test_command(integration.samples NEEDS muster_samples
+    COMMAND /usr/bin/python3 ${PROJECT_SOURCE_DIR}/tests/integration/samples.py
+    PROPERTIES LABELS integration TIMEOUT 300 ENVIRONMENT "MUSTER_CLIENTS=${CMAKE_RUNTIME_OUTPUT_DIRECTORY}")

@@ -1,0 +1,40 @@
+#include "muster/actor/handler.hpp"
+
+namespace muster::actor_kernel {
+
+error unanswerable(const endpoint& target, const message_type& request) {
+  if (target.is_stopped()) return to_result(tell_outcome::stopped, target).error();
+  return {errc::incompatible,
+          fmt::format("{} takes '{}', but does not answer it: make it a muster::actor_of, or return the reply",
+                      target.address(), request.log_name)};
+}
+
+owed_answer::~owed_answer() {
+  if (reply_to_) refs::target(reply_to_)->try_fail_ask({errc::unavailable, "the actor has stopped before it answered"});
+}
+
+void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const error& cause) {
+  if (reply_to && refs::target(reply_to)->try_fail_ask(cause)) return;
+  handler_cell.write(event{severity::warning, "error_not_delivered"}
+                         .with("actor", handler_cell.path())
+                         .with("to", reply_to)
+                         .with("message", cause.message));
+}
+
+void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception) {
+  if (!reply_to) return;
+  // The supervision logs the exception, so it needs no second line if `reply_to` cannot take it.
+  const auto fail_ask = [&](std::string_view text) {
+    refs::target(reply_to)->try_fail_ask(
+        {errc::outcome_unknown, fmt::format("{} has failed: {}", handler_cell.address(), text)});
+  };
+  try {
+    std::rethrow_exception(exception);
+  } catch (const std::exception& thrown) {
+    fail_ask(thrown.what());
+  } catch (...) {
+    fail_ask("an exception that is no std::exception");
+  }
+}
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,171 @@
+#pragma once
+
+#include <exception>
+#include <memory>
+#include <type_traits>
+#include <utility>
+#include <variant>
+
+#include "muster/actor/awaitable.hpp"
+#include "muster/actor/request.hpp"
+
+/// A *handler* is a function that takes `(self, message)` or `(message)`, and answers a request by what it returns.
+namespace muster {
+
+template <typename M>
+class actor_context;
+
+namespace actor_kernel {
+
+/// Ends the ask with the error. If `reply_to` is null or an actor, `handler_cell` logs it.
+void answer_with_error(const cell& handler_cell, const any_ref& reply_to, const error& cause);
+/// The same for the handler's exception.
+void answer_with_exception(const cell& handler_cell, const any_ref& reply_to, const std::exception_ptr& exception);
+
+/// Fails the ask when it is destroyed, unless it was settled. A stop or a restart destroys it with its coroutine.
+class owed_answer {
+ public:
+  explicit owed_answer(any_ref reply_to) noexcept : reply_to_{std::move(reply_to)} {}
+  owed_answer(owed_answer&& other) noexcept : reply_to_{std::exchange(other.reply_to_, {})} {}
+  ~owed_answer();
+
+  void settle() noexcept { reply_to_ = {}; }
+
+ private:
+  any_ref reply_to_;
+};
+
+template <typename Handler, typename M, typename A>
+concept handler_for = (std::is_invocable_v<Handler&, actor_context<M>&, A> || std::is_invocable_v<Handler&, A>);
+
+template <typename Handler, typename M, typename A>
+auto invoke_handler(Handler& handler, actor_context<M>& self, A&& message) {
+  if constexpr (std::is_invocable_v<Handler&, actor_context<M>&, A>) {
+    return handler(self, std::forward<A>(message));
+  } else {
+    return handler(std::forward<A>(message));
+  }
+}
+
+template <typename Handler, typename M, typename A>
+using returned_by =
+    decltype(invoke_handler(std::declval<Handler&>(), std::declval<actor_context<M>&>(), std::declval<A>()));
+
+template <typename T>
+inline constexpr bool is_awaitable = false;
+template <typename T>
+inline constexpr bool is_awaitable<awaitable<T>> = true;
+
+/// Whether a handler that returns a `Returned` gives a `Reply`, now or later.
+template <typename Returned, typename Reply>
+inline constexpr bool gives_reply = std::is_convertible_v<Returned, result<Reply>>;
+template <typename Reply>
+inline constexpr bool gives_reply<void, Reply> = std::is_void_v<Reply>;
+template <typename Returned, typename Reply>
+inline constexpr bool gives_reply<awaitable<Returned>, Reply> = gives_reply<Returned, Reply>;
+
+/// Sends a handler's answer as a message of type `Sent`. With a null ref, it sends nothing.
+template <typename Reply, typename Sent>
+struct answer_sender {
+  cell* handler_cell;
+  actor_ref<Sent> reply_to;
+
+  void send(result<Reply> outcome) const {
+    if (!outcome) return answer_with_error(*handler_cell, reply_to, outcome.error());
+    if constexpr (std::is_void_v<Reply>) {
+      reply_to.tell(Sent{});
+    } else {
+      reply_to.tell(Sent{*std::move(outcome)});
+    }
+  }
+
+  /// An exception goes to the asker and to the actor's supervision.
+  template <typename T>
+  void send_when_done(const awaitable<T>& work) const {
+    auto* const state = work.state();
+    state->when_done([*this, state, owed = owed_answer{reply_to}]() mutable {
+      owed.settle();
+      if (state->exception) {
+        answer_with_exception(*handler_cell, reply_to, state->exception);
+        return handler_cell->coroutines().handle_exception(state->exception);
+      }
+      auto outcome = state->take_outcome();
+      if constexpr (std::is_void_v<T>) {
+        send(outcome);
+      } else {
+        outcome ? send(*std::move(outcome)) : send(fail(outcome.error()));
+      }
+    });
+  }
+};
+
+template <typename Reply, typename Handler, typename M, typename A, typename Sent>
+void handle_and_answer(Handler& handler, actor_context<M>& self, A&& message, actor_ref<Sent> reply_to) {
+  using returned = returned_by<Handler, M, A>;
+  const answer_sender<Reply, Sent> sender{&self.kernel_cell(), std::move(reply_to)};
+  try {
+    if constexpr (is_awaitable<returned>) {
+      sender.send_when_done(invoke_handler(handler, self, std::forward<A>(message)));
+    } else if constexpr (std::is_void_v<returned>) {
+      invoke_handler(handler, self, std::forward<A>(message));
+      sender.send({});
+    } else {
+      sender.send(invoke_handler(handler, self, std::forward<A>(message)));
+    }
+  } catch (...) {
+    answer_with_exception(self.kernel_cell(), sender.reply_to, std::current_exception());
+    throw;
+  }
+}
+
+/// Gives one sentence for a handler that is missing or returns the wrong type. Returns whether it is right.
+template <typename Handler, typename M, typename A>
+constexpr bool check_handler() {
+  if constexpr (is_call<A>) {
+    return true;  // its request is an alternative too
+  } else if constexpr (is_variant<A>) {
+    return []<typename... As>(std::type_identity<std::variant<As...>>) {
+      return (check_handler<Handler, M, As>() && ...);
+    }(std::type_identity<A>{});
+  } else if constexpr (!handler_for<Handler, M, A>) {
+    static_assert(handler_for<Handler, M, A>,
+                  "a message type (the A above) has no handler: an actor needs a public receive(self, message) or "
+                  "receive(message) for each, and a function must take (auto& self, message) or (message)");
+    return false;
+  } else if constexpr (askable<A>) {
+    using returned = returned_by<Handler, M, A>;
+    constexpr bool is_right = (request_message<A> && std::is_void_v<returned>) || gives_reply<returned, answer_type<A>>;
+    static_assert(is_right,
+                  "the handler returns the wrong type: return the request's reply, a muster::result of it, or from a "
+                  "coroutine a muster::awaitable of it");
+    return is_right;
+  } else {
+    using returned = returned_by<Handler, M, A>;
+    constexpr bool is_right = std::is_void_v<returned> || std::is_same_v<returned, awaitable<void>>;
+    static_assert(is_right, "the handler returns a value, but its message names no reply: add using reply = TYPE;");
+    return is_right;
+  }
+}
+
+/// Passes the message, or the alternative that it holds, to the handler, and sends the answer if there is one.
+template <typename Handler, typename M, typename A>
+void dispatch(Handler& handler, actor_context<M>& self, A message) {  // NOLINT(*-value-param): others move from it
+  if constexpr (is_variant<A>) {
+    std::visit([&](auto& content) { dispatch(handler, self, std::move(content)); }, message);
+  } else if constexpr (is_call<A>) {
+    handle_and_answer<answer_type<decltype(A::content)>>(handler, self, std::move(message.content),
+                                                         std::move(message.reply_to));
+  } else if constexpr (names_reply<A>) {
+    handle_and_answer<answer_type<A>>(handler, self, std::move(message), actor_ref<call_reply<A>>{});
+  } else if constexpr (std::is_void_v<returned_by<Handler, M, A>>) {
+    invoke_handler(handler, self, std::move(message));
+  } else if constexpr (request_message<A>) {
+    auto reply_to = message.reply_to;
+    handle_and_answer<reply_of<A>>(handler, self, std::move(message), std::move(reply_to));
+  } else {
+    handle_and_answer<void>(handler, self, std::move(message), actor_ref<std::monostate>{});
+  }
+}
+
+}  // namespace actor_kernel
+}  // namespace muster

@@ -1,0 +1,73 @@
+#pragma once
+
+#include <coroutine>
+
+// Warnings for mistakes that a release has compiled. message/unnamed_reply.hpp explains the next lines.
+// clang-format off
+#pragma GCC system_header
+# 9 __FILE__
+// clang-format on
+
+namespace muster::actor_kernel {
+
+template <typename View>
+[[deprecated(
+    "a coroutine outlives its caller, so a view as its parameter dangles: take a std::string or a "
+    "std::vector")]] constexpr void
+view_as_parameter() noexcept {}
+
+template <typename Asked, typename Expected>
+[[deprecated(
+    "ask names another reply type than the request's reply_to takes: leave it out, and pass the request "
+    "itself")]] constexpr void
+wrong_reply_type() noexcept {}
+
+template <typename Request>
+[[deprecated(
+    "a coroutine that returns void answers its request at the first co_await: return "
+    "muster::awaitable<void>")]] constexpr void
+answers_too_early() noexcept {}
+
+// These return `auto`, so the compiler instantiates them at once, and warns before it reports what follows from them.
+template <typename View>
+constexpr auto warn_of_view() noexcept {
+  view_as_parameter<View>();
+  return true;
+}
+template <typename Request>
+constexpr auto warn_of_early_answer() noexcept {
+  answers_too_early<Request>();
+}
+template <typename Asked, typename Expected>
+constexpr auto warn_of_reply_type() noexcept {
+  wrong_reply_type<Asked, Expected>();
+}
+
+#define MUSTER_ON_STOP_WARNING                                                                                \
+  "on_stop cannot be a coroutine, because it is destroyed at its first co_await: wait in receive, then call " \
+  "self.stop()"
+
+/// A coroutine's type does not tell its name, but the default argument of a promise's function does.
+struct eager_start {
+#ifdef __clang__
+#pragma clang diagnostic push
+#pragma clang diagnostic ignored "-Wgcc-compat"
+  [[nodiscard]] std::suspend_never initial_suspend(
+      [[maybe_unused]] const char* name = __builtin_FUNCTION()) const noexcept
+      __attribute__((diagnose_if(__builtin_strcmp(name, "on_stop") == 0, MUSTER_ON_STOP_WARNING, "warning"))) {
+    return {};
+  }
+#pragma clang diagnostic pop
+#else
+  [[gnu::warning(MUSTER_ON_STOP_WARNING), gnu::noipa]] static int on_stop_is_a_coroutine() noexcept { return 0; }
+  [[nodiscard]] std::suspend_never initial_suspend(int = __builtin_strcmp(__builtin_FUNCTION(), "on_stop") == 0
+                                                             ? on_stop_is_a_coroutine()
+                                                             : 0) const noexcept {
+    return {};
+  }
+#endif
+};
+
+#undef MUSTER_ON_STOP_WARNING
+
+}  // namespace muster::actor_kernel

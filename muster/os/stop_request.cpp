@@ -1,0 +1,54 @@
+#include "muster/os/stop_request.hpp"
+
+#include <pthread.h>
+#include <signal.h>
+
+#include <atomic>
+#include <cerrno>
+
+#include "muster/base/invariant.hpp"
+
+namespace muster::os {
+namespace {
+
+std::atomic<stop_request*> awaited_request{nullptr};  // NOLINT(cppcoreguidelines-avoid-non-const-global-variables)
+
+void handle_stop_signal(int /*number*/) {
+  const int saved_errno = errno;
+  if (auto* const request = awaited_request.load()) request->make();
+  errno = saved_errno;
+}
+
+}  // namespace
+
+stop_request::stop_request() noexcept { ::sem_init(&requests_, /*pshared=*/0, /*value=*/0); }
+stop_request::~stop_request() { ::sem_destroy(&requests_); }
+
+void stop_request::make() noexcept { ::sem_post(&requests_); }
+
+void stop_request::wait(const std::function<void()>& on_ready) {
+  MUSTER_INVARIANT(awaited_request.exchange(this) == nullptr, "one thread of a process waits for a stop at a time");
+  struct sigaction action {};
+  action.sa_handler = handle_stop_signal;
+  action.sa_flags = SA_RESTART;
+  struct sigaction on_interrupt {};
+  struct sigaction on_termination {};
+  ::sigaction(SIGINT, &action, &on_interrupt);
+  ::sigaction(SIGTERM, &action, &on_termination);
+  sigset_t both;
+  sigemptyset(&both);
+  sigaddset(&both, SIGINT);
+  sigaddset(&both, SIGTERM);
+  sigset_t mask;
+  ::pthread_sigmask(SIG_UNBLOCK, &both, &mask);
+
+  on_ready();
+  while (::sem_wait(&requests_) != 0) MUSTER_INVARIANT(errno == EINTR, "a wait fails only when it is interrupted");
+
+  ::pthread_sigmask(SIG_SETMASK, &mask, nullptr);
+  ::sigaction(SIGINT, &on_interrupt, nullptr);
+  ::sigaction(SIGTERM, &on_termination, nullptr);
+  awaited_request = nullptr;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,93 @@
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <span>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "muster/actor/actor.hpp"
+
+namespace muster::receptionist {
+
+/// An ask of a router. It waits for a routee, and tries another one only if the request surely was not delivered. One
+/// attempt runs at a time. The first runs on the caller's thread, and each later one in an actor of its own, so that no
+/// strategy or codec runs in the cluster's actors.
+class routed_ask : public std::enable_shared_from_this<routed_ask> {
+ public:
+  routed_ask(const routed_ask&) = delete;
+  routed_ask& operator=(const routed_ask&) = delete;
+  virtual ~routed_ask() = default;
+
+  void attempt();
+  /// Calls `attempt`, and passes an exception on to the asker.
+  void attempt_again() noexcept;
+
+ protected:
+  /// `asker` is as for `actor_kernel::ask`.
+  routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker);
+
+  /// Asks a routee that is not among `refusers`. Returns false if there is none.
+  [[nodiscard]] virtual bool send(std::span<const any_ref> refusers, duration timeout) = 0;
+  [[nodiscard]] virtual error no_actor_error() const = 0;
+  virtual void give_up(error cause) = 0;
+
+  void handle_refusal(const any_ref& refuser, error cause);
+  [[nodiscard]] static error stopped_error();
+
+  const std::shared_ptr<actor_kernel::kernel_state> kernel_;
+  actor_kernel::cell* const asker_;
+
+ private:
+  void attempt_after(duration delay);
+
+  const instant start_;
+  const instant deadline_;
+  std::vector<any_ref> refusers_;
+  error last_refusal_;
+};
+
+template <typename Router, typename Request, typename Complete>
+class typed_routed_ask final : public routed_ask {
+  using reply = result<actor_kernel::answer_type<Request>>;
+
+ public:
+  typed_routed_ask(const Router& router, Request request, duration timeout, Complete complete,
+                   actor_kernel::cell* asker)
+      : routed_ask{router.kernel(), timeout, asker},
+        router_{router},
+        request_{std::move(request)},
+        complete_{std::move(complete)} {}
+  /// The actor for the next attempt has ended with its system.
+  ~typed_routed_ask() override {
+    if (!has_ended_) finish(fail(stopped_error()));
+  }
+
+ private:
+  bool send(std::span<const any_ref> refusers, duration timeout) override {
+    const auto routee = router_.pick_except(request_, refusers);
+    if (!routee) return false;
+    constexpr bool can_repeat = std::is_copy_constructible_v<Request>;
+    auto on_end = [self = shared_from_this(), this, routee](reply answer, actor_kernel::request_fate fate) {
+      const bool repeats = can_repeat && fate == actor_kernel::request_fate::not_delivered;
+      repeats ? handle_refusal(routee, std::move(answer).error()) : finish(std::move(answer));
+    };
+    using source = std::conditional_t<can_repeat, const Request&, Request&&>;
+    actor_kernel::ask_request(kernel_, routee, Request(static_cast<source>(request_)), timeout, std::move(on_end),
+                              asker_);
+    return true;
+  }
+  [[nodiscard]] error no_actor_error() const override { return router_.missing_routee(); }
+  void give_up(error cause) override { finish(fail(std::move(cause))); }
+  void finish(reply answer) {
+    if (!has_ended_.exchange(true)) complete_(std::move(answer));
+  }
+
+  const Router router_;
+  Request request_;
+  Complete complete_;
+  std::atomic<bool> has_ended_{false};
+};
+
+}  // namespace muster::receptionist

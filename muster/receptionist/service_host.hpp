@@ -1,0 +1,73 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <memory>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "muster/actor/actor_system.hpp"
+#include "muster/receptionist/group_router.hpp"
+
+namespace muster {
+
+/// Offers services under keys, and calls them. It is a thin layer over an actor system and its receptionist. A program
+/// has one as its `muster::node`; a test makes one for each simulated node. Any thread may use it, and copies are
+/// cheap.
+class service_host {
+ public:
+  /// Starts the receptionist unless it runs already. `cluster_node` may be null. The system must outlive all copies.
+  service_host(actor_system& system, std::shared_ptr<muster::cluster::node> cluster_node);
+
+  /// Starts an actor that is this function, and registers it for as long as it lives. The function takes
+  /// `(self, message)` or `(message)`, and answers a request by what it returns. After an exception the actor begins
+  /// again with a fresh copy of the function, or stops if that cannot be copied. Throws `refused`.
+  template <typename T, typename Handler>
+  actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
+    return offer(key, options_for(std::is_copy_constructible_v<Handler>), std::move(handler));
+  }
+  /// The same with options of your own, such as `{.coroutines_max = 100}`. They also decide what an exception does.
+  template <typename T, typename Handler>
+  actor_ref<T> offer(const service_key<T>& key, const spawn_options& options, Handler handler) const {
+    using handler_actor = actor_kernel::handler_actor<actor_kernel::with_calls<T>, Handler>;
+    return offer(key, system_->spawn<handler_actor>(options, std::move(handler)));
+  }
+  /// Registers an actor of this node for as long as it lives.
+  template <typename T, typename M>
+  actor_ref<T> offer(const service_key<T>& key, actor_ref<M> actor) const {
+    static_assert(actor_kernel::accepts_message<M, T>, "the actor must accept every message of the key");
+    receptionist_.tell(muster::receptionist::register_{key, actor}.while_alive());
+    return actor;
+  }
+
+  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key take its actors in turn.
+  template <typename T>
+  [[nodiscard]] group_router<T> service(const service_key<T>& key) const {
+    return {receptionist_, key,
+            [next = turn_counter_of(key)](auto refs, const T&) { return next->fetch_add(1) % refs.size(); }};
+  }
+
+  /// The same as `system().spawn`.
+  template <typename T, typename... Args>
+  auto spawn(std::string_view name, Args&&... args) const {
+    return system_->spawn<T>(name, std::forward<Args>(args)...);
+  }
+
+  [[nodiscard]] actor_system& system() const noexcept { return *system_; }
+  [[nodiscard]] const std::shared_ptr<muster::cluster::node>& cluster() const noexcept { return cluster_; }
+  [[nodiscard]] const muster::receptionist::handle& receptionist() const noexcept { return receptionist_; }
+
+ private:
+  struct turn_counters;
+
+  [[nodiscard]] static spawn_options options_for(bool can_restart);
+  [[nodiscard]] std::shared_ptr<std::atomic<std::size_t>> turn_counter_of(const any_key& key) const;
+
+  actor_system* system_;
+  std::shared_ptr<muster::cluster::node> cluster_;
+  muster::receptionist::handle receptionist_;
+  std::shared_ptr<turn_counters> turns_;
+};
+
+}  // namespace muster

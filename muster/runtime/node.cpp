@@ -1,0 +1,100 @@
+#include "muster/runtime/node.hpp"
+
+#include <cstdio>
+#include <cstdlib>
+#include <utility>
+
+#include "muster/os/actor_pool.hpp"
+#include "muster/os/stop_request.hpp"
+#include "muster/runtime/node_arguments.hpp"
+
+namespace muster {
+namespace {
+
+[[noreturn]] void exit_with(int status, std::FILE* stream, const std::string& text) {
+  std::fputs(text.c_str(), stream);
+  std::exit(status);  // NOLINT(concurrency-mt-unsafe): the node has no threads now
+}
+
+std::shared_ptr<actor_executor> make_default_pool() {
+  auto pool = os::actor_pool::make({});
+  if (!pool) throw refused{pool.error()};
+  return *std::move(pool);
+}
+
+}  // namespace
+
+struct node::parts {
+  explicit parts(muster::cluster::join_options settings) {
+    settings.properties.try_emplace("cluster.rejoin", "true");
+    const auto options = muster::receptionist::options{}.configuration(settings.properties);
+    cluster = muster::cluster::join(system, std::move(settings));
+    muster::receptionist::start(system, cluster, options);
+  }
+
+  static std::unique_ptr<parts> from_command_line(std::span<const char* const> words,
+                                                  muster::cluster::join_options settings) {
+    std::string program = words.empty() ? "node" : words.front();
+    program.erase(0, program.rfind('/') + 1);
+    const std::vector<std::string> arguments(words.begin() + (words.empty() ? 0 : 1), words.end());
+    auto read = muster::cluster::read_node_arguments(arguments);
+    if (!read) exit_with(2, stderr, fmt::format("{0}: error: {1}; see {0} --help\n", program, read.error().message));
+    if (read->asks_for_help) exit_with(0, stdout, muster::cluster::node_help(program));
+    read->properties.merge(settings.properties);
+    settings.properties = std::move(read->properties);
+    try {
+      auto out = std::make_unique<parts>(std::move(settings));
+      out->program = program;
+      out->words = std::move(read->words);
+      fmt::print(stderr, "{} listens: {}\n", out->cluster->self().name, out->cluster->address());
+      return out;
+    } catch (const refused& failure) {
+      exit_with(1, stderr, fmt::format("{}: error: {}\n", program, failure.what()));
+    }
+  }
+
+  std::string program{"node"};
+  std::vector<std::string> words;
+  os::stop_request stop;  ///< actors may use it until the system has stopped
+  actor_system system{"muster", {.runs_on = make_default_pool()}};
+  std::shared_ptr<muster::cluster::node> cluster;
+};
+
+node::node(int argc, const char* const* argv, muster::cluster::join_options settings)
+    : node{parts::from_command_line({argv, static_cast<std::size_t>(argc)}, std::move(settings))} {}
+
+node::node(int argc, const char* const* argv) : node{argc, argv, {}} {}
+
+node::node(muster::cluster::join_options settings) : node{std::make_unique<parts>(std::move(settings))} {}
+
+node::node(std::unique_ptr<parts> started)
+    : service_host{started->system, started->cluster}, parts_{std::move(started)} {}
+
+node::~node() = default;
+
+std::string node::name() const { return cluster()->self().name; }
+const std::string& node::address() const noexcept { return cluster()->address(); }
+const std::vector<std::string>& node::arguments() const noexcept { return parts_->words; }
+void node::stop() const noexcept { parts_->stop.make(); }
+
+int node::run() {
+  using muster::cluster::member_news;
+  const auto has_ended = [](const muster::cluster::member_snapshot& members) {
+    return members.phase == muster::cluster::phase::ended && !members.why_ended.empty() && !members.will_rejoin;
+  };
+  const auto watcher =
+      system().try_spawn_system<member_news>({}, [&stop = parts_->stop, has_ended](const member_news& news) {
+        if (has_ended(*news.now)) stop.make();
+      });
+  if (!watcher) return 0;  // the system stops already
+  cluster()->subscribe(*watcher);
+  parts_->stop.wait([] { std::fflush(stdout); });
+
+  const auto members = cluster()->members();
+  auto outcome = system().shutdown(actor_system_options{}.shutdown_timeout);
+  if (has_ended(*members)) outcome = fail(errc::unavailable, "the node has had to leave: {}", members->why_ended);
+  if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
+  return outcome ? 0 : 1;
+}
+
+}  // namespace muster

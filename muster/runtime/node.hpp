@@ -1,0 +1,56 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/receptionist/service_host.hpp"
+#include "muster/runtime/join.hpp"
+
+namespace muster {
+
+/// All that a program needs to be a node of a cluster: threads, an actor system, a membership and a receptionist.
+///
+///     int main(int argc, char** argv) {
+///       muster::node node{argc, argv};
+///       node.offer(greeter, [](const greet& request) { return "Hello, " + request.who; });
+///       return node.run();
+///     }
+///
+/// Unless `cluster.name` says otherwise, the cluster is called `muster`. Unless `cluster.rejoin` does, a node that was
+/// forced to leave comes back. The destructor leaves the cluster gracefully, and stops all actors.
+class node : public service_host {
+ public:
+  /// Takes `--name`, `--listen`, `--seed`, `--config` and properties from the command line, and says on standard error
+  /// where the node listens. What `settings` set wins, except for their `properties`. This constructor ends the
+  /// process: with 0 after `--help`, and after one line on standard error with 2 for wrong usage or 1 if it cannot
+  /// join.
+  node(int argc, const char* const* argv, muster::cluster::join_options settings);
+  node(int argc, const char* const* argv);
+  /// For a program that reads its own command line. Throws `refused`.
+  explicit node(muster::cluster::join_options settings = {});
+  node(const node&) = delete;
+  node& operator=(const node&) = delete;
+  ~node();
+
+  [[nodiscard]] std::string name() const;
+  /// What other nodes take as `--seed`.
+  [[nodiscard]] const std::string& address() const noexcept;
+  /// The words of the command line that are no options, and all after `--`.
+  [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
+
+  /// Flushes standard output, and waits for SIGINT, SIGTERM or `stop`. Then it leaves the cluster and stops all actors.
+  /// Only during the wait does it handle these signals. Returns an exit status: 1, after a line on standard error, if
+  /// the node was forced to leave for good or an actor has not stopped in time. Only one node of a process may wait.
+  int run();
+  /// Ends a current or later `run`. Any thread or actor may call it.
+  void stop() const noexcept;
+
+ private:
+  struct parts;
+  explicit node(std::unique_ptr<parts> started);
+
+  const std::unique_ptr<parts> parts_;
+};
+
+}  // namespace muster

@@ -1,0 +1,70 @@
+#include "muster/runtime/node_arguments.hpp"
+
+#include <optional>
+
+#include "muster/os/configuration_file.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// Empty if `--name` is no option of a node.
+std::string property_of_option(const std::string& name) {
+  if (name == "name") return "cluster.node-name";
+  if (name == "listen") return "cluster.listen";
+  if (name == "seed") return "cluster.seeds";
+  const bool is_property = name.starts_with("cluster.") || name.starts_with("Ice.") || name.starts_with("IceSSL.");
+  return is_property ? name : "";
+}
+
+}  // namespace
+
+result<node_arguments> read_node_arguments(std::span<const std::string> arguments) {
+  node_arguments out;
+  config::property_map from_files;
+  for (auto next = arguments.begin(); next != arguments.end();) {
+    const std::string& word = *next++;
+    if (word == "--help" || word == "-h") return node_arguments{.asks_for_help = true};
+    if (word == "--") {
+      out.words.insert(out.words.end(), next, arguments.end());
+      break;
+    }
+    if (!word.starts_with("--")) {
+      out.words.push_back(word);
+      continue;
+    }
+    const auto equals = std::min(word.find('='), word.size());
+    const auto name = word.substr(2, equals - 2);
+    const auto property = property_of_option(name);
+    if (property.empty() && name != "config") return fail(errc::invalid_argument, "--{}: no such option", name);
+    const bool has_next = next != arguments.end() && !next->starts_with("--");
+    if (equals == word.size() && !has_next) return fail(errc::invalid_argument, "--{} needs a value", name);
+    const auto value = equals != word.size() ? word.substr(equals + 1) : *next++;
+    if (name == "config") {
+      auto read = os::read_configuration(value);
+      if (!read) return fail(read.error());
+      read->merge(from_files);
+      from_files = *std::move(read);
+    } else {
+      auto& stored = out.properties[property];
+      stored = name == "seed" && !stored.empty() ? fmt::format("{},{}", stored, value) : value;
+    }
+  }
+  out.properties.merge(from_files);
+  return out;
+}
+
+std::string node_help(std::string_view program) {
+  return fmt::format(R"(Usage: {} [OPTION]... [--] [WORD]...
+Runs one node of a cluster.
+
+  --name NAME         This node's name, unique in the cluster (default: the host's name with a random suffix).
+  --listen HOST:PORT  Where it listens (default: a free port of loopback, which only this machine reaches).
+  --seed HOST:PORT    A node of the cluster to join; may be repeated. Without one, this node starts a cluster.
+  --config FILE       Read settings from this file. The command line wins over it.
+  --cluster.KEY=VALUE Any setting of a node, such as --cluster.name=shop. Likewise --IceSSL.KEY=VALUE for TLS.
+  -h, --help          Show this text.
+)",
+                     program);
+}
+
+}  // namespace muster::cluster

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <span>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/config/property_map.hpp"
+
+namespace muster::cluster {
+
+/// The command line of a program with a `muster::node`.
+struct node_arguments {
+  bool asks_for_help{false};
+  config::property_map properties{};
+  std::vector<std::string> words{};  ///< those that are no options, and all after `--`
+};
+
+/// `arguments` lack the program's name. Reads the file of `--config`. An error is one sentence.
+[[nodiscard]] result<node_arguments> read_node_arguments(std::span<const std::string> arguments);
+[[nodiscard]] std::string node_help(std::string_view program);
+
+}  // namespace muster::cluster

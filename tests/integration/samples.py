@@ -1,0 +1,96 @@
+"""The programs in the README and in the first guide print what the pages say, and behave as a `muster::node` should.
+
+cmake/samples.cmake builds them. This file imports nothing of the grid, because a build of the library runs it too.
+"""
+
+import os
+import re
+import signal
+import subprocess
+import tempfile
+import unittest
+from pathlib import Path
+
+SOURCES = Path(__file__).resolve().parents[2]
+PATIENCE_S = 60
+
+
+def sample(page="README", number=1):
+    return os.path.join(os.environ["MUSTER_CLIENTS"], f"sample-{page}-{number}")
+
+
+def run(*command):
+    return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+
+class SamplesTest(unittest.TestCase):
+    def start(self, *command):
+        process = self.enterContext(subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
+                                                     stderr=subprocess.PIPE, text=True))
+        self.addCleanup(process.kill)
+        return process
+
+    def start_greeter(self, *options):
+        """Returns the process once it runs, and its address."""
+        process = self.start(sample(), *options)
+        address = re.fullmatch(r"\S+ listens: (.*)\n", process.stderr.readline())[1]
+        self.assertEqual(process.stdout.readline(), "Hello, world\n")
+        return process, address
+
+    def test_each_program_of_the_first_guide_prints_the_text_below_it(self):
+        page = (SOURCES / "docs/actors/guide-start.md").read_text("utf-8")
+        programs = re.findall(r"```cpp\n([^`]*)```\n\n```text\n([^`]*)```", page)
+        self.assertEqual(len(programs), page.count("```cpp"))
+        for number, (source, output) in enumerate(programs, 1):
+            with self.subTest(number=number):
+                process = self.start(sample("guide-start", number))
+                self.assertEqual("".join(process.stdout.readline() for _ in output.splitlines()), output)
+                if "node.run()" in source:
+                    process.terminate()
+                self.assertEqual(process.wait(PATIENCE_S), 0)
+
+    def test_the_readmes_program_runs_without_arguments_until_sigint_or_sigterm(self):
+        self.assertEqual((SOURCES / "README.md").read_text("utf-8").count("```cpp"), 1)
+        for number in (signal.SIGINT, signal.SIGTERM):
+            process, _ = self.start_greeter()
+            process.send_signal(number)
+            self.assertEqual(process.communicate(timeout=PATIENCE_S), ("", ""))
+            self.assertEqual(process.returncode, 0)
+
+    def test_help_names_the_options(self):
+        result = run(sample(), "--name", "anna", "--help")
+        self.assertEqual(result.returncode, 0)
+        self.assertRegex(result.stdout, r"(?s)^Usage: sample-README-1 .*--name.*--listen.*--seed")
+
+    def test_wrong_usage_gets_one_line(self):
+        for words, status, complaint in ((["--sead", "a:1"], 2, "--sead: no such option"),
+                                         (["--name", "--seed", "a:1"], 2, "--name needs a value"),
+                                         (["--config", "/no/such.conf"], 2, "/no/such.conf"),
+                                         (["--listen", "a b c"], 1, "cluster.listen"),
+                                         (["--cluster.nmae=shop"], 1, "cluster.nmae")):
+            with self.subTest(words=words):
+                result = run(sample(), *words)
+                self.assertEqual((result.returncode, result.stdout), (status, ""))
+                self.assertRegex(result.stderr, f"^sample-README-1: error: .*{complaint}.*\n$")
+
+    def test_a_port_in_use_gets_one_line(self):
+        _, address = self.start_greeter()
+        result = run(sample(), "--listen", address)
+        self.assertEqual((result.returncode, result.stderr.count("\n")), (1, 1), result.stderr)
+
+    def test_the_command_line_wins_over_the_file(self):
+        file = Path(self.enterContext(tempfile.TemporaryDirectory()), "node.conf")
+        file.write_text("cluster.node-name = filed\n")
+        for words, name in (([], "filed"), (["--name=given"], "given")):
+            self.assertRegex(self.start(sample(), *words, "--config", file).stderr.readline(), f"^{name} listens")
+
+    def test_a_node_whose_name_is_taken_ends_with_an_error(self):
+        _, seed = self.start_greeter("--name", "anna")
+        old, address = self.start_greeter("--name", "bert", "--seed", seed)
+        self.start_greeter("--name", "bert", "--seed", seed, "--seed", address)
+        self.assertIn("error: the node has had to leave", old.communicate(timeout=PATIENCE_S)[1])
+        self.assertEqual(old.returncode, 1)
+
+
+if __name__ == "__main__":
+    unittest.main()
