@@ -2,7 +2,7 @@ cmake_minimum_required(VERSION 3.25)
 if(NOT DEFINED CMAKE_PROJECT_VERSION)
   set(whole_has_no_version ON)
 endif()
-project(muster VERSION 0.3.0 LANGUAGES CXX
+project(muster VERSION 0.4.0 LANGUAGES CXX
         DESCRIPTION "A service registry for C++ and Ice systems")
 
 # As a subproject (FetchContent, add_subdirectory), Muster defines only the libraries for actors. This file's settings
@@ -72,11 +72,9 @@ if(TARGET muster_zeroc_ice)
   endif()
 endif()
 if(MUSTER_REGISTRY)
-  set(grid
-      settings metrics descriptor descriptor/xml catalog replication locator session node_protocol deployment
-      observation services problems agents node registry api consul dns gateway transfer store http daemon processes)
+  set(grid catalog replication daemon locator node deployment services)
   if(NOT MUSTER_CORES_ONLY)
-    list(APPEND grid ice/locate ice/admin ice/replicas ice/nodes plugins audit front_end dns_door probes agent_runtime)
+    list(APPEND grid registry front_end front_end/dns agent ice)
   endif()
   list(TRANSFORM grid PREPEND muster/grid/)
   list(APPEND folders ${grid})

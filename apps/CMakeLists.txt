@@ -7,7 +7,7 @@ set(parts *_command_line daemon_parser verb_parser program_arguments property_ar
 list(TRANSFORM parts APPEND .[ch]pp)
 file(GLOB_RECURSE command_lines CONFIGURE_DEPENDS ${parts})
 add_library(muster_command_lines STATIC ${command_lines})
-target_link_libraries(muster_command_lines PUBLIC muster_settings PRIVATE $<BUILD_INTERFACE:muster_warnings>)
+target_link_libraries(muster_command_lines PUBLIC muster_daemon PRIVATE $<BUILD_INTERFACE:muster_warnings>)
 set_target_properties(muster_command_lines PROPERTIES EXPORT_NAME command_lines)
 set_property(GLOBAL APPEND PROPERTY MUSTER_LIBRARIES muster_command_lines)
 set(headers ${command_lines})
@@ -24,9 +24,7 @@ list(REMOVE_ITEM sources ${tests} ${command_lines} ${console_command})
 add_library(muster_apps STATIC ${sources})
 muster_precompile(muster_apps <Ice/Ice.h>)
 target_compile_definitions(muster_apps PUBLIC MUSTER_VERSION="${PROJECT_VERSION}")
-muster_link_folders(muster_apps DEPENDS
-    grid/agent_runtime grid/audit grid/gateway grid/plugins grid/ice/replicas grid/ice/nodes
-    grid/processes ice/runtime arbiter)
+muster_link_folders(muster_apps DEPENDS grid/agent grid/ice ice/runtime arbiter)
 target_link_libraries(muster_apps
     PUBLIC muster_command_lines muster_console_command muster_console_files PRIVATE muster_warnings)
 

@@ -19,7 +19,10 @@ string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
 # The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
 # Only the program has the DNS server and the agent, so that users of the registry's libraries need no ldns.
-list(REMOVE_ITEM libraries muster_dns muster_dns_door muster_agent_runtime)
+list(REMOVE_ITEM libraries muster_front_end_dns muster_agent)
+# After this target is built, "cmake --install" and cpack find all that they need.
+add_custom_target(installable)
+add_dependencies(installable ${libraries})
 
 # muster_install_module(<module> <last> [target...]): takes the targets up to <last> from `libraries`, and installs them
 # with their released names and the further targets, and with <module>.pc and <module>-targets.cmake. A program needs
@@ -61,12 +64,8 @@ if(MUSTER_REGISTRY)
   muster_install_module(muster-registry ${last} muster_spdlog muster_systemd)
 endif()
 
-install(DIRECTORY muster/ ${MUSTER_FORWARDING_DIR}/muster/ DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster COMPONENT dev
-        FILES_MATCHING PATTERN "*.hpp" PATTERN "*.test.hpp" EXCLUDE PATTERN "test_*.hpp" EXCLUDE
-        PATTERN dns EXCLUDE PATTERN dns_door EXCLUDE)
-# For users' tests of their actors.
-install(FILES muster/actor/test_system.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/actor COMPONENT dev)
-install(FILES muster/cluster/test_transport.hpp DESTINATION ${CMAKE_INSTALL_INCLUDEDIR}/muster/cluster COMPONENT dev)
+configure_file(cmake/install_headers.cmake.in install_headers.cmake @ONLY)
+install(SCRIPT ${PROJECT_BINARY_DIR}/install_headers.cmake COMPONENT dev)
 
 configure_package_config_file(packaging/musterConfig.cmake.in packaging/musterConfig.cmake
                               INSTALL_DESTINATION ${CMAKE_INSTALL_LIBDIR}/cmake/muster)

@@ -1,11 +1,11 @@
 # muster_compile_together(<target> [file...])
 #
-# With MUSTER_UNITY, compiles up to 40 sources of the target as one unit, except for the named files. The batches are
-# large because headers take most of the build time: with batches of six, the build takes a third longer. For a batch of
-# 40 a compiler needs up to 2.3 GB, so ./dev limits the number of parallel compilers.
+# With MUSTER_UNITY, compiles up to 64 sources of the target as one unit, except for the named files. The batches are
+# large because headers take most of the build time: with batches of six, the build takes a third longer. For the largest
+# batch a compiler needs up to 2.3 GB, so ./dev limits the number of parallel compilers.
 function(muster_compile_together target)
   if(MUSTER_UNITY)
-    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 40)
+    set_target_properties(${target} PROPERTIES UNITY_BUILD ON UNITY_BUILD_BATCH_SIZE 64)
     if(ARGN)
       set_source_files_properties(${ARGN} PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
     endif()
@@ -37,11 +37,13 @@ function(muster_precompile target)
   endif()
 endfunction()
 
-# muster_keep_threaded(<list>): removes the files that do not include <thread> from the list.
+# muster_keep_threaded(<list> [subfolder]): removes the files that do not include <thread> from the list, except for those
+# in the subfolder.
 function(muster_keep_threaded list)
   foreach(file IN LISTS ${list})
     file(STRINGS ${file} found REGEX "^#include <thread>")
-    if(NOT found)
+    cmake_path(GET file PARENT_PATH parent)
+    if(NOT found AND NOT parent STREQUAL "${CMAKE_CURRENT_SOURCE_DIR}/${ARGN}")
       list(REMOVE_ITEM ${list} ${file})
     endif()
   endforeach()
@@ -69,39 +71,52 @@ foreach(name IN LISTS MUSTER_RELEASED_WITH_ICE)
 endforeach()
 set(MUSTER_PUBLIC_NAME_OF_runtime actors)
 set(MUSTER_PUBLIC_NAME_OF_os os_base)
+set(MUSTER_PUBLIC_NAME_OF_ice grid_ice)
+
+# muster_glob_folder(<list>): the *.cpp of this folder, and of its subfolders that have no CMakeLists.txt.
+function(muster_glob_folder list)
+  file(GLOB_RECURSE ${list} CONFIGURE_DEPENDS *.cpp)
+  file(GLOB libraries */CMakeLists.txt)
+  foreach(library IN LISTS libraries)
+    cmake_path(GET library PARENT_PATH subfolder)
+    file(GLOB_RECURSE others ${subfolder}/*.cpp)
+    list(REMOVE_ITEM ${list} ${others})
+  endforeach()
+  return(PROPAGATE ${list})
+endfunction()
 
 # muster_folder([DEPENDS folder...] [LIBRARIES lib...] [TEST_LIBRARIES lib...] [PCH header...]
-#               [TOGETHER] [ALONE file...] [COLD] [BUSY] [BUSY_TESTS] [THREADS] [SHARED_TESTS file...])
+#               [TOGETHER] [ALONE file...] [COLD] [BUSY] [BUSY_TESTS] [THREADS [subfolder]] [SHARED_TESTS file...])
 #
-# Builds the static library muster_<name> (alias muster::<name>) from the folder's *.cpp, and the test program
-# <name>_test from its *.test.cpp. The name is the folder's path below muster/ or muster/grid/, with _ for /.
+# Builds the static library muster_<name> (alias muster::<name>) from the *.cpp of the folder and its subfolders, and
+# the test program <name>_test from their *.test.cpp. The name is the folder's path below muster/ or muster/grid/, with
+# _ for /.
 # - DEPENDS: the folders that this one may include; see muster_link_folders.
 # - TOGETHER: the sources can share a translation unit, except those listed under ALONE.
 # - COLD: applies muster_cold to the library.
 # - BUSY, BUSY_TESTS: applies muster_busy to the library, or to its tests.
 # - SHARED_TESTS: test files of another folder that this folder's test program runs too.
-# - THREADS: the folder starts threads, so ThreadSanitizer runs all its tests. Of other folders it runs only the test
-#   files that include <thread>, and it builds only the libraries that those tests link.
+# - THREADS: the folder, or this subfolder, starts threads, so ThreadSanitizer runs all its tests. Elsewhere it runs only
+#   the test files that include <thread>, and it builds only the libraries that those tests link.
 function(muster_folder)
   file(RELATIVE_PATH folder ${PROJECT_SOURCE_DIR}/muster ${CMAKE_CURRENT_SOURCE_DIR})
   string(REGEX REPLACE "^grid/" "" name ${folder})
   string(REPLACE "/" "_" name ${name})
-  cmake_parse_arguments(PARSE_ARGV 0 arg "TOGETHER;COLD;BUSY;BUSY_TESTS;THREADS" "" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE;SHARED_TESTS")
+  cmake_parse_arguments(PARSE_ARGV 0 arg "TOGETHER;COLD;BUSY;BUSY_TESTS" "THREADS" "DEPENDS;LIBRARIES;TEST_LIBRARIES;PCH;ALONE;SHARED_TESTS")
   if(arg_UNPARSED_ARGUMENTS)
     message(FATAL_ERROR "muster_folder in muster/${folder}: unknown arguments: ${arg_UNPARSED_ARGUMENTS}")
   endif()
   set(target muster_${name})
-  file(GLOB sources CONFIGURE_DEPENDS *.cpp)
-  file(GLOB tests CONFIGURE_DEPENDS *.test.cpp)
-  if(tests)
-    list(REMOVE_ITEM sources ${tests})
-  endif()
+  muster_glob_folder(sources)
+  set(tests ${sources})
+  list(FILTER tests INCLUDE REGEX "\\.test\\.cpp$")
+  list(FILTER sources EXCLUDE REGEX "\\.test\\.cpp$")
 
   add_library(${target} STATIC ${sources})
   if(MUSTER_SANITIZE MATCHES "thread")
     set_target_properties(${target} PROPERTIES EXCLUDE_FROM_ALL ON)
-    if(NOT arg_THREADS)
-      muster_keep_threaded(tests)
+    if(NOT "THREADS" IN_LIST arg_KEYWORDS_MISSING_VALUES)
+      muster_keep_threaded(tests ${arg_THREADS})
     endif()
   endif()
   set(public_name ${name})

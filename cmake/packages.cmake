@@ -3,6 +3,7 @@
 
 if(TARGET muster)
   install(TARGETS muster COMPONENT runtime)
+  add_dependencies(installable muster)
 endif()
 install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
 install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf

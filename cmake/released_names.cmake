@@ -1,44 +1,56 @@
 # Include paths and targets of earlier releases that today's layout does not have. Programs may keep using them.
 
 set(MUSTER_FORWARDING_DIR ${PROJECT_BINARY_DIR}/forwarding)
+# Each release has installed all include paths of the releases before it.
+set(MUSTER_RELEASED_HEADERS_FILE ${PROJECT_SOURCE_DIR}/tests/released/0.3.0/headers.txt)
 
-function(muster_forward_header released header)
-  file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/${released} CONTENT "#pragma once\n#include \"muster/${header}\"\n")
-endfunction()
+# Each row has the start of released paths below muster/, and what it has become. They apply in this order, so a path of
+# an early release moves several times.
+set(moves
+    "runtime/property_reader|config/property_reader"
+    "os/base/|os/"
+    "config/programs/|grid/settings/"
+    "grid_node/|grid/node/"
+    "os/(store|processes|daemon|http)/|grid/\\1/"
+    "(descriptor|catalog|transfer|replication|locator|session|node_protocol|deployment|observation)/|grid/\\1/"
+    "(metrics|registry|ice/locate|ice/admin|ice/replicas|ice/nodes)/|grid/\\1/"
+    "grid/(descriptor|transfer)/|grid/catalog/\\1/"
+    "grid/store/|grid/replication/store/"
+    "grid/http/dns_server|grid/front_end/dns/server/dns_server"
+    "grid/(settings|metrics|http)/|grid/daemon/\\1/"
+    "grid/node_protocol/|grid/node/protocol/"
+    "grid/processes/|grid/node/processes/"
+    "grid/observation/|grid/deployment/observation/"
+    "grid/(problems|agents)/|grid/services/\\1/"
+    "grid/gateway/|grid/services/"
+    "grid/(session|probes)/|grid/registry/\\1/"
+    "grid/(api|consul)/|grid/front_end/\\1/"
+    "grid/audit/|grid/front_end/"
+    "grid/agent_runtime/|grid/agent/"
+    "grid/plugins/|grid/ice/plugins/")
 
-# muster_forward(<released folder> <folder>): for each header of muster/<folder>, generates one in
-# muster/<released folder> that includes it.
-function(muster_forward released folder)
-  set(base ${PROJECT_SOURCE_DIR}/muster/${folder})
-  file(GLOB_RECURSE headers RELATIVE ${base} ${base}/*.hpp)
-  foreach(header IN LISTS headers)
-    muster_forward_header(${released}/${header} ${folder}/${header})
+# Generates a header for each released path that has moved. It includes today's.
+file(STRINGS ${MUSTER_RELEASED_HEADERS_FILE} released_headers)
+foreach(released IN LISTS released_headers)
+  if(EXISTS ${PROJECT_SOURCE_DIR}/${released})
+    continue()
+  endif()
+  set(header ${released})
+  foreach(move IN LISTS moves)
+    string(REGEX MATCH "^(.*)\\|([^|]*)$" move "${move}")
+    string(REGEX REPLACE "^muster/${CMAKE_MATCH_1}" "muster/${CMAKE_MATCH_2}" header ${header})
   endforeach()
-endfunction()
-
-muster_forward_header(runtime/property_reader.hpp config/property_reader.hpp)
-muster_forward(os/base os)
-muster_forward(config/programs grid/settings)
-muster_forward(grid_node grid/node)
-foreach(folder store processes daemon http)
-  muster_forward(os/${folder} grid/${folder})
-endforeach()
-foreach(folder descriptor catalog transfer replication locator session node_protocol deployment observation metrics
-               registry ice/locate ice/admin ice/replicas ice/nodes)
-  muster_forward(${folder} grid/${folder})
+  file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/${released} CONTENT "#pragma once\n#include \"${header}\"\n")
 endforeach()
 
-# The parsers of command lines were in muster/grid/settings. apps/ is not installed, so their headers are copied there.
-if(TARGET muster_command_lines)
-  foreach(path IN LISTS MUSTER_COMMAND_LINE_HEADERS)
-    set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
-    get_filename_component(header ${path} NAME)
-    file(READ ${path} text)
-    string(REGEX REPLACE "#include \"apps/([a-z_]+/)*" "#include \"muster/grid/settings/" text "${text}")
-    file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/grid/settings/${header} CONTENT "@text@" @ONLY)
-    muster_forward_header(config/programs/${header} grid/settings/${header})
-  endforeach()
-endif()
+# Releases had the parsers of command lines among the settings. apps/ is not installed, so their headers are copied there.
+foreach(path IN LISTS MUSTER_COMMAND_LINE_HEADERS)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
+  get_filename_component(header ${path} NAME)
+  file(READ ${path} text)
+  string(REGEX REPLACE "#include \"apps/([a-z_]+/)*" "#include \"muster/grid/daemon/settings/" text "${text}")
+  file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/muster/grid/daemon/settings/${header} CONTENT "@text@" @ONLY)
+endforeach()
 
 # An installation has these headers beside the others. A parent project finds them through muster::base, which every
 # library links. Muster's own build does not see them.
@@ -60,6 +72,13 @@ function(muster_released_target name)
   set_property(GLOBAL APPEND PROPERTY MUSTER_RELEASED_TARGETS_OF_${module} ${target})
 endfunction()
 
+# muster_released_targets(<library> name...): each muster::<name> links muster_<library>.
+function(muster_released_targets library)
+  foreach(name IN LISTS ARGN)
+    muster_released_target(${name} ${library})
+  endforeach()
+endfunction()
+
 # A parent project also sees the targets muster_<name>. These are not promised, but stay unless a folder has the name.
 add_library(muster_actors ALIAS muster_runtime)
 add_library(muster_os_base ALIAS muster_os)
@@ -74,11 +93,16 @@ endif()
 
 if(TARGET muster_command_lines)
   set(module muster-registry)
-  muster_released_target(config_programs command_lines)
-  muster_released_target(grid_node node)
-  foreach(name store http daemon processes)
-    muster_released_target(os_${name} ${name})
-  endforeach()
-  muster_released_target(os os store http daemon processes)
-  muster_released_target(ice ice_base ice_cluster ice_locate ice_admin ice_replicas ice_nodes)
+  muster_released_targets(command_lines config_programs)
+  muster_released_targets(catalog descriptor descriptor_xml transfer)
+  muster_released_targets(replication store os_store)
+  muster_released_targets(daemon settings metrics http os_http os_daemon)
+  muster_released_targets(node grid_node node_protocol processes os_processes)
+  muster_released_targets(deployment observation)
+  muster_released_targets(services problems agents gateway)
+  muster_released_targets(registry session probes)
+  muster_released_targets(front_end api consul audit)
+  muster_released_targets(ice ice_locate ice_admin ice_replicas ice_nodes plugins)
+  muster_released_target(os os replication daemon node)
+  muster_released_target(ice ice ice_cluster)
 endif()

@@ -6,8 +6,8 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/agents/agent.hpp"
-#include "muster/grid/agents/hub.hpp"
+#include "muster/grid/services/agents/agent.hpp"
+#include "muster/grid/services/agents/hub.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
 namespace fuzz_agent_message {

@@ -1,9 +1,9 @@
 // The target, the headers and the body of a request to /api/v1/, and a file of tokens.
 
 #include "fuzz/target.hpp"
-#include "muster/grid/api/access.hpp"
-#include "muster/grid/api/application_body.hpp"
-#include "muster/grid/api/texts.hpp"
+#include "muster/grid/front_end/api/access.hpp"
+#include "muster/grid/front_end/api/application_body.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 
 namespace fuzz_api_target {
 namespace {

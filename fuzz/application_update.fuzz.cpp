@@ -10,11 +10,11 @@
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/apply.hpp"
 #include "muster/grid/catalog/apply_application.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
-#include "muster/grid/descriptor/plan.hpp"
-#include "muster/grid/descriptor/sample.test.hpp"
 
 namespace fuzz_application_update {
 namespace {

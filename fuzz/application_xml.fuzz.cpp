@@ -7,9 +7,9 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/descriptor/contents.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
-#include "muster/grid/descriptor/xml/reader.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/catalog/descriptor/xml/reader.hpp"
 
 namespace fuzz_application_xml {
 namespace {

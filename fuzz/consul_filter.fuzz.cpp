@@ -2,7 +2,7 @@
 
 #include <boost/json/parse.hpp>
 #include "fuzz/target.hpp"
-#include "muster/grid/consul/filter.hpp"
+#include "muster/grid/front_end/consul/filter.hpp"
 
 namespace fuzz_consul_filter {
 namespace {

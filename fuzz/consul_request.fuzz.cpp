@@ -3,7 +3,7 @@
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/apply.hpp"
-#include "muster/grid/consul/routes.hpp"
+#include "muster/grid/front_end/consul/routes.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
 namespace fuzz_consul_request {

@@ -2,7 +2,7 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/dns/responder.hpp"
+#include "muster/grid/front_end/dns/responder.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
 namespace fuzz_dns_query {

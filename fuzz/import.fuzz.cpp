@@ -8,8 +8,8 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
+#include "muster/grid/catalog/transfer/text_format.hpp"
 #include "muster/grid/ice/admin/data_transfer.hpp"
-#include "muster/grid/transfer/text_format.hpp"
 
 namespace fuzz_import {
 namespace {

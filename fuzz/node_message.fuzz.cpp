@@ -5,7 +5,7 @@
 
 #include "fuzz/target.hpp"
 #include "muster/base/invariant.hpp"
-#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 
 namespace fuzz_node_message {
 namespace {

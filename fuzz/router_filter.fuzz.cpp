@@ -3,7 +3,7 @@
 // `filter_entry`, and its first byte selects the `filter_kind`. For example, "0Query/Grid" is an identity with the name
 // "Query" and the category "/Grid".
 
-#include "muster/grid/session/router_filter.hpp"
+#include "muster/grid/registry/session/router_filter.hpp"
 #include "fuzz/target.hpp"
 
 #include <algorithm>

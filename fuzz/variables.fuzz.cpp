@@ -1,7 +1,7 @@
 // Fuzzes the expansion of `${name}` in descriptors. The first line of the input is the text to expand. The second line
 // is the value of the template parameter `p`. The other lines are the values of the variables `0`, `1` and so on.
 
-#include "muster/grid/descriptor/variables.hpp"
+#include "muster/grid/catalog/descriptor/variables.hpp"
 #include "fuzz/target.hpp"
 
 #include <algorithm>

@@ -12,7 +12,7 @@ muster_compile_together(muster_sim replicas/brief.cpp peers/brief.cpp)
 set_target_properties(muster_sim PROPERTIES UNITY_BUILD_BATCH_SIZE 43)
 muster_busy(muster_sim)
 target_include_directories(muster_sim PUBLIC ${PROJECT_SOURCE_DIR})
-muster_link_folders(muster_sim DEPENDS grid/registry grid/node testing)
+muster_link_folders(muster_sim DEPENDS grid/registry testing)
 
 add_executable(muster-sim ${main})
 target_link_libraries(muster-sim PRIVATE muster_warnings muster_sim)

@@ -5,7 +5,7 @@
 #include <string_view>
 
 #include "apps/common/configuration.hpp"
-#include "muster/grid/api/messages.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
 
 namespace muster::apps {
 

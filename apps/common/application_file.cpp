@@ -3,7 +3,7 @@
 #include <filesystem>
 #include <system_error>
 
-#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
 #include "muster/os/file.hpp"
 

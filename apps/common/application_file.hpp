@@ -8,7 +8,7 @@
 #include <Ice/CommunicatorF.h>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/descriptor/xml/reader.hpp"
+#include "muster/grid/catalog/descriptor/xml/reader.hpp"
 
 namespace muster::apps {
 

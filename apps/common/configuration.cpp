@@ -4,12 +4,12 @@
 #include <map>
 
 #include "apps/subcommands.hpp"
+#include "muster/grid/daemon/settings/process_properties.hpp"
+#include "muster/grid/daemon/settings/stock_properties.hpp"
+#include "muster/grid/daemon/settings/value_reader.hpp"
 #include "muster/grid/daemon/text_file.hpp"
-#include "muster/grid/plugins/plugin_libraries.hpp"
-#include "muster/grid/settings/process_properties.hpp"
-#include "muster/grid/settings/stock_properties.hpp"
-#include "muster/grid/settings/value_reader.hpp"
-#include "muster/grid/store/database_tools.hpp"
+#include "muster/grid/ice/plugins/plugin_libraries.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/ice/base/properties.hpp"
 
 namespace muster::apps {

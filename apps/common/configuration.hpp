@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/settings/common_settings.hpp"
-#include "muster/grid/settings/property_sources.hpp"
+#include "muster/grid/daemon/settings/common_settings.hpp"
+#include "muster/grid/daemon/settings/property_sources.hpp"
 
 namespace muster::apps {
 

@@ -16,9 +16,9 @@
 #include "muster/config/ip_network.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/certificates.hpp"
-#include "muster/grid/probes/own_machine.hpp"
-#include "muster/grid/settings/common_settings.hpp"
-#include "muster/grid/settings/host_port.hpp"
+#include "muster/grid/daemon/settings/common_settings.hpp"
+#include "muster/grid/daemon/settings/host_port.hpp"
+#include "muster/grid/registry/probes/own_machine.hpp"
 #include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
 

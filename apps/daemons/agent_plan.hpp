@@ -7,7 +7,7 @@
 
 #include "apps/daemons/agent_command_line.hpp"
 #include "muster/config/property_map.hpp"
-#include "muster/grid/settings/node_settings.hpp"
+#include "muster/grid/daemon/settings/node_settings.hpp"
 
 namespace muster::apps {
 

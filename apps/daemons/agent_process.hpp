@@ -6,9 +6,9 @@
 
 #include "apps/daemons/node_driver.hpp"
 #include "apps/daemons/registry_process.hpp"
-#include "muster/grid/agent_runtime/agent_door.hpp"
-#include "muster/grid/agent_runtime/dns_backend.hpp"
-#include "muster/grid/settings/node_settings.hpp"
+#include "muster/grid/agent/agent_door.hpp"
+#include "muster/grid/agent/dns_backend.hpp"
+#include "muster/grid/daemon/settings/node_settings.hpp"
 
 namespace muster::apps {
 

@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 #include "muster/config/property_map.hpp"
-#include "muster/grid/gateway/gateway.hpp"
+#include "muster/grid/services/gateway.hpp"
 
 namespace muster::apps {
 

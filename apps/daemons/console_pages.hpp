@@ -1,6 +1,6 @@
 #pragma once
 
-#include "muster/grid/http/http_server.hpp"
+#include "muster/grid/daemon/http/http_server.hpp"
 
 namespace muster::apps {
 

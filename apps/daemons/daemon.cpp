@@ -9,7 +9,7 @@
 #include "muster/grid/daemon/log.hpp"
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/service_notify.hpp"
-#include "muster/grid/settings/value_reader.hpp"
+#include "muster/grid/daemon/settings/value_reader.hpp"
 #include "muster/os/signals.hpp"
 
 namespace muster::apps {

@@ -6,8 +6,8 @@
 #include <Ice/Ice.h>
 
 #include "muster/grid/ice/admin/facet_log.hpp"
+#include "muster/grid/node/processes/file_reader.hpp"
 #include "muster/grid/node/ready.hpp"
-#include "muster/grid/processes/file_reader.hpp"
 
 namespace muster::apps {
 

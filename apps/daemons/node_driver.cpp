@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "muster/config/endpoint_text.hpp"
-#include "muster/grid/processes/machine.hpp"
+#include "muster/grid/node/processes/machine.hpp"
 #include "muster/os/entropy.hpp"
 
 namespace muster::apps {

@@ -8,14 +8,14 @@
 
 #include "apps/daemons/daemon.hpp"
 #include "apps/daemons/inspector.hpp"
+#include "muster/grid/daemon/settings/node_settings.hpp"
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/ice/nodes/replica_search.hpp"
 #include "muster/grid/ice/nodes/server_calls.hpp"
 #include "muster/grid/node/node.hpp"
-#include "muster/grid/probes/check_runner.hpp"
-#include "muster/grid/probes/condition_watch.hpp"
-#include "muster/grid/processes/server_host.hpp"
-#include "muster/grid/settings/node_settings.hpp"
+#include "muster/grid/node/processes/server_host.hpp"
+#include "muster/grid/registry/probes/check_runner.hpp"
+#include "muster/grid/registry/probes/condition_watch.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::apps {

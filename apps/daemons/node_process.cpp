@@ -7,12 +7,12 @@
 #include <utility>
 
 #include "apps/common/application_file.hpp"
-#include "muster/grid/agent_runtime/definition_folder.hpp"
+#include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
-#include "muster/grid/plugins/plugin_libraries.hpp"
+#include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"

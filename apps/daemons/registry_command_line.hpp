@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::config {
 

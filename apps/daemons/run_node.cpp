@@ -5,7 +5,7 @@
 #include "apps/daemons/node_command_line.hpp"
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
-#include "muster/grid/settings/property_reference.hpp"
+#include "muster/grid/daemon/settings/property_reference.hpp"
 
 namespace muster::apps {
 

@@ -19,11 +19,11 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/agents/agent.hpp"
 #include "muster/grid/ice/locate/encoded_proxies.hpp"
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/node/node.hpp"
-#include "muster/grid/processes/machine.hpp"
+#include "muster/grid/node/processes/machine.hpp"
+#include "muster/grid/services/agents/agent.hpp"
 #include "muster/os/entropy.hpp"
 #include "muster/os/strand.hpp"
 

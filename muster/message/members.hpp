@@ -31,14 +31,6 @@ struct any_rvalue {
   operator Member() const noexcept;
 };
 
-/// An aggregate whose members Boost.PFR can enumerate, that is, one without base classes. An aggregate that contains a
-/// C array also satisfies this concept, but causes a compile error later.
-template <typename T>
-concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
-                          std::default_initializable<T> && std::movable<T> && !requires {
-  T{any_base_of<T>{}};
-};
-
 namespace members_detail {
 
 inline constexpr std::size_t members_max = 100;  // the limit of Boost.PFR
@@ -58,13 +50,45 @@ template <typename T, typename Initializer, std::size_t Count = 0>
   }
 }
 
+template <typename T>
+using initializer_of = std::conditional_t<std::copy_constructible<T>, any_lvalue, any_rvalue>;
+
+/// Whether T accepts `{}` between these two runs of initialisers.
+template <typename T, std::size_t... Before, std::size_t... After>
+[[nodiscard]] consteval bool accepts_braces(std::index_sequence<Before...>, std::index_sequence<After...>) {
+  return requires { T{initializer_of<T>{Before}..., {}, initializer_of<T>{After}...}; };
+}
+
+/// `count` takes each element of a C array for a member. But `{}` initialises a whole array, so fewer initialisers fit
+/// behind it than `count` has promised.
+template <typename T, std::size_t... Indices>
+[[nodiscard]] consteval bool is_count_right(std::index_sequence<Indices...>) {
+  using std::make_index_sequence;
+  constexpr std::size_t size = sizeof...(Indices);
+  if constexpr (size == members_max && is_initializable<T, initializer_of<T>>(make_index_sequence<size + 1>{})) {
+    return false;
+  } else {
+    return ((accepts_braces<T>(make_index_sequence<Indices>{}, make_index_sequence<size - Indices - 1>{}) ||
+             !accepts_braces<T>(make_index_sequence<Indices>{}, make_index_sequence<0>{})) &&
+            ...);
+  }
+}
+
 }  // namespace members_detail
+
+/// An aggregate whose members Boost.PFR can enumerate: it has no base class, no C array, and at most 100 members.
+template <typename T>
+concept plain_aggregate = std::is_class_v<T> && std::is_aggregate_v<T> && !std::is_polymorphic_v<T> &&
+                          std::default_initializable<T> && std::movable<T> && !requires {
+  T{any_base_of<T>{}};
+}
+&&members_detail::is_count_right<T>(
+    std::make_index_sequence<members_detail::count<T, members_detail::initializer_of<T>>()>{});
 
 /// The number of members. Boost.PFR's own count is not used, because it fails with g++ 12 if a member has an
 /// initialiser such as `{"a", "b"}`.
 template <plain_aggregate T>
-inline constexpr std::size_t member_count =
-    members_detail::count<T, std::conditional_t<std::copy_constructible<T>, any_lvalue, any_rvalue>>();
+inline constexpr std::size_t member_count = members_detail::count<T, members_detail::initializer_of<T>>();
 
 /// Returns references to the members, in order.
 template <typename T>

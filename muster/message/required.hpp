@@ -87,7 +87,8 @@ constexpr void require_sendable() {
       required_detail::check_members<T>();
     } else {
       static_assert(is_serialisable<T>(),
-                    "this type cannot be sent to another node: make it an aggregate, or give it a muster::codec");
+                    "this type cannot be sent to another node: make it an aggregate without C arrays, or give it a "
+                    "muster::codec");
     }
   }
 }

@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 #include <vector>
-#include "muster/grid/agents/knowledge.hpp"
+#include "muster/grid/services/agents/knowledge.hpp"
 #include "sim/agents/sessions.hpp"
 
 namespace muster::sim::agents {

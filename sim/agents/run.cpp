@@ -7,9 +7,9 @@
 #include <memory>
 #include <optional>
 #include <utility>
-#include "muster/grid/agents/agent.hpp"
-#include "muster/grid/agents/hub.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
+#include "muster/grid/services/agents/agent.hpp"
+#include "muster/grid/services/agents/hub.hpp"
 #include "muster/grid/services/view_builder.hpp"
 #include "sim/agents/checker.hpp"
 #include "sim/agents/sessions.hpp"

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 #include "muster/base/prng.hpp"
-#include "muster/grid/node_protocol/session_event.hpp"
+#include "muster/grid/node/protocol/session_event.hpp"
 #include "muster/testing/scheduler.hpp"
 
 namespace muster::sim::agents {

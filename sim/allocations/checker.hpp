@@ -4,7 +4,7 @@
 #include <set>
 #include <string>
 
-#include "muster/grid/session/allocation_table.hpp"
+#include "muster/grid/registry/session/allocation_table.hpp"
 
 namespace muster::sim::allocations {
 

@@ -5,7 +5,7 @@
 #include <optional>
 #include <utility>
 
-#include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 #include "sim/links.hpp"
 #include "sim/nodes/run_state.hpp"
 

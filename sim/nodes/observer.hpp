@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "muster/grid/observation/feed.hpp"
+#include "muster/grid/deployment/observation/feed.hpp"
 #include "sim/nodes/run_state.hpp"
 
 namespace muster::sim::nodes {

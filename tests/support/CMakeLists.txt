@@ -18,7 +18,7 @@ foreach(target muster_power_cut muster_hung_disk)
 endforeach()
 
 add_executable(store_writer store_writer.cpp)
-target_link_libraries(store_writer PRIVATE muster_store muster_warnings)
+target_link_libraries(store_writer PRIVATE muster_replication muster_warnings)
 set_target_properties(store_writer PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${PROJECT_BINARY_DIR}/tests)
 
 # Slice types for the tests of messages. They represent the types of a user's program.

@@ -12,11 +12,11 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/instant.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/strand.hpp"
 #include "tests/support/event_recorder.hpp"

@@ -23,8 +23,8 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/store/data_directory.hpp"
-#include "muster/grid/store/lmdb_store.hpp"
+#include "muster/grid/replication/store/data_directory.hpp"
+#include "muster/grid/replication/store/lmdb_store.hpp"
 #include "muster/os/signals.hpp"
 #include "tests/support/numbered_steps.hpp"
 #include "tests/support/store_content.hpp"

@@ -1,10 +1,10 @@
 # Starts, follows and stops the programs of a demonstration. ./dev sources this file.
 
-# programs TARGET...: builds the release programs and sets $bin to their folder. If MUSTER_BIN is set, builds nothing
-# and sets $bin to the folder that it names.
+# programs TARGET...: builds the release programs, and all that cpack and "cmake --install" need, and sets $bin to their
+# folder. If MUSTER_BIN is set, builds nothing and sets $bin to the folder that it names.
 programs() {
   if [ -z "${MUSTER_BIN:-}" ]; then
-    build release "$@"
+    build release installable "$@"
     bin=$PWD/build/release/bin
     return
   fi

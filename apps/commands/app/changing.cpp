@@ -16,13 +16,13 @@
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
-#include "muster/grid/api/application_change.hpp"
-#include "muster/grid/api/application_json.hpp"
-#include "muster/grid/api/json_text.hpp"
-#include "muster/grid/api/texts.hpp"
 #include "muster/grid/catalog/apply.hpp"
-#include "muster/grid/descriptor/difference.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/front_end/api/application_change.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 
 namespace muster::apps::app {
 namespace {

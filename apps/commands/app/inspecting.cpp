@@ -12,9 +12,9 @@
 #include "apps/commands/app/valid_files.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
-#include "muster/grid/api/application_json.hpp"
-#include "muster/grid/api/json_text.hpp"
 #include "muster/grid/catalog/conflicts.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
 namespace {

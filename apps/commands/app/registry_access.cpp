@@ -1,7 +1,7 @@
 #include "apps/commands/app/registry_access.hpp"
 
 #include "apps/common/application_file.hpp"
-#include "muster/grid/transfer/registry_data.hpp"
+#include "muster/grid/catalog/transfer/registry_data.hpp"
 
 namespace muster::apps::app {
 

@@ -4,8 +4,8 @@
 
 #include "apps/commands/app/app_command_line.hpp"
 #include "apps/commands/registry_login.hpp"
+#include "muster/grid/catalog/descriptor/xml/reader.hpp"
 #include "muster/grid/catalog/state.hpp"
-#include "muster/grid/descriptor/xml/reader.hpp"
 
 namespace muster::apps::app {
 

@@ -3,7 +3,7 @@
 #include <boost/json/serialize.hpp>
 
 #include "apps/subcommands.hpp"
-#include "muster/grid/api/json_text.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
 

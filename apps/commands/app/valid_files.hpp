@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "apps/commands/app/report.hpp"
-#include "muster/grid/descriptor/contents.hpp"
-#include "muster/grid/descriptor/xml/reader.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/xml/reader.hpp"
 
 namespace muster::apps::app {
 

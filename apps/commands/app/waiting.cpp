@@ -6,7 +6,7 @@
 #include "apps/commands/app/registry_access.hpp"
 #include "apps/commands/operate/api_client.hpp"
 #include "apps/commands/operate/terminal.hpp"
-#include "muster/grid/api/json_text.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps::app {
 namespace {

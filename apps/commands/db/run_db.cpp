@@ -11,11 +11,11 @@
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/replication/diverged_tail.hpp"
 #include "muster/grid/replication/durable_meta.hpp"
-#include "muster/grid/store/copied_database.hpp"
-#include "muster/grid/store/data_directory.hpp"
-#include "muster/grid/store/database_tools.hpp"
-#include "muster/grid/store/lmdb_store.hpp"
-#include "muster/grid/store/reader_process.hpp"
+#include "muster/grid/replication/store/copied_database.hpp"
+#include "muster/grid/replication/store/data_directory.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
+#include "muster/grid/replication/store/lmdb_store.hpp"
+#include "muster/grid/replication/store/reader_process.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::apps {

@@ -10,8 +10,8 @@
 #include "apps/common/configuration.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/base/log_line.hpp"
-#include "muster/grid/api/texts.hpp"
-#include "muster/grid/audit/audit_log.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
+#include "muster/grid/front_end/audit_log.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {

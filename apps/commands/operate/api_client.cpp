@@ -3,7 +3,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
-#include "muster/grid/api/texts.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 
 namespace muster::apps::operate {
 

@@ -3,7 +3,7 @@
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
 #include "apps/commands/operate/views.hpp"
-#include "muster/grid/http/bearer_token.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 
 namespace muster::apps::operate {
 

@@ -9,7 +9,7 @@
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/base/instant.hpp"
-#include "muster/grid/api/json_text.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps {
 

@@ -16,7 +16,7 @@
 #include "apps/common/configuration.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/log.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
 #include "muster/os/configuration_file.hpp"

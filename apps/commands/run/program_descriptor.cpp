@@ -7,7 +7,7 @@
 #include <fmt/ranges.h>
 
 #include "muster/base/utf8.hpp"
-#include "muster/grid/descriptor/program_traits.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 
 namespace muster::apps {
 namespace {

@@ -1,6 +1,6 @@
 #include "apps/subcommands.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/front_end/token_file.hpp"
-#include "muster/grid/http/bearer_token.hpp"
 
 namespace muster::apps {
 

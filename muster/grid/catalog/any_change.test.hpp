@@ -7,7 +7,7 @@
 #include <rapidcheck.h>
 
 #include "muster/grid/catalog/change.hpp"
-#include "muster/grid/descriptor/sample.test.hpp"
+#include "muster/grid/catalog/descriptor/sample.test.hpp"
 
 namespace muster::catalog::sample {
 

@@ -5,10 +5,10 @@
 #include <string_view>
 
 #include "muster/grid/catalog/counted.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/slice_types.hpp"
 #include "muster/grid/catalog/interned.hpp"
 #include "muster/grid/catalog/rollout.hpp"
-#include "muster/grid/descriptor/contents.hpp"
-#include "muster/grid/descriptor/slice_types.hpp"
 
 namespace muster::catalog {
 

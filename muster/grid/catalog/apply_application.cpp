@@ -6,10 +6,10 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/grid/catalog/conflicts.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/update.hpp"
+#include "muster/grid/catalog/descriptor/validate.hpp"
 #include "muster/grid/catalog/state_editor.hpp"
-#include "muster/grid/descriptor/contents.hpp"
-#include "muster/grid/descriptor/update.hpp"
-#include "muster/grid/descriptor/validate.hpp"
 
 namespace muster::catalog {
 

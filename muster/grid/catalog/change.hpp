@@ -9,11 +9,11 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/slice_types.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/rollout.hpp"
 #include "muster/grid/catalog/tokens.hpp"
-#include "muster/grid/descriptor/slice_types.hpp"
 
 namespace muster::catalog {
 

@@ -5,8 +5,8 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/catalog/change.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::catalog {
 

@@ -4,7 +4,7 @@
 #include <set>
 #include <string_view>
 
-#include "muster/grid/descriptor/values.hpp"
+#include "muster/grid/catalog/descriptor/values.hpp"
 
 namespace muster::catalog {
 

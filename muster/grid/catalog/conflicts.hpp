@@ -4,8 +4,8 @@
 #include <string_view>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/state.hpp"
-#include "muster/grid/descriptor/contents.hpp"
 
 namespace muster::catalog {
 

@@ -9,8 +9,8 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/proxy_options.hpp"
 #include "muster/grid/catalog/identity.hpp"
-#include "muster/grid/descriptor/proxy_options.hpp"
 
 namespace muster::catalog {
 

@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "muster/grid/catalog/conflicts.hpp"
-#include "muster/grid/descriptor/limits.hpp"
+#include "muster/grid/catalog/descriptor/limits.hpp"
 
 namespace muster::catalog {
 

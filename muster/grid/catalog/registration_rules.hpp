@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/registration.hpp"
-#include "muster/grid/descriptor/health_check.hpp"
 
 /// What a registration may contain (docs/grid/guide-services.md).
 namespace muster::catalog {

@@ -6,9 +6,9 @@
 
 #include "muster/grid/catalog/adapter.hpp"
 #include "muster/grid/catalog/counted.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
 #include "muster/grid/catalog/interned.hpp"
 #include "muster/grid/catalog/persistent_map.hpp"
-#include "muster/grid/descriptor/contents.hpp"
 
 namespace muster::catalog {
 

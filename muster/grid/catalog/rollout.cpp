@@ -7,8 +7,8 @@
 #include <IceGrid/Descriptor.h>
 
 #include "muster/base/codec.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/identity.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::catalog {
 namespace {

@@ -7,7 +7,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
 
 namespace muster::catalog {
 

@@ -3,9 +3,9 @@
 #include <gtest/gtest.h>
 
 #include "muster/grid/catalog/apply.hpp"
+#include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/catalog/loader.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
-#include "muster/grid/descriptor/sample.test.hpp"
 
 namespace muster::catalog {
 namespace {

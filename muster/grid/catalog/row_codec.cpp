@@ -3,7 +3,7 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/base/codec.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 
 namespace muster::catalog {
 

@@ -4,8 +4,8 @@
 
 #include <IceGrid/Admin.h>
 
+#include "muster/grid/catalog/descriptor/marshal.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
-#include "muster/grid/descriptor/marshal.hpp"
 
 namespace muster::catalog {
 

@@ -1,2 +1,6 @@
-muster_folder(THREADS TOGETHER COLD DEPENDS os grid/settings
-    LIBRARIES PkgConfig::CRYPT OpenSSL::Crypto muster_spdlog muster_systemd)
+muster_folder(THREADS TOGETHER DEPENDS curl
+    ALONE settings/property_rows.cpp
+    LIBRARIES Boost::headers Boost::json OpenSSL::SSL PkgConfig::CRYPT PkgConfig::PROMETHEUS muster_spdlog muster_systemd)
+if(TARGET daemon_test)
+  target_compile_definitions(daemon_test PRIVATE MUSTER_DOCS="${PROJECT_SOURCE_DIR}/docs")
+endif()

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "muster/base/result.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::os {
 

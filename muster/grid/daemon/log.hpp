@@ -4,7 +4,7 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace spdlog {
 class logger;

@@ -1,1 +1,1 @@
-muster_folder(TOGETHER DEPENDS grid/node_protocol grid/locator)
+muster_folder(TOGETHER DEPENDS grid/node grid/locator)

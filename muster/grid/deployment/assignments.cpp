@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
 
 namespace muster::deployment {
 namespace {

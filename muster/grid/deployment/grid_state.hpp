@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "muster/grid/locator/activity.hpp"
-#include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::deployment {
 

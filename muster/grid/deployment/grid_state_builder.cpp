@@ -4,7 +4,7 @@
 #include <cmath>
 #include <utility>
 
-#include "muster/grid/descriptor/values.hpp"
+#include "muster/grid/catalog/descriptor/values.hpp"
 
 namespace muster::deployment {
 namespace {

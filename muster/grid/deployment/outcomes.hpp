@@ -7,7 +7,7 @@
 #include <tl/expected.hpp>
 
 #include "muster/base/error.hpp"
-#include "muster/grid/node_protocol/inspection.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
 
 namespace muster::deployment {
 

@@ -8,7 +8,7 @@
 #include "muster/base/event.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/deployment/outcomes.hpp"
-#include "muster/grid/node_protocol/session_event.hpp"
+#include "muster/grid/node/protocol/session_event.hpp"
 
 namespace muster::deployment {
 

@@ -1,1 +1,1 @@
-muster_folder(TOGETHER DEPENDS grid/consul grid/http grid/daemon)
+muster_folder(TOGETHER DEPENDS grid/registry LIBRARIES PkgConfig::RE2)

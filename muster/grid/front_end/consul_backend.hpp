@@ -3,8 +3,8 @@
 #include <memory>
 #include <string>
 #include "muster/base/instant.hpp"
-#include "muster/grid/api/gatekeeper.hpp"
-#include "muster/grid/consul/query.hpp"
+#include "muster/grid/front_end/api/gatekeeper.hpp"
+#include "muster/grid/front_end/consul/query.hpp"
 #include "muster/grid/services/wake.hpp"
 
 namespace muster::front_end {

@@ -4,10 +4,10 @@
 #include <set>
 #include <utility>
 #include <vector>
-#include "muster/grid/consul/query_table.hpp"
-#include "muster/grid/consul/routes.hpp"
+#include "muster/grid/daemon/http/http_exchange.hpp"
+#include "muster/grid/front_end/consul/query_table.hpp"
+#include "muster/grid/front_end/consul/routes.hpp"
 #include "muster/grid/front_end/consul_backend.hpp"
-#include "muster/grid/http/http_exchange.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::front_end {

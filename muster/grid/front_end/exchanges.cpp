@@ -1,7 +1,7 @@
 #include "muster/grid/front_end/exchanges.hpp"
 
 #include <utility>
-#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 
 namespace muster::front_end {
 

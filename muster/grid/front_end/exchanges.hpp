@@ -1,9 +1,9 @@
 #pragma once
 
 #include <memory>
-#include "muster/grid/api/access.hpp"
-#include "muster/grid/api/messages.hpp"
-#include "muster/grid/http/http_exchange.hpp"
+#include "muster/grid/daemon/http/http_exchange.hpp"
+#include "muster/grid/front_end/api/access.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
 
 /// What the doors of replicas and agents read from an HTTP request, and how they answer it.
 namespace muster::front_end {

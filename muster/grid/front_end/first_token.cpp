@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "muster/base/trim.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/daemon/new_file.hpp"
 #include "muster/grid/daemon/text_file.hpp"
-#include "muster/grid/http/bearer_token.hpp"
 
 namespace muster::front_end {
 namespace {

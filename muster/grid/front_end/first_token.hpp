@@ -6,7 +6,7 @@
 #include <string_view>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::front_end {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <filesystem>
 
-#include "muster/grid/http/bearer_token.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 
 namespace muster::front_end {
 

@@ -4,8 +4,8 @@
 #include <span>
 #include <string_view>
 
-#include "muster/grid/api/routes.hpp"
 #include "muster/grid/catalog/tokens.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 
 /// The tokens in the replicated database (docs/grid/trust.md).
 namespace muster::front_end {

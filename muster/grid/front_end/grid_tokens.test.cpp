@@ -2,7 +2,7 @@
 
 #include <gtest/gtest.h>
 
-#include "muster/grid/http/bearer_token.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 
 namespace muster::front_end {
 namespace {

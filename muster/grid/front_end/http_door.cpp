@@ -1,9 +1,9 @@
 #include "muster/grid/front_end/http_door.hpp"
 
+#include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/front_end/exchanges.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
 #include "muster/grid/front_end/tunnel_exchange.hpp"
-#include "muster/grid/http/bearer_token.hpp"
 
 namespace muster::front_end {
 namespace {

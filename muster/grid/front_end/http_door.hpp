@@ -6,13 +6,13 @@
 #include <optional>
 #include <string>
 
-#include "muster/grid/api/gatekeeper.hpp"
-#include "muster/grid/api/live_feed.hpp"
+#include "muster/grid/daemon/http/http_exchange.hpp"
+#include "muster/grid/front_end/api/gatekeeper.hpp"
+#include "muster/grid/front_end/api/live_feed.hpp"
 #include "muster/grid/front_end/consul_door.hpp"
 #include "muster/grid/front_end/first_token.hpp"
 #include "muster/grid/front_end/replica_backend.hpp"
 #include "muster/grid/front_end/token_file.hpp"
-#include "muster/grid/http/http_exchange.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::front_end {

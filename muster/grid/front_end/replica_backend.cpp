@@ -4,7 +4,7 @@
 #include <cstring>
 #include "muster/base/utf8.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
-#include "muster/grid/consul/routes.hpp"
+#include "muster/grid/front_end/consul/routes.hpp"
 
 namespace muster::front_end {
 

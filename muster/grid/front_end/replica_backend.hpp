@@ -2,7 +2,7 @@
 
 #include <memory>
 #include <utility>
-#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/front_end/consul_backend.hpp"
 #include "muster/os/strand.hpp"
 

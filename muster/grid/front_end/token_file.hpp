@@ -6,7 +6,7 @@
 #include <string>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/api/access.hpp"
+#include "muster/grid/front_end/api/access.hpp"
 
 namespace muster::front_end {
 

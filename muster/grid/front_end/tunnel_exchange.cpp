@@ -2,7 +2,7 @@
 
 #include <atomic>
 #include <utility>
-#include "muster/grid/api/messages.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
 
 namespace muster::front_end {
 namespace {

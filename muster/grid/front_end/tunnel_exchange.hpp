@@ -1,7 +1,7 @@
 #pragma once
 
 #include <memory>
-#include "muster/grid/http/http_exchange.hpp"
+#include "muster/grid/daemon/http/http_exchange.hpp"
 #include "muster/grid/registry/agent_registry.hpp"
 
 namespace muster::front_end {

@@ -1,1 +1,2 @@
-muster_folder(TOGETHER COLD DEPENDS grid/node_protocol)
+muster_folder(TOGETHER COLD THREADS processes DEPENDS grid/catalog os)
+muster_golden(node_test)

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
 
 namespace muster::grid_node {
 

@@ -8,8 +8,8 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/error.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
-#include "muster/grid/descriptor/server_plan.hpp"
 
 /// The *host* is the node's interface to the files and processes of its machine. This file has the actions that the
 /// node requests and the events that the host reports. For each server, the host performs the actions in order and

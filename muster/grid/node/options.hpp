@@ -4,7 +4,7 @@
 
 #include "muster/base/instant.hpp"
 #include "muster/base/uuid.hpp"
-#include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/node/configuration.hpp"
 
 namespace muster::grid_node {

@@ -3,7 +3,7 @@
 #include <map>
 #include <string>
 
-#include "muster/grid/descriptor/server_plan.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
 
 namespace muster::grid_node {
 

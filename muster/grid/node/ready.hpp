@@ -11,10 +11,10 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/descriptor/health_check.hpp"
+#include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/node/host.hpp"
-#include "muster/grid/node_protocol/messages.hpp"
-#include "muster/grid/node_protocol/session_event.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
+#include "muster/grid/node/protocol/session_event.hpp"
 
 namespace muster::grid_node {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/descriptor/program_traits.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/context.hpp"
 #include "muster/grid/node/property_changes.hpp"

@@ -1,7 +1,7 @@
 // How a server's process passes from one process of the node to the next.
 
+#include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/grid/node/server.hpp"
-#include "muster/grid/node_protocol/message_codec.hpp"
 
 namespace muster::grid_node {
 

@@ -1,1 +1,2 @@
-muster_folder(TOGETHER DEPENDS grid/settings grid/replication grid/session grid/problems grid/agents grid/metrics PCH <Ice/Ice.h>)
+muster_folder(TOGETHER DEPENDS grid/replication grid/services ice/base PCH <Ice/Ice.h>)
+target_compile_definitions(muster_registry PRIVATE MUSTER_VERSION="${PROJECT_VERSION}")

@@ -11,11 +11,11 @@
 
 #include <IceGrid/Admin.h>
 
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/registry/admin_result.hpp"
 #include "muster/grid/registry/change_queue.hpp"
 #include "muster/grid/registry/requester.hpp"
 #include "muster/grid/registry/service.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::registry {
 

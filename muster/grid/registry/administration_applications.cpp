@@ -1,8 +1,8 @@
 #include <utility>
 #include <variant>
 
-#include "muster/grid/descriptor/expand_server.hpp"
-#include "muster/grid/descriptor/update.hpp"
+#include "muster/grid/catalog/descriptor/expand_server.hpp"
+#include "muster/grid/catalog/descriptor/update.hpp"
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/restart_check.hpp"

@@ -2,7 +2,7 @@
 #include <set>
 #include <utility>
 
-#include "muster/grid/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
 #include "muster/grid/registry/administration.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 #include "muster/base/executor.hpp"
-#include "muster/grid/agents/hub.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
 #include "muster/grid/registry/waker.hpp"
+#include "muster/grid/services/agents/hub.hpp"
 
 namespace muster::registry {
 

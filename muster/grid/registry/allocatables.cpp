@@ -5,8 +5,8 @@
 
 #include <IceGrid/Descriptor.h>
 
-#include "muster/grid/descriptor/plan.hpp"
-#include "muster/grid/observation/map_difference.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::registry {
 namespace {

@@ -3,8 +3,8 @@
 #include <string>
 
 #include "muster/grid/locator/view.hpp"
-#include "muster/grid/session/offer.hpp"
-#include "muster/grid/session/router_filter.hpp"
+#include "muster/grid/registry/session/offer.hpp"
+#include "muster/grid/registry/session/router_filter.hpp"
 
 namespace muster::registry {
 

@@ -11,9 +11,9 @@
 
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/session/allocation_table.hpp"
+#include "muster/grid/registry/session/router_filter.hpp"
 #include "muster/grid/registry/session_registry.hpp"
-#include "muster/grid/session/allocation_table.hpp"
-#include "muster/grid/session/router_filter.hpp"
 
 namespace muster::registry {
 

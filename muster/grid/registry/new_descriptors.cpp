@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "muster/grid/catalog/apply_application.hpp"
-#include "muster/grid/descriptor/communicators.hpp"
-#include "muster/grid/descriptor/contents.hpp"
+#include "muster/grid/catalog/descriptor/communicators.hpp"
+#include "muster/grid/catalog/descriptor/contents.hpp"
 
 namespace muster::registry {
 namespace {

@@ -10,12 +10,12 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/deployment/options.hpp"
 #include "muster/grid/deployment/outcomes.hpp"
 #include "muster/grid/deployment/update_style.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
-#include "muster/grid/node_protocol/session_event.hpp"
+#include "muster/grid/node/protocol/session_event.hpp"
 #include "muster/grid/registry/node_transport.hpp"
 #include "muster/grid/registry/published_state.hpp"
 

@@ -1,6 +1,6 @@
 #pragma once
 
-#include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::registry {
 

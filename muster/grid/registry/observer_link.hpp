@@ -3,7 +3,7 @@
 #include <functional>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/observation/notification.hpp"
+#include "muster/grid/deployment/observation/notification.hpp"
 
 namespace muster::registry {
 

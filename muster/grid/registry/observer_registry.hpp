@@ -8,8 +8,8 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
-#include "muster/grid/observation/feed.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/deployment/observation/feed.hpp"
 #include "muster/grid/registry/observer_link.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/requester.hpp"

@@ -7,14 +7,14 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/deployment/grid_state.hpp"
 #include "muster/grid/locator/view.hpp"
-#include "muster/grid/problems/problem.hpp"
 #include "muster/grid/registry/replica_endpoints.hpp"
 #include "muster/grid/replication/messages.hpp"
 #include "muster/grid/services/cluster_state.hpp"
 #include "muster/grid/services/picture.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/services/problems/problem.hpp"
 
 namespace muster::registry {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::registry {
 namespace {

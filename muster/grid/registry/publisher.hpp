@@ -8,10 +8,10 @@
 #include <string>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/problems/problem_tracker.hpp"
 #include "muster/grid/registry/application_problems.hpp"
 #include "muster/grid/registry/published_state.hpp"
 #include "muster/grid/registry/replication_driver.hpp"
+#include "muster/grid/services/problems/problem_tracker.hpp"
 #include "muster/grid/services/view_builder.hpp"
 
 namespace muster::registry {

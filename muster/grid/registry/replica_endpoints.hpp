@@ -6,7 +6,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/locator/well_known.hpp"
-#include "muster/grid/node_protocol/condition.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
 
 namespace muster::registry {
 

@@ -3,7 +3,7 @@
 #include <cstddef>
 
 #include "muster/grid/catalog/state.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/replication/replica.hpp"
 
 namespace muster::registry {

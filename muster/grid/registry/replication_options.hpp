@@ -1,7 +1,7 @@
 #pragma once
 
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/replication/options.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::registry {
 

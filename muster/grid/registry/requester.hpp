@@ -3,7 +3,7 @@
 #include <string>
 
 #include "muster/config/ip_network.hpp"
-#include "muster/grid/session/session_table.hpp"
+#include "muster/grid/registry/session/session_table.hpp"
 
 namespace muster::registry {
 

@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "muster/grid/catalog/apply.hpp"
-#include "muster/grid/descriptor/difference.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/registry/admin_result.hpp"
 
 namespace muster::registry {

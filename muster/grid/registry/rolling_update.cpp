@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "muster/grid/catalog/apply.hpp"
-#include "muster/grid/descriptor/difference.hpp"
+#include "muster/grid/catalog/descriptor/difference.hpp"
 #include "muster/grid/registry/server_steps.hpp"
 
 namespace muster::registry {

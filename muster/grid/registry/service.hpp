@@ -9,7 +9,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
 #include "muster/grid/catalog/change.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/agent_registry.hpp"
 #include "muster/grid/registry/audit_trail.hpp"
 #include "muster/grid/registry/instance_registry.hpp"

@@ -8,9 +8,9 @@
 #include <boost/unordered/unordered_flat_map.hpp>
 
 #include "muster/base/executor.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
-#include "muster/grid/session/session_table.hpp"
-#include "muster/grid/session/update_lock.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/registry/session/session_table.hpp"
+#include "muster/grid/registry/session/update_lock.hpp"
 
 namespace muster::registry {
 

@@ -1,7 +1,7 @@
 #pragma once
 
 #include "muster/grid/catalog/encoded_proxy.hpp"
-#include "muster/grid/node_protocol/inspection.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
 #include "muster/grid/registry/registration.hpp"
 #include "muster/grid/replication/ready.hpp"
 

@@ -1,1 +1,2 @@
-muster_folder(TOGETHER DEPENDS grid/observation grid/settings)
+muster_folder(TOGETHER DEPENDS grid/deployment grid/daemon discovery)
+muster_golden(services_test)

@@ -4,7 +4,7 @@
 #include <string_view>
 #include <vector>
 #include "muster/grid/catalog/registration.hpp"
-#include "muster/grid/settings/service_settings.hpp"
+#include "muster/grid/daemon/settings/service_settings.hpp"
 
 /// Which addresses the master and agents call for checks. Without these rules, a registration could make it reach what
 /// its caller cannot.

@@ -5,7 +5,7 @@
 #include "muster/base/duration_text.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
-#include "muster/grid/observation/map_difference.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::services {
 namespace {

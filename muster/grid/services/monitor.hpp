@@ -12,9 +12,9 @@
 #include <utility>
 #include <vector>
 #include "muster/grid/catalog/state.hpp"
+#include "muster/grid/daemon/settings/service_settings.hpp"
 #include "muster/grid/services/probe.hpp"
 #include "muster/grid/services/silence_count.hpp"
-#include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::services {
 

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <string>
 #include <vector>
+#include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/registration.hpp"
-#include "muster/grid/descriptor/health_check.hpp"
 
 namespace muster::services {
 

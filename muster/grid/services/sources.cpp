@@ -5,13 +5,13 @@
 #include <utility>
 #include "muster/base/utf8.hpp"
 #include "muster/config/ip_network.hpp"
+#include "muster/grid/catalog/descriptor/communicators.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+#include "muster/grid/catalog/descriptor/service_properties.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
-#include "muster/grid/descriptor/communicators.hpp"
-#include "muster/grid/descriptor/plan.hpp"
-#include "muster/grid/descriptor/program_traits.hpp"
-#include "muster/grid/descriptor/service_properties.hpp"
-#include "muster/grid/observation/map_difference.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 #include "muster/grid/services/idle.hpp"
 
 namespace muster::services {

@@ -1,7 +1,7 @@
 #include "muster/grid/services/view_builder.hpp"
 
 #include <vector>
-#include "muster/grid/observation/map_difference.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::services {
 namespace {

@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 #include "muster/base/event.hpp"
+#include "muster/grid/daemon/settings/service_settings.hpp"
 #include "muster/grid/services/sources.hpp"
 #include "muster/grid/services/view_editor.hpp"
-#include "muster/grid/settings/service_settings.hpp"
 
 namespace muster::services {
 

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/api/texts.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/admin_servant.hpp"
 #include "muster/grid/ice/admin/request_context.hpp"

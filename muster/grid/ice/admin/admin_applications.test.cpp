@@ -3,7 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
-#include "muster/grid/descriptor/sample.test.hpp"
+#include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/ice/admin/administration.test.hpp"
 
 namespace muster::ice {

@@ -9,7 +9,7 @@
 #include <IceGrid/Admin.h>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 
 namespace muster::ice {
 

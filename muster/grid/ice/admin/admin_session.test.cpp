@@ -7,7 +7,7 @@
 #include <chrono>
 #include <future>
 
-#include "muster/grid/descriptor/sample.test.hpp"
+#include "muster/grid/catalog/descriptor/sample.test.hpp"
 #include "muster/grid/ice/admin/administration.test.hpp"
 #include "tests/support/eventually.hpp"
 

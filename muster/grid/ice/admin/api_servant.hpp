@@ -6,7 +6,7 @@
 
 #include <Muster/Api.h>
 
-#include "muster/grid/api/routes.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
 
 namespace muster::ice {
 

@@ -2,8 +2,8 @@
 
 #include <Ice/Communicator.h>
 
+#include "muster/grid/catalog/transfer/registry_data.hpp"
 #include "muster/grid/ice/admin/admin_client.hpp"
-#include "muster/grid/transfer/registry_data.hpp"
 
 namespace muster::ice {
 

@@ -4,7 +4,7 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/node_protocol/inspection.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
 
 namespace muster::ice {
 

@@ -10,7 +10,7 @@
 #include <Glacier2/Session.h>
 
 #include "muster/base/executor.hpp"
-#include "muster/grid/session/router_filter.hpp"
+#include "muster/grid/registry/session/router_filter.hpp"
 
 namespace muster::ice {
 

@@ -2,7 +2,7 @@
 
 #include <IceGrid/Admin.h>
 
-#include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::ice {
 

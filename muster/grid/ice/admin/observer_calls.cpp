@@ -6,8 +6,8 @@
 
 #include <IceGrid/Admin.h>
 
+#include "muster/grid/deployment/observation/application_update.hpp"
 #include "muster/grid/ice/admin/node_info.hpp"
-#include "muster/grid/observation/application_update.hpp"
 #include "muster/ice/base/proxies.hpp"
 
 namespace muster::ice {

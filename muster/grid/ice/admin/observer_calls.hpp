@@ -6,7 +6,7 @@
 
 #include <Ice/Ice.h>
 
-#include "muster/grid/observation/notification.hpp"
+#include "muster/grid/deployment/observation/notification.hpp"
 
 namespace muster::ice {
 

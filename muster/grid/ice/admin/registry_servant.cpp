@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "muster/grid/http/bearer_token.hpp"
+#include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/ice/admin/admin_exceptions.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 

@@ -8,8 +8,8 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/admin/permissions.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 
 struct ssl_ctx_st;
 

@@ -7,8 +7,8 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
-#include "muster/grid/settings/node_settings.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
+#include "muster/grid/daemon/settings/node_settings.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::ice {
 

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/locator/replies.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
 
 namespace muster::ice {

@@ -6,10 +6,10 @@
 #include "muster/base/event.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/locator/resolver.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
 
 namespace muster::ice {

@@ -3,9 +3,9 @@
 #include <cstdint>
 #include <string>
 
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
 
 namespace muster::ice {

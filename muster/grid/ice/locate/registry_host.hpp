@@ -15,10 +15,10 @@
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
-#include "muster/grid/metrics/registry_metrics.hpp"
 #include "muster/grid/registry/service.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::ice {
 

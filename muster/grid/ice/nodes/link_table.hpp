@@ -9,7 +9,7 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/bytes.hpp"
-#include "muster/grid/node_protocol/messages.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
 
 namespace muster::ice {
 

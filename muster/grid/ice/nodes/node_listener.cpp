@@ -3,7 +3,7 @@
 #include <functional>
 #include <utility>
 
-#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/remote_address.hpp"
 

@@ -6,10 +6,10 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/nodes/link_table.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/node_transport.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 
 namespace muster::ice {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"

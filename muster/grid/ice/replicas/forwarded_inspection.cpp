@@ -2,7 +2,7 @@
 
 #include "muster/grid/ice/replicas/replica_servant.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
-#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/exceptions.hpp"
 

@@ -7,9 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/daemon/settings/registry_settings.hpp"
 #include "muster/grid/ice/replicas/forwarded_registration.hpp"
 #include "muster/grid/ice/replicas/replica_servant.hpp"
-#include "muster/grid/settings/registry_settings.hpp"
 #include "muster/ice/base/byte_range.hpp"
 #include "muster/ice/base/certificate_name.hpp"
 

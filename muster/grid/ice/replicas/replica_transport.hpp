@@ -14,7 +14,7 @@
 #include <Ice/Ice.h>
 
 #include "muster/base/event.hpp"
-#include "muster/grid/api/messages.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
 #include "muster/grid/ice/replicas/replica_link.hpp"
 #include "muster/grid/registry/service.hpp"
 #include "muster/grid/registry/transport.hpp"

@@ -1,0 +1,122 @@
+#include "muster/grid/agent/agent_door.hpp"
+
+#include <utility>
+#include "muster/grid/front_end/exchanges.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::agent_runtime {
+namespace {
+
+api::host_rules host_rules_of(const config::agent_settings& settings) {
+  api::host_rules out{settings.http.host_names, settings.services.dns.domain, "Muster.Agent.Http.Hosts"};
+  out.names.insert(out.names.end(), {os::host_name(), settings.http.host, settings.address});
+  return out;
+}
+
+bool is_for_metrics(const os::http_request& request) {
+  return request.method == "GET" && request.target.substr(0, request.target.find('?')) == "/metrics";
+}
+
+/// Gives a replica's answer to the client as it is.
+agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& exchange) {
+  return [exchange, is_stream = false](result<agents::http_answer> answer) mutable {
+    if (answer && answer->is_event) {
+      is_stream = true;
+      return exchange->send_event(std::make_shared<const std::string>(std::move(answer->body)));
+    }
+    if (is_stream) return false;  // dropping the exchange ends the stream
+    if (!answer) {
+      front_end::json_responder_of(exchange)(api::to_response(answer.error()));
+      return false;
+    }
+    os::http_response out{answer->status, std::move(answer->content_type), std::move(answer->body)};
+    for (auto& [name, value] : answer->headers) out.headers.emplace_back(std::move(name), std::move(value));
+    exchange->respond(std::move(out));
+    return false;
+  };
+}
+
+}  // namespace
+
+agent_door::agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
+                       replica_door collocated)
+    : agent_{agent},
+      collocated_{std::move(collocated)},
+      anonymous_{api::parse_right(settings.anonymous_right).value()},
+      hosts_{host_rules_of(settings)},
+      backend_{agent, settings.address},
+      consul_{backend_, {name, settings.services.datacenter, settings.address, settings.http.port}, strand_} {
+  strand_.at_turn_end([this] {
+    is_awake_ = false;
+    strand_.wake_at(consul_.turn());
+  });
+}
+
+void agent_door::wake() {
+  if (!is_awake_.exchange(true)) strand_.post([] {});
+}
+
+void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls) {
+  const auto& request = exchange->request();
+  const bool is_for_consul = request.target.starts_with(consul::path_prefix);
+  const auto refuse = [&](const error& cause) {
+    const auto done =
+        is_for_consul ? front_end::consul_door::responder_of(exchange) : front_end::json_responder_of(exchange);
+    done(api::to_response(cause));
+  };
+  if (!is_for_consul && !request.target.starts_with("/api/") && !(collocated_.metrics && is_for_metrics(request))) {
+    return refuse({errc::not_found, "this agent serves /ui/, /health, /api/v1/ and /v1/"});
+  }
+  const auto headers = front_end::browser_headers_of(request);
+  if (const auto checked = api::check_origin(headers, uses_tls); !checked) return refuse(checked.error());
+  auto host_check = api::check_host(headers.host, hosts_);
+  auto sender = front_end::credentials_of(request);
+  sender.granted = agent_backend::is_from_own_machine(sender) ? api::right::register_services : anonymous_;
+  if (!is_for_consul) {
+    const auto passed = front_end::pass_host_check(sender, host_check);
+    return passed ? take_api(exchange, sender) : refuse(passed.error());
+  }
+  const auto posted =
+      strand_.try_post([this, exchange, sender = std::move(sender), host_check = std::move(host_check)] {
+        consul_.take(exchange, sender, host_check);
+      });
+  if (!posted) refuse(posted.error());
+}
+
+void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+  const auto& request = exchange->request();
+  if (is_for_metrics(request)) {
+    const auto user = backend_.judge(sender, api::right::read);
+    return user ? exchange->respond(collocated_.metrics()) : front_end::json_responder_of(exchange)(user.error());
+  }
+  const auto wanted = api::read_instance_request({request.method, request.target});
+  if (wanted && !*wanted) return front_end::json_responder_of(exchange)(api::to_response(wanted->error()));
+  // An id that this agent does not have may be one of the database.
+  const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
+                                 agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
+  if (is_own) return edit(exchange, sender, **wanted);
+  collocated_.take ? collocated_.take(exchange, sender) : pass_on(exchange, sender);
+}
+
+void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+                      const api::instance_request& wanted) {
+  const auto done = front_end::json_responder_of(exchange);
+  if (const auto user = backend_.judge(sender, api::right::register_services); !user) return done(user.error());
+  const bool is_own = agent_backend::is_from_own_machine(sender);
+  api::carry_out(
+      wanted, [&agent = agent_, is_own](const auto& one, const auto& next) { agent.edit(one, is_own, next); }, done);
+}
+
+void agent_door::pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+  const auto send = [this, exchange, sender](std::string body) {
+    const auto& request = exchange->request();
+    backend_.pass_on(sender, {request.method, request.target, std::move(body)}, relay_to(exchange));
+  };
+  // A stranger must neither take up the way to the replica, nor memory with a body.
+  const bool is_read = exchange->request().method == "GET";
+  const auto user = backend_.judge(sender, is_read ? api::right::read : api::right::register_services);
+  if (!user) return front_end::json_responder_of(exchange)(user.error());
+  is_read ? send(/*body=*/{}) : exchange->read_body(send);
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,51 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include "muster/grid/agent/agent_backend.hpp"
+#include "muster/grid/front_end/api/instance_request.hpp"
+#include "muster/grid/front_end/consul_door.hpp"
+
+namespace muster::agent_runtime {
+
+/// Takes an agent's HTTP requests. It answers Consul's interface, and passes `/api/v1/` on to a replica, except for the
+/// edits of its own instances. It has a thread of its own. Any thread may call it.
+class agent_door {
+ public:
+  /// The replica in this process. Both functions are empty if there is none.
+  struct replica_door {
+    /// The credentials have passed the checks of origin and host.
+    std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
+    std::function<os::http_response()> metrics{};
+  };
+
+  agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
+             replica_door collocated);
+  agent_door(const agent_door&) = delete;
+  agent_door& operator=(const agent_door&) = delete;
+  ~agent_door() { stop(); }
+
+  void take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls);
+  /// Makes the waiting queries look at the services.
+  void wake();
+  void stop() { strand_.stop(); }
+
+ private:
+  void take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
+            const api::instance_request& wanted);
+  void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+
+  agent_driver& agent_;
+  const replica_door collocated_;
+  const api::right anonymous_;
+  const api::host_rules hosts_;
+  std::atomic<bool> is_awake_{false};
+  agent_backend backend_;
+  os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};
+  front_end::consul_door consul_;
+};
+
+}  // namespace muster::agent_runtime

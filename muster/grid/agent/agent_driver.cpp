@@ -1,0 +1,192 @@
+#include "muster/grid/agent/agent_driver.hpp"
+
+#include <chrono>
+#include <future>
+#include <utility>
+#include "muster/grid/agent/definition_folder.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/os/entropy.hpp"
+
+namespace muster::agent_runtime {
+namespace {
+
+constexpr duration want_repeat_interval = std::chrono::minutes{1};
+constexpr duration unknown_want_repeat_interval = std::chrono::milliseconds{100};
+
+/// Consul's clients expect a node to keep its id, so it follows from the name.
+std::string node_id_of(std::string_view name) {
+  std::uint64_t seed = 0;
+  for (const char letter : name) seed = prng{seed + static_cast<std::uint8_t>(letter)}();
+  prng random{seed};
+  return uuid::random(random).str();
+}
+
+}  // namespace
+
+agent_driver::agent_driver(options settings, ports dependencies)
+    : options_{std::move(settings)}, ports_{std::move(dependencies)} {}
+
+result<void> agent_driver::open() {
+  const catalog::host own{.name = options_.name,
+                          .address = options_.settings.address,
+                          .id = node_id_of(options_.name),
+                          .meta = options_.settings.meta,
+                          .role = options_.is_server ? catalog::host_role::server : catalog::host_role::agent};
+  if (auto valid = check_rules(own); !valid) return valid;
+  auto store = service_store::open(options_.directory);
+  const auto found = store ? store->load() : fail(store.error());
+  if (!found) return fail(found.error());
+  store_.emplace(*std::move(store));
+  core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
+                os::wall_clock_ms(), strand_.now());
+  auto edits = read_definition_folder(options_.settings);
+  if (!edits) return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
+  // The files are valid, so a caller has taken one of their ids. Only a running agent can give that up.
+  if (const auto defined = core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()); !defined) {
+    ports_.log.write(event{severity::error, "definitions_refused"}.with("message", defined.error().message));
+  }
+  keep_marking_alive();
+  std::promise<void> started;
+  strand_.post([&] {
+    strand_.at_turn_end([this] { apply_effects(); });
+    apply_effects();
+    started.set_value();
+  });
+  started.get_future().wait();
+  return {};
+}
+
+void agent_driver::say_farewell() {
+  std::promise<void> said;
+  const bool is_posted = strand_.post([&] {
+    core_->handle_stop();
+    apply_effects();
+    said.set_value();
+  });
+  if (is_posted) said.get_future().wait();
+}
+
+void agent_driver::stop() {
+  strand_.stop();
+  disk_.stop();
+}
+
+// --- Inputs ---
+
+void agent_driver::handle_session(agents::session_event happened) {
+  strand_.post([this, happened = std::move(happened)] { core_->handle_session(happened, strand_.now()); });
+}
+
+void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done) {
+  const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
+    return strand_.try_post([this, wanted = std::move(wanted), done]() mutable {
+      const agents::ticket caller{++last_number_};
+      edits_.emplace(caller, done);
+      core_->handle_edit(caller, std::move(wanted), os::wall_clock_ms(), strand_.now());
+    });
+  });
+  if (!posted) done(posted);
+}
+
+void agent_driver::reload(const edit_done& done) {
+  const auto posted = disk_.try_post([this, done] {
+    strand_.post([this, done, edits = read_definition_folder(options_.settings)] {
+      const auto defined =
+          edits ? core_->handle_definitions(*edits, os::wall_clock_ms(), strand_.now()) : fail(edits.error());
+      apply_effects();
+      done(defined);
+    });
+  });
+  if (!posted) done(posted);
+}
+
+void agent_driver::want(const std::string& topic, bool is_known) {
+  const auto now = strand_.now();
+  {
+    const std::lock_guard lock{wants_mutex_};
+    if (wanted_at_.size() > agents::topics_max) wanted_at_.clear();
+    const auto [entry, is_new] = wanted_at_.try_emplace(topic, now);
+    if (!is_new && now < entry->second + (is_known ? want_repeat_interval : unknown_want_repeat_interval)) return;
+    entry->second = now;
+  }
+  strand_.post([this, topic] { core_->handle_want(topic, strand_.now()); });
+}
+
+void agent_driver::start_service(const services::wake_request& wanted) {
+  (void)strand_.try_post([this, wanted] { core_->handle_wake(wanted); });
+}
+
+void agent_driver::call(agents::http_call request, const call_sink& sink) {
+  const auto posted = strand_.try_post([this, request = std::move(request), sink]() mutable {
+    request.id = ++last_number_;
+    calls_.emplace(request.id, sink);
+    core_->handle_call(std::move(request));
+  });
+  if (!posted) sink(fail(posted.error()));
+}
+
+// --- Effects ---
+
+check_guard agent_driver::current_guard() const {
+  const auto facts = current()->facts;
+  auto urls = facts ? facts->arbiter_endpoints : found_notes_.arbiter_urls;
+  urls.insert(urls.end(), options_.arbiter_endpoints.begin(), options_.arbiter_endpoints.end());
+  return {options_.settings, std::move(urls)};
+}
+
+void agent_driver::keep_marking_alive() {
+  disk_.post([this] {
+    store_->mark_alive();
+    disk_.at(disk_.now() + std::chrono::seconds{1}, [this] { keep_marking_alive(); });
+  });
+}
+
+void agent_driver::take_notes(const agents::grid_facts& facts) {
+  auto next = notes_.with(facts);
+  if (next == notes_) return;
+  notes_ = std::move(next);
+  disk_.post([this, notes = notes_] {
+    if (const auto saved = notes.save(notes_file_); !saved) {
+      ports_.log.write(event{severity::error, "storage_refused"}.with("message", saved.error().message));
+    }
+  });
+}
+
+void agent_driver::apply_effects() {
+  auto effects = core_->poll_ready(os::wall_clock_ms(), strand_.now());
+  for (const auto& [links, content] : effects.messages) {
+    for (const auto link : links) ports_.send(link, content);
+  }
+  if (effects.knowledge) {
+    const auto& facts = effects.knowledge->facts;
+    if (facts && facts != current()->facts) take_notes(*facts);
+    current_.store(std::move(effects.knowledge), std::memory_order_release);
+    ports_.on_knowledge();
+  }
+  if (!effects.to_store.empty()) {
+    disk_.post([this, changes = std::move(effects.to_store)] {
+      strand_.post([this, outcome = store_->store(changes)] { core_->handle_stored(outcome, strand_.now()); });
+    });
+  }
+  for (const auto& wanted : effects.probes) {
+    checks_.run(
+        wanted, current_guard().guard_for(wanted.check.origin), [this, wanted](services::probe_outcome outcome) {
+          strand_.post(
+              [this, wanted, outcome = std::move(outcome)] { core_->handle_probe(wanted, outcome, strand_.now()); });
+        });
+  }
+  for (const auto& [caller, outcome] : effects.answers) edits_.extract(caller).mapped()(outcome);
+  for (auto& [id, answer] : effects.http_answers) {
+    const auto found = calls_.find(id);
+    if (found == calls_.end()) continue;
+    const bool goes_on = answer && answer->is_event;
+    if (found->second(std::move(answer)) && goes_on) continue;
+    calls_.erase(found);
+    if (goes_on) strand_.post([this, gone = id] { core_->handle_cancel(gone); });
+  }
+  for (const auto link : effects.links_to_close) ports_.close(link);
+  for (const auto& entry : effects.events) ports_.log.write(entry);
+  strand_.wake_at(core_->next_deadline());
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,106 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <optional>
+#include <string>
+#include <unordered_map>
+#include <vector>
+#include "muster/grid/agent/check_guard.hpp"
+#include "muster/grid/agent/grid_notes.hpp"
+#include "muster/grid/agent/service_store.hpp"
+#include "muster/grid/daemon/settings/agent_settings.hpp"
+#include "muster/grid/registry/probes/check_runner.hpp"
+#include "muster/grid/services/agents/agent.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::agent_runtime {
+
+/// Runs the core, `agents::agent`, on a strand, and connects it to the disk, to the checker and to the node's sessions.
+/// Any thread may call it, and only `open`, `say_farewell` and `stop` block. Callbacks run on the strand, or in the
+/// caller's thread if the strand is overloaded or has stopped. They must not block.
+class agent_driver {
+ public:
+  using edit_done = std::function<void(const result<void>&)>;
+  /// Gets events, and then one last answer. Returns false if it wants no more.
+  using call_sink = std::function<bool(result<agents::http_answer>)>;
+
+  struct options {
+    std::string name{};
+    bool is_server{false};
+    config::agent_settings settings{};
+    std::filesystem::path directory{};
+    std::vector<std::string> arbiter_endpoints{};  ///< as far as this process knows them without a replica
+  };
+  struct ports {
+    event_log& log;
+    std::function<void(agents::link_id, const bytes&)> send;
+    std::function<void(agents::link_id)> close;
+    std::function<void()> on_knowledge;  ///< `current` has changed
+  };
+
+  agent_driver(options settings, ports dependencies);
+  agent_driver(const agent_driver&) = delete;
+  agent_driver& operator=(const agent_driver&) = delete;
+  ~agent_driver() { stop(); }
+
+  /// Loads the disk and the files of definitions, and starts. Call it first.
+  [[nodiscard]] result<void> open();
+  /// Returns when the message for the replicas has been passed to `ports::send`.
+  void say_farewell();
+  /// Finishes the write that is under way. Callers that still wait get no answer.
+  void stop();
+
+  /// The `HOST:PORT` of the servers that the agent knew before this start.
+  [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
+  /// Never null.
+  [[nodiscard]] std::shared_ptr<const agents::knowledge> current() const noexcept {
+    return current_.load(std::memory_order_acquire);
+  }
+
+  void handle_session(agents::session_event happened);
+  /// Also fails with `permission_denied` for a check that the agent may not run.
+  void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
+  /// Reads the files of definitions again. If one is invalid, nothing changes.
+  void reload(const edit_done& done);
+  /// A caller reads the topic. This is cheap if `is_known`.
+  void want(const std::string& topic, bool is_known);
+  /// Asks a replica to start a sleeping service. The request may be lost, so repeat it while a caller waits.
+  void start_service(const services::wake_request& wanted);
+  /// Passes the request to a replica, and sets its id.
+  void call(agents::http_call request, const call_sink& sink);
+
+ private:
+  [[nodiscard]] check_guard current_guard() const;
+  void keep_marking_alive();
+  void take_notes(const agents::grid_facts& facts);
+  void apply_effects();
+
+  const options options_;
+  const ports ports_;
+  const std::filesystem::path notes_file_{options_.directory / "grid"};
+  const grid_notes found_notes_{grid_notes::load(notes_file_)};
+  std::atomic<std::shared_ptr<const agents::knowledge>> current_{std::make_shared<const agents::knowledge>()};
+
+  std::mutex wants_mutex_;
+  std::unordered_map<std::string, instant> wanted_at_;  ///< when the core last heard of each topic
+
+  // These belong to `strand_`.
+  std::optional<agents::agent> core_;
+  std::map<agents::ticket, edit_done> edits_;
+  std::map<std::uint64_t, call_sink> calls_;
+  std::uint64_t last_number_{0};
+  grid_notes notes_{found_notes_};
+
+  std::optional<service_store> store_;  ///< belongs to `disk_`
+  os::strand strand_{{.name = "agent"}};
+  os::strand disk_{{.name = "agent disk"}};
+  probes::check_runner checks_;
+};
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,33 @@
+#include "muster/grid/agent/check_guard.hpp"
+
+#include <utility>
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/registry/probes/own_machine.hpp"
+#include "muster/grid/services/edits.hpp"
+
+namespace muster::agent_runtime {
+
+check_guard::check_guard(const config::agent_settings& settings, std::vector<std::string> arbiter_urls)
+    : settings_{settings}, arbiter_urls_{std::move(arbiter_urls)} {}
+
+probes::address_guard check_guard::guard_for(const catalog::check_origin& origin) const {
+  services::forbidden_targets forbidden{arbiter_urls_, {settings_.http.port}};
+  if (settings_.https) forbidden.own_ports.push_back(settings_.https->port);
+  return [&rules = settings_.services, origin, forbidden = std::move(forbidden)](const config::ip_address& address,
+                                                                                 std::uint16_t port) {
+    return services::agent_may_call(address, port, origin, *probes::own_machine(), rules, forbidden);
+  };
+}
+
+result<void> check_guard::admit(catalog::service_edit& wanted, bool is_from_own_machine) const {
+  for (auto* check : services::checks_in(wanted)) {
+    check->origin.machine = is_from_own_machine ? "localhost" : "";
+    const auto target = target_of(*check);
+    const auto address = target ? config::parse_ip_address(target->host) : std::nullopt;
+    if (!address) continue;
+    if (auto allowed = guard_for(check->origin)(*address, target->port); !allowed) return allowed;
+  }
+  return {};
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,26 @@
+#pragma once
+
+#include <string>
+#include <vector>
+#include "muster/grid/daemon/settings/agent_settings.hpp"
+#include "muster/grid/registry/probes/check_runner.hpp"
+
+namespace muster::agent_runtime {
+
+/// Applies `services::agent_may_call` to an agent's checks. The settings must outlive it, and the guards that it makes.
+class check_guard {
+ public:
+  check_guard(const config::agent_settings& settings, std::vector<std::string> arbiter_urls);
+
+  /// For each connection of a check.
+  [[nodiscard]] probes::address_guard guard_for(const catalog::check_origin& origin) const;
+  /// Gives the edit's checks their origin, and refuses those that name a forbidden address. A host name is judged at
+  /// each run, by the addresses that it has then.
+  [[nodiscard]] result<void> admit(catalog::service_edit& wanted, bool is_from_own_machine) const;
+
+ private:
+  const config::agent_settings& settings_;
+  std::vector<std::string> arbiter_urls_;
+};
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,45 @@
+#include "muster/grid/agent/dns_backend.hpp"
+
+#include <algorithm>
+
+namespace muster::agent_runtime {
+namespace {
+
+agents::coverage want_names(agent_driver& agent, const agents::knowledge& knowledge, const dns::lookups& names) {
+  using enum agents::coverage;
+  const auto& view = knowledge.picture.services;
+  const auto need = [&](const std::string& topic) {
+    const auto found = knowledge.of_topic(topic);
+    // Anybody can ask for any name, so only those that exist are followed.
+    if (topic == agents::all_hosts || view.has(topic)) agent.want(topic, found == known);
+    return found;
+  };
+  auto worst = known;
+  bool has_own = false;
+  for (const auto& name : names.services) {
+    worst = std::max(worst, need(name));
+    has_own |= view.by_name.get(name) != nullptr;
+  }
+  // Without outlines each other reading of the name is unknown, but an instance of the agent's own is an answer.
+  if (worst == unknown && has_own && !knowledge.facts) worst = known;
+  return names.nodes.empty() ? worst : std::max(worst, need(std::string{agents::all_hosts}));
+}
+
+result<std::shared_ptr<const services::view>> view_for(agent_driver& agent,
+                                                       const dns::dns_door::lookup_source& lookups_in) {
+  using enum agents::coverage;
+  const auto knowledge = agent.current();
+  const auto& view = knowledge->picture.services;
+  const bool knows_all = knowledge->follows_everything && knowledge->of_topic(agents::everything) == known;
+  const auto found = knows_all ? known : want_names(agent, *knowledge, lookups_in(view));
+  if (found == unknown) return fail(errc::unavailable, "this agent reaches no replica");
+  return found == known ? std::shared_ptr<const services::view>{knowledge, &view} : nullptr;
+}
+
+}  // namespace
+
+dns::dns_door::ports dns_backend_of(agent_driver& agent) {
+  return {std::bind_front(view_for, std::ref(agent)), std::bind_front(&agent_driver::start_service, &agent)};
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,39 @@
+#include "muster/grid/agent/grid_notes.hpp"
+
+#include <algorithm>
+#include <fstream>
+#include "muster/os/file.hpp"
+
+namespace muster::agent_runtime {
+
+grid_notes grid_notes::load(const std::filesystem::path& file) {
+  grid_notes out;
+  std::ifstream lines{file};
+  for (std::string kind, value; lines >> kind >> value;) {
+    if (kind == "server") out.servers.push_back(value);
+    if (kind == "arbiter") out.arbiter_urls.push_back(value);
+  }
+  return out;
+}
+
+result<void> grid_notes::save(const std::filesystem::path& file) const {
+  std::string text;
+  for (const auto& server : servers) text += fmt::format("server {}\n", server);
+  for (const auto& url : arbiter_urls) text += fmt::format("arbiter {}\n", url);
+  return os::save_file(file, bytes{text.begin(), text.end()});
+}
+
+grid_notes grid_notes::with(const agents::grid_facts& facts) const {
+  constexpr std::size_t former_servers_max = 8;
+  grid_notes out{.arbiter_urls = facts.arbiter_endpoints};
+  for (const auto& peer : facts.peers) {
+    if (!peer.empty() && std::ranges::count(servers, peer) == 0) out.servers.push_back(peer);
+  }
+  std::size_t former = 0;
+  for (const auto& server : servers) {
+    if (std::ranges::count(facts.peers, server) != 0 || ++former <= former_servers_max) out.servers.push_back(server);
+  }
+  return out;
+}
+
+}  // namespace muster::agent_runtime

@@ -1,1 +1,0 @@
-muster_folder(TOGETHER DEPENDS grid/api grid/store)

@@ -1,0 +1,23 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/grid/catalog/descriptor/contents.hpp"
+
+namespace muster::descriptor {
+
+/// What changing an application does to its servers. Each server id is in exactly one list; the lists are sorted.
+struct difference {
+  std::vector<std::string> added{};
+  std::vector<std::string> removed{};
+  std::vector<std::string> changed{};    ///< keep running, and get their new properties
+  std::vector<std::string> restarted{};  ///< move to another node, or change in a way that needs a restart
+  std::vector<std::string> untouched{};
+
+  friend bool operator==(const difference&, const difference&) = default;
+};
+
+[[nodiscard]] difference difference_of(const contents& before, const contents& after);
+
+}  // namespace muster::descriptor

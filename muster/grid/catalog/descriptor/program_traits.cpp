@@ -1,0 +1,64 @@
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+
+#include <algorithm>
+
+namespace muster::descriptor {
+
+program_traits read_program_traits(const property_source& value_of) {
+  return {.uses_ice = value_of("Muster.Ice") != "0",
+          .has_chosen_port = value_of("Muster.Service.Port") == "auto",
+          .wakes_by_name = value_of("Muster.Service.OnDemand") == "1"};
+}
+
+result<void> check_program_traits(const property_source& value_of) {
+  for (const char* name : {"Muster.Ice", "Muster.Service.OnDemand"}) {
+    const auto value = value_of(name);
+    if (value.empty() || value == "0" || value == "1") continue;
+    return fail(errc::invalid_argument, "{}={}: expected 0 or 1", name, value.substr(0, 100));
+  }
+  return {};
+}
+
+property_source properties_of(const server_plan& plan) {
+  return [&plan](const std::string& name) -> std::string_view {
+    if (plan.communicators.empty()) return {};
+    const auto& all = plan.communicators.front().properties;
+    const auto last = std::find_if(all.rbegin(), all.rend(), [&](const property& entry) { return entry.name == name; });
+    return last != all.rend() ? last->value : std::string_view{};
+  };
+}
+
+result<std::optional<health_check>> read_server_check(const property_source& value_of, std::uint16_t chosen_port) {
+  const auto traits = read_program_traits(value_of);
+  std::string target{value_of("Muster.Check")};
+  if (const auto port = value_of("Muster.Service.Port"); target.empty() && !port.empty()) {
+    if (traits.wakes_by_name && !traits.uses_ice) {
+      target = fmt::format("tcp:{}", traits.has_chosen_port ? "{port}" : port);
+    }
+  }
+  // Before the first start there is no port, and any number tells whether the check is valid.
+  if (traits.has_chosen_port) target = with_port(target, std::max<std::uint16_t>(chosen_port, 1));
+  return read_health_check(
+      [&](const std::string& name) { return name == "Muster.Check" ? std::string_view{target} : value_of(name); });
+}
+
+std::string with_port(std::string_view text, std::uint16_t port) {
+  constexpr std::string_view placeholder = "{port}";
+  std::string out;
+  while (!text.empty()) {
+    const bool is_port = text.starts_with(placeholder) && !out.ends_with('$');
+    out += is_port ? std::to_string(port) : std::string(1, text.front());
+    text.remove_prefix(is_port ? placeholder.size() : 1);
+  }
+  return out;
+}
+
+server_plan with_port(server_plan plan, std::uint16_t port) {
+  plan.environment.insert(plan.environment.begin(), "PORT={port}");
+  for (auto* texts : {&plan.options, &plan.environment}) {
+    for (auto& text : *texts) text = with_port(text, port);
+  }
+  return plan;
+}
+
+}  // namespace muster::descriptor

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/health_check.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
+
+namespace muster::descriptor {
+
+/// Returns a server's property, or an empty text if it is not set.
+using property_source = std::function<std::string_view(const std::string& name)>;
+
+/// What a server's properties say about how its program is run (docs/grid/run.md).
+struct program_traits {
+  bool uses_ice{true};          ///< false with `Muster.Ice=0`
+  bool has_chosen_port{false};  ///< `Muster.Service.Port=auto`
+  bool wakes_by_name{false};    ///< `Muster.Service.OnDemand=1`
+
+  friend bool operator==(const program_traits&, const program_traits&) = default;
+};
+
+/// Never fails: an invalid value counts as the default. `check_program_traits` finds such values.
+[[nodiscard]] program_traits read_program_traits(const property_source& value_of);
+[[nodiscard]] result<void> check_program_traits(const property_source& value_of);
+/// The plan must outlive the result.
+[[nodiscard]] property_source properties_of(const server_plan& plan);
+
+/// Like `read_health_check`, for a process that has got `chosen_port`. A program without Ice that wakes by its name has
+/// a check of its port by default, because callers wait until it passes.
+[[nodiscard]] result<std::optional<health_check>> read_server_check(const property_source& value_of,
+                                                                    std::uint16_t chosen_port);
+
+/// Replaces each `{port}`. It leaves `${port}`, which is meant for a shell.
+[[nodiscard]] std::string with_port(std::string_view text, std::uint16_t port);
+/// Puts the port into the plan's options and environment, and adds the variable `PORT`.
+[[nodiscard]] server_plan with_port(server_plan plan, std::uint16_t port);
+
+}  // namespace muster::descriptor

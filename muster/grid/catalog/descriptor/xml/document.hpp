@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstddef>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/descriptor/xml/position.hpp"
+
+namespace muster::descriptor::xml {
+
+/// An element of an XML file. The text between two tags is a child without a name.
+struct element {
+  position start{};
+  std::string name{};
+  std::vector<std::pair<std::string, std::string>> attributes{};
+  std::vector<element> children{};
+  std::string text{};  ///< only in a child without a name
+};
+
+struct document {
+  element root;
+  std::size_t tree_bytes{};  ///< roughly the memory that `root` takes
+};
+
+/// Parses UTF-8 text. The text must not contain an XML declaration (`<?xml ...?>`); `decode_text` blanks it out.
+/// Replaces internal entities, but never reads external entities or external DTDs. Fails with `invalid_argument` if the
+/// text is not well formed or exceeds a limit in bounds.hpp. The error's message begins with `file:line:column`.
+[[nodiscard]] result<document> parse_document(std::string_view file, std::string_view text);
+
+}  // namespace muster::descriptor::xml

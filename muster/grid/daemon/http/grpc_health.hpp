@@ -1,0 +1,17 @@
+#pragma once
+
+#include <string_view>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/daemon/http/port_checker.hpp"
+
+// gRPC's health protocol: the call grpc.health.v1.Health/Check, as a request of HTTP/2.
+namespace muster::os {
+
+/// Turns `check` into a call that asks for this service. An empty name stands for the whole server.
+void ask_for_grpc_health(std::string_view service, port_check& check);
+
+/// Fails with `unavailable` and the reason, unless the call has succeeded and the service is SERVING.
+[[nodiscard]] result<void> read_grpc_health(const port_answer& answer);
+
+}  // namespace muster::os

@@ -1,0 +1,96 @@
+#pragma once
+
+#include <list>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include <boost/asio/steady_timer.hpp>
+#include <boost/beast/core/flat_buffer.hpp>
+#include <boost/beast/http/parser.hpp>
+#include <boost/beast/http/string_body.hpp>
+
+#include "muster/grid/daemon/http/http_server.hpp"
+#include "muster/grid/daemon/http/http_socket.hpp"
+
+namespace muster::os {
+
+[[nodiscard]] http_response http_error(unsigned status, errc code, std::string_view message);
+/// The status line and the header. A stream has no length.
+[[nodiscard]] std::string head_of(const http_response& response, bool keeps_open, std::optional<std::size_t> length);
+
+/// One connection. It reads a request, waits for its answer, and repeats that while both sides keep it open. Only the
+/// server's thread uses it. Internal to this folder.
+class http_connection : public std::enable_shared_from_this<http_connection> {
+ public:
+  /// What the connections of a server share.
+  struct pool {
+    http_options options;
+    std::function<void(http_connection&, http_request)> on_request;
+    std::optional<boost::asio::ssl::context> tls{};
+    std::set<std::shared_ptr<http_connection>> open{};
+    std::size_t unsent_bytes{0};
+    std::map<const std::string*, std::size_t> senders_of_body{};  ///< a shared body counts once
+  };
+
+  http_connection(http_socket::tcp::socket socket, pool& owner);
+
+  void start();
+  /// Cancels all pending operations, and leaves the pool.
+  void close();
+
+  // See `http_exchange`.
+  void read_body(std::function<void(std::string)> use);
+  void respond(http_response response);
+  void send_event(std::shared_ptr<const std::string> event);
+  void watch_client();
+  void abandon();
+
+ private:
+  enum class phase : std::uint8_t { header, waiting, body, responding, streaming, draining, closed };
+  using time_point = std::chrono::steady_clock::time_point;
+  struct piece {
+    std::string head;
+    std::shared_ptr<const std::string> body{};  ///< may be null
+
+    [[nodiscard]] std::size_t size() const noexcept { return head.size() + (body ? body->size() : 0); }
+  };
+
+  /// Wraps the next step, which is not taken after a failure or `close`.
+  [[nodiscard]] http_socket::transfer_done then(std::function<void(std::size_t)> step);
+  void close_after(std::chrono::milliseconds timeout, std::size_t transfer_bytes = 0);
+  void clear_timeout() { deadline_ = time_point::max(); }
+  void await_deadline();
+  void release_body();
+  [[nodiscard]] std::string_view unparsed() const {
+    return {static_cast<const char*>(input_.data().data()), input_.size()};
+  }
+  void read_request();
+  void parse();
+  void hand_over_header();
+  void refuse(boost::system::error_code failure);
+  void send(piece text);
+  void write_from(std::size_t offset);
+  void on_all_written();
+  void drain(std::size_t bytes_left);
+
+  pool& pool_;
+  http_socket socket_;
+  boost::asio::steady_timer timer_;  ///< may be earlier than `deadline_`, so that a request need not set it
+  time_point deadline_{time_point::max()};
+  std::string address_;
+  bool is_from_loopback_{false};
+  phase phase_{phase::header};
+  boost::beast::flat_buffer input_;
+  std::optional<boost::beast::http::request_parser<boost::beast::http::string_body>> parser_;
+  std::function<void(std::string)> use_body_;
+  std::size_t parsed_bytes_{0};
+  bool keeps_open_{false};
+  std::list<piece> output_;  ///< the first is being written
+  std::size_t output_bytes_{0};
+  std::shared_ptr<const std::string> large_body_;  ///< while it counts in `pool::unsent_bytes`
+};
+
+}  // namespace muster::os

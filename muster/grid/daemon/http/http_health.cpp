@@ -1,0 +1,34 @@
+#include "muster/grid/daemon/http/http_health.hpp"
+
+#include <boost/json/object.hpp>
+#include <boost/json/serialize.hpp>
+
+#include "muster/base/utf8.hpp"
+
+namespace muster::os {
+
+namespace {
+
+boost::json::value text_or_null(const std::string& text) {
+  if (text.empty()) return nullptr;
+  return boost::json::value(escape_invalid_utf8(text));  // Braces would make a list with one string.
+}
+
+}  // namespace
+
+http_response to_http(const health& replica) {
+  const boost::json::object body{
+      {"status", replica.is_serving ? "serving" : "not serving"},
+      {"replica", escape_invalid_utf8(replica.replica)},
+      {"role", replica.role},
+      {"phase", replica.phase},
+      {"master", text_or_null(replica.master)},
+      {"term", replica.term},
+      {"serial", replica.serial},
+      {"trouble", text_or_null(replica.trouble)},
+      {"problems", replica.problems},
+  };
+  return {replica.is_serving ? 200U : 503U, "application/json", boost::json::serialize(body) + "\n"};
+}
+
+}  // namespace muster::os

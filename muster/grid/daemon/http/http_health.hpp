@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "muster/grid/daemon/http/http_server.hpp"
+
+namespace muster::os {
+
+/// The state of a registry replica, as `GET /health` reports it.
+struct health {
+  bool is_serving{};    ///< whether the replica answers locate requests
+  std::string replica;  ///< the replica's name
+  std::string role;     ///< master or slave
+  std::string phase;    ///< for example serving, searching, catching_up, active, refused
+  std::string master;   ///< name of the master that the replica follows; empty if there is none now
+  std::uint64_t term{};
+  std::uint64_t serial{};  ///< the sequence number of the replica's last change
+  std::string trouble;     ///< a problem that needs an operator, in one sentence; empty if there is none
+  std::size_t problems{};  ///< in the whole grid
+};
+
+/// The response for load balancers: status 200 while the replica serves, else 503. In both cases the body holds the
+/// fields of `health` as JSON.
+[[nodiscard]] http_response to_http(const health& replica);
+
+}  // namespace muster::os

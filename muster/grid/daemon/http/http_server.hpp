@@ -1,0 +1,75 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/daemon/http/http_exchange.hpp"
+
+struct ssl_ctx_st;
+
+namespace muster::os {
+
+/// Makes the response to `GET` for one path. Called on the server's thread for each request, so it must only read data
+/// that any thread may read, and must not block.
+using http_handler = std::function<http_response()>;
+/// A key is a path, or `PATH?NAME` for the requests whose first parameter has that name.
+using http_routes = std::map<std::string, http_handler, std::less<>>;
+/// Takes the requests for all other paths. Called on the server's thread, and must not block.
+using http_service = std::function<void(const std::shared_ptr<http_exchange>&)>;
+
+struct http_options {
+  std::string host;      ///< literal address or name; a name is resolved once, when the server starts
+  std::uint16_t port{};  ///< 0 means any free port
+  /// If set, the server speaks TLS with a copy of this context's certificate, chain and key.
+  ssl_ctx_st* certificate{nullptr};
+  /// The server also leaves a quarter of the process's hard limit of open files to others.
+  std::size_t connections_max{16'384};
+  std::size_t header_bytes_max{8192};
+  std::size_t body_bytes_max{std::size_t{16} << 20U};
+  /// The events that may wait behind the one that a stream is writing. A slower reader is dropped.
+  std::size_t backlog_bytes_max{std::size_t{4} << 20U};
+  /// While the unsent responses of all connections exceed this, a large one is replaced by 503.
+  std::size_t unsent_bytes_max{std::size_t{256} << 20U};
+  /// The time limit for reading the first header of a connection, for reading a body, and for writing a response or an
+  /// event. The last three get one more second for each 256 KiB.
+  std::chrono::milliseconds request_timeout{5'000};
+  /// The time limit for awaiting and reading each later request. It is above the 90 s of Go's clients, and no usual
+  /// interval of renewals, because a request that meets the closing of its connection fails.
+  std::chrono::milliseconds idle_timeout{110'000};
+};
+
+/// An HTTP/1.1 server with one thread of its own. Its errors are JSON objects with `error` and `code`.
+///
+/// At worst, a misbehaving connection occupies one of the `connections_max` slots until a timeout. Connections beyond
+/// the limit are answered with 503 and closed.
+class http_server {
+ public:
+  /// Fails with `unavailable` if the server cannot resolve the address or listen on it.
+  [[nodiscard]] static result<std::unique_ptr<http_server>> start(const http_options& options, http_routes routes,
+                                                                  http_service service = {});
+
+  http_server(const http_server&) = delete;
+  http_server& operator=(const http_server&) = delete;
+  /// Closes all connections and ends the thread.
+  ~http_server();
+
+  [[nodiscard]] std::uint16_t port() const noexcept;
+  /// New connections get a copy of this context's certificate, chain and key; open ones keep theirs. Fails with
+  /// `invalid_argument` if the context lacks them, or if the server was started without TLS. Thread-safe.
+  [[nodiscard]] result<void> replace_certificate(ssl_ctx_st* certificate);
+
+ private:
+  class loop;
+
+  explicit http_server(std::unique_ptr<loop> server_loop);
+
+  std::unique_ptr<loop> loop_;
+};
+
+}  // namespace muster::os

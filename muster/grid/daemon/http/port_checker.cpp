@@ -1,0 +1,265 @@
+#include "muster/grid/daemon/http/port_checker.hpp"
+
+#include <arpa/inet.h>
+#include <netdb.h>
+#include <openssl/ssl.h>
+
+#include <algorithm>
+#include <array>
+#include <optional>
+#include <thread>
+#include <utility>
+
+#include "muster/base/ascii.hpp"
+#include "muster/base/duration_text.hpp"
+#include "muster/base/trim.hpp"
+#include "muster/curl/event_loop.hpp"
+#include "muster/grid/daemon/http/host_lookups.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/thread_start.hpp"
+
+namespace muster::os {
+namespace {
+
+std::string authority_of(const std::string& host, std::uint16_t port) {
+  const bool is_version_6 = host.find(':') != std::string::npos;
+  return fmt::format("{}:{}", is_version_6 ? "[" + host + "]" : host, port);
+}
+
+/// Writes an address such as `127.1` in full, as libcurl would. Both must agree on what is a name.
+std::string with_full_address(const std::string& host) {
+  in_addr address{};
+  std::array<char, INET_ADDRSTRLEN> text{};
+  if (::inet_aton(host.c_str(), &address) == 0) return host;
+  return ::inet_ntop(AF_INET, &address, text.data(), text.size());
+}
+
+/// The system's authorities. They take megabytes and many milliseconds, so they are loaded on demand, and only once.
+class system_authorities {
+ public:
+  static CURLcode attach(CURL* /*easy*/, void* context, void* self) {
+    auto& store = static_cast<system_authorities*>(self)->store_;
+    if (!store) {
+      store.reset(X509_STORE_new());
+      if (!store) return CURLE_OUT_OF_MEMORY;
+      X509_STORE_set_default_paths(store.get());
+    }
+    const auto is_set = SSL_CTX_ctrl(static_cast<SSL_CTX*>(context), SSL_CTRL_SET_VERIFY_CERT_STORE, 1, store.get());
+    return is_set == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;
+  }
+
+ private:
+  std::unique_ptr<X509_STORE, decltype(&X509_STORE_free)> store_{nullptr, &X509_STORE_free};
+};
+
+/// One check. The timer of its timeout owns it.
+class check_attempt : public std::enable_shared_from_this<check_attempt> {
+ public:
+  check_attempt(curl::event_loop& loop, system_authorities& authorities, port_check check,
+                std::function<void(const result<port_answer>&)> done)
+      : loop_{loop}, authorities_{authorities}, check_{std::move(check)}, done_{std::move(done)} {}
+
+  void start(host_lookups& lookups) {
+    timer_ = loop_.call_at(deadline_, [self = shared_from_this()] { self->finish(self->timeout_text()); });
+    lookups.resolve(host_, [weak = weak_from_this()](const host_lookups::addresses& found) {
+      if (const auto self = weak.lock()) found ? self->connect(*found) : self->finish(found.error().message);
+    });
+  }
+
+ private:
+  static constexpr std::size_t header_bytes_max = 128 * 1024;
+  static constexpr std::size_t body_bytes_max = 1024 * 1024;
+
+  void connect(const std::vector<std::string>& addresses) {
+    auto authority = authority_of(host_, check_.port);
+    if (const auto zone = authority.find('%'); zone != std::string::npos) authority.insert(zone + 1, "25");  // RFC 6874
+    const bool has_tls = check_.has_tls && !check_.path.empty();
+    auto& transfer =
+        transfer_.emplace(loop_.multi(), (has_tls ? "https://" : "http://") + authority, host_, check_.port);
+    transfer.set_addresses(addresses);
+    transfer.set(CURLOPT_PRIVATE, &on_end_);
+    // A check shows whether the server accepts connections, and must not use one that another check's guard allowed.
+    transfer.set(CURLOPT_FRESH_CONNECT, 1L);
+    transfer.set(CURLOPT_FORBID_REUSE, 1L);
+    transfer.set(CURLOPT_OPENSOCKETFUNCTION, &check_attempt::open_socket);
+    transfer.set(CURLOPT_OPENSOCKETDATA, this);
+    if (has_tls) prepare_tls(transfer);
+    if (check_.path.empty()) {
+      transfer.set(CURLOPT_CONNECT_ONLY, 1L);
+    } else {
+      prepare_request(transfer);
+    }
+    transfer.start(deadline_ - now());
+  }
+
+  void prepare_tls(curl::transfer& transfer) {
+    transfer.set(CURLOPT_CAINFO, nullptr);
+    transfer.set(CURLOPT_CAPATH, nullptr);
+    transfer.set(CURLOPT_SSL_VERIFYPEER, check_.verifies_tls ? 1L : 0L);
+    transfer.set(CURLOPT_SSL_VERIFYHOST, check_.verifies_tls ? 2L : 0L);
+    if (!check_.verifies_tls) return;
+    transfer.set(CURLOPT_SSL_CTX_FUNCTION, &system_authorities::attach);
+    transfer.set(CURLOPT_SSL_CTX_DATA, &authorities_);
+  }
+
+  void prepare_request(curl::transfer& transfer) {
+    transfer.set(CURLOPT_REQUEST_TARGET, check_.path.c_str());  // byte for byte, even if it is no valid part of a URL
+    transfer.set_request(check_.method, check_.body);
+    if (check_.is_http2) {
+      transfer.set(CURLOPT_HTTP_VERSION,
+                   long{check_.has_tls ? CURL_HTTP_VERSION_2TLS : CURL_HTTP_VERSION_2_PRIOR_KNOWLEDGE});
+    } else {
+      transfer.add_header("Connection", "close");
+    }
+    for (const std::string_view line : check_.headers) {
+      const auto colon = line.find(':');
+      const auto name = line.substr(0, colon);
+      // libcurl knows the length. A given one would be wrong once a redirect has dropped the body.
+      if (colon == std::string_view::npos || in_lower_case(name) == "content-length") continue;
+      transfer.add_header(name, trim(line.substr(colon + 1), " \t"));
+    }
+    transfer.set(CURLOPT_HEADERFUNCTION, &check_attempt::take_header);
+    transfer.set(CURLOPT_HEADERDATA, this);
+    transfer.set(CURLOPT_WRITEFUNCTION, &check_attempt::take_body);
+    transfer.set(CURLOPT_WRITEDATA, this);
+  }
+
+  /// The guard sees the very address that libcurl connects to. After a refusal, libcurl tries the host's next address.
+  static curl_socket_t open_socket(void* self, curlsocktype /*purpose*/, curl_sockaddr* address) {
+    auto& attempt = *static_cast<check_attempt*>(self);
+    if (attempt.check_.may_call) {
+      std::array<char, NI_MAXHOST> text{};
+      if (::getnameinfo(&address->addr, address->addrlen, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST) != 0) {
+        return CURL_SOCKET_BAD;
+      }
+      if (const auto allowed = attempt.check_.may_call(text.data()); !allowed) {
+        attempt.refusal_ = allowed.error().message;
+        return CURL_SOCKET_BAD;
+      }
+    }
+    attempt.has_allowed_address_ = true;
+    return curl::open_socket(*address);
+  }
+
+  /// Receives the lines of interim responses, of the final response, and of its trailers.
+  static std::size_t take_header(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
+    auto& attempt = *static_cast<check_attempt*>(self);
+    attempt.header_bytes_ += size;
+    if (attempt.header_bytes_ > header_bytes_max) return 0;
+    const auto line = trim_back({bytes, size}, "\r\n");
+    if (const auto colon = line.find(':'); colon != std::string_view::npos) {
+      attempt.answer_.fields.emplace(in_lower_case(line.substr(0, colon)), trim(line.substr(colon + 1), " \t"));
+    } else if (line.empty() && attempt.answer_.status == 0) {
+      attempt.handle_end_of_header();
+    }
+    return size;
+  }
+
+  void handle_end_of_header() {
+    const auto status = transfer_->get<long>(CURLINFO_RESPONSE_CODE);
+    const bool is_interim = status < 200 && status != 101;
+    if (is_interim) return answer_.fields.clear();
+    answer_.status = static_cast<unsigned>(status);
+    if (answer_.fields.contains("location")) answer_.location = answer_.fields.at("location");
+    if (check_.wanted_body_bytes == 0) report(answer_);
+  }
+
+  /// Goes on after the report. Closing a socket with unread bytes would reset the connection, which the server may log
+  /// at every check.
+  static std::size_t take_body(char* bytes, std::size_t /*one*/, std::size_t size, void* self) {
+    auto& attempt = *static_cast<check_attempt*>(self);
+    auto& body = attempt.answer_.body;
+    const auto wanted = attempt.check_.wanted_body_bytes;
+    body.append(bytes, std::min(size, wanted - body.size()));
+    attempt.body_bytes_ += size;
+    if (attempt.body_bytes_ > wanted && attempt.answer_.status != 0) attempt.report(attempt.answer_);
+    return attempt.body_bytes_ <= std::max(wanted, body_bytes_max) ? size : 0;
+  }
+
+  void handle_end(CURLcode code) {
+    if (code == CURLE_OK && check_.path.empty()) report(port_answer{});
+    finish(explain(code));
+  }
+
+  /// Says why there is no answer.
+  [[nodiscard]] std::string explain(CURLcode code) const {
+    if (!has_allowed_address_ && !refusal_.empty()) return refusal_;
+    if (header_bytes_ > header_bytes_max) return "the answer's header is too long";
+    if (code == CURLE_OPERATION_TIMEDOUT) return timeout_text();
+    if (code == CURLE_HTTP2) return "the answer is not HTTP/2";
+    // libcurl sees no failure if the connection closes in the middle of the header.
+    return transfer_->describe(code == CURLE_OK ? CURLE_GOT_NOTHING : code);
+  }
+
+  [[nodiscard]] std::string timeout_text() const {
+    return fmt::format("no answer{} within {}", transfer_ ? "" : " from the name servers",
+                       to_duration_text(check_.timeout));
+  }
+
+  void report(const result<port_answer>& outcome) {
+    if (const auto done = std::exchange(done_, nullptr)) done(outcome);
+  }
+
+  /// A complete header counts, however the rest ends. This may destroy the object, so libcurl's callbacks must not
+  /// call it.
+  void finish(const std::string& failure) {
+    const auto self = shared_from_this();
+    report(answer_.status != 0 ? result<port_answer>{answer_}
+                               : fail(errc::unavailable, "{}: {}", authority_of(check_.host, check_.port), failure));
+    loop_.cancel(timer_);
+  }
+
+  curl::event_loop& loop_;
+  system_authorities& authorities_;
+  const port_check check_;
+  const std::string host_{with_full_address(check_.host)};
+  const instant deadline_{now() + check_.timeout};
+  std::function<void(const result<port_answer>&)> done_;  ///< empty once it has been called
+  curl::event_loop::end_handler on_end_{[this](CURLcode code) { handle_end(code); }};
+  curl::event_loop::timer timer_{};
+  std::string refusal_;  ///< the guard's last
+  bool has_allowed_address_{false};
+  port_answer answer_;  ///< its status is 0 until the final response's header is complete
+  std::size_t header_bytes_{0};
+  std::size_t body_bytes_{0};
+  std::optional<curl::transfer> transfer_;  ///< the last member, because its callbacks use the others
+};
+
+}  // namespace
+
+struct port_checker::loop {
+  system_authorities authorities;
+  curl::event_loop events;
+  const host_lookups::poster post{events.poster()};
+  host_lookups lookups{post};
+  std::thread thread;
+};
+
+port_checker::port_checker() : loop_{std::make_unique<loop>()} {
+  const scoped_signal_block blocked;
+  loop_->thread = std::thread{[&events = loop_->events] { events.run(); }};
+  set_name(loop_->thread, "checks");
+}
+
+port_checker::~port_checker() {
+  loop_->post([&events = loop_->events] { events.stop(); });
+  loop_->thread.join();
+}
+
+void port_checker::run(port_check check, std::function<void(const result<void>&)> done) {
+  auto judge = [authority = authority_of(check.host, check.port),
+                done = std::move(done)](const result<port_answer>& answer) {
+    if (!answer) return done(fail(answer.error()));
+    const bool passes = answer->status == 0 || (answer->status >= 200 && answer->status < 400);
+    done(passes ? result<void>{} : fail(errc::unavailable, "{}: status {}", authority, answer->status));
+  };
+  ask(std::move(check), std::move(judge));
+}
+
+void port_checker::ask(port_check check, std::function<void(const result<port_answer>&)> done) {
+  loop_->post([&own = *loop_, check = std::move(check), done = std::move(done)] {
+    std::make_shared<check_attempt>(own.events, own.authorities, check, done)->start(own.lookups);
+  });
+}
+
+}  // namespace muster::os

@@ -1,0 +1,87 @@
+#include "muster/grid/daemon/metrics/metrics_reference.hpp"
+
+#include <algorithm>
+#include <string_view>
+#include <vector>
+
+#include <fmt/format.h>
+
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+
+namespace muster::metrics {
+namespace {
+
+std::string_view type_name(prometheus::MetricType type) {
+  switch (type) {
+    case prometheus::MetricType::Counter: return "counter";
+    case prometheus::MetricType::Gauge: return "gauge";
+    case prometheus::MetricType::Histogram: return "histogram";
+    case prometheus::MetricType::Summary:
+    case prometheus::MetricType::Untyped: break;
+  }
+  return "untyped";
+}
+
+/// Lists the labels of a metric and their non-empty values, for example "`role`: `master`, `slave`".
+std::string labels_and_values(const prometheus::MetricFamily& family) {
+  std::string out;
+  if (family.metric.empty()) return out;
+  for (std::size_t index = 0; index < family.metric.front().label.size(); ++index) {
+    out += fmt::format("{}`{}`", out.empty() ? "" : "; ", family.metric.front().label[index].name);
+    std::vector<std::string> values;
+    for (const auto& sample : family.metric) {
+      const std::string& value = sample.label[index].value;
+      if (value.empty() || std::ranges::find(values, value) != values.end()) continue;
+      out += fmt::format("{}`{}`", values.empty() ? ": " : ", ", value);
+      values.push_back(value);
+    }
+  }
+  return out;
+}
+
+}  // namespace
+
+std::string metrics_reference() {
+  std::string out =
+      R"(# Metrics of a replica
+
+`Muster.Registry.Http.Endpoint` starts an HTTP server with open pages, such as `http://127.0.0.1:9461/health`:
+
+| page | answer |
+| --- | --- |
+| `GET /health` | status 200 while the replica serves clients, otherwise 503; the body is a JSON object |
+| `GET /health?writable` | the same, but also 503 unless this replica can make a change now, or pass it on to a master that can |
+| `GET /metrics` | the metrics below, in the text format of Prometheus |
+
+The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
+`trouble` is null. If an operator has to act, it holds one sentence, for example when the master refuses this replica or
+the replica cannot store new data. The field `problems` counts the [problems](problems.md) of the whole grid; they do
+not change the status.
+
+Counters start at 0 when the process starts. A test compares this table with the program's metrics.
+
+| metric | type | labels | meaning |
+| --- | --- | --- | --- |
+)";
+  registry_metrics example;
+  // Add a dummy slave, so that the per-slave metrics have a sample that shows their labels.
+  example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
+  example.set_problems_and_servers({{"", 0}}, {{"", 0}});
+  for (const prometheus::MetricFamily& family : example.collect(/*version=*/"")) {
+    out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
+                       family.help);
+  }
+  out += R"(
+## Alerts
+
+Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.yml)) to Prometheus' `rule_files`. Give
+each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
+slaves that keep dropping out, and changes that are refused for lack of space.
+
+See [how to free space](recovery.md#the-disk-or-the-map-is-full), and
+[what to do about a refused replica](guide-master.md#a-replica-is-refused).
+)";
+  return out;
+}
+
+}  // namespace muster::metrics

@@ -1,0 +1,52 @@
+#include "muster/grid/daemon/settings/agent_settings.hpp"
+
+#include <utility>
+#include "muster/base/service_instance.hpp"
+#include "muster/grid/daemon/settings/common_settings.hpp"
+#include "muster/grid/daemon/settings/host_port.hpp"
+#include "muster/grid/daemon/settings/value_reader.hpp"
+
+namespace muster::config {
+namespace {
+
+std::optional<http_settings> read_agent_endpoint(value_reader& reader, std::string_view property) {
+  const auto parsed = parse_host_port(reader.text(property));
+  if (!parsed) return std::nullopt;
+  http_settings out{parsed->host, parsed->port};
+  for (const auto& name : reader.list("Muster.Agent.Http.Hosts"))
+    out.host_names.push_back(name.substr(0, name.find(':')));
+  return out;
+}
+
+}  // namespace
+
+result<std::optional<agent_settings>> read_agent_settings(const property_map& properties) {
+  value_reader reader{properties};
+  auto http = read_agent_endpoint(reader, "Muster.Agent.Http.Endpoint");
+  if (!http) return std::nullopt;
+  auto services = read_agent_service_settings(reader);
+  if (!services) return fail(services.error());
+  agent_settings out{.address = reader.text("Muster.Agent.Address"),
+                     .http = *std::move(http),
+                     .https = read_agent_endpoint(reader, "Muster.Agent.Https.Endpoint"),
+                     .anonymous_right = reader.text("Muster.Agent.Http.Anonymous"),
+                     .services = *std::move(services),
+                     .definitions_directory = reader.text("Muster.Agent.Services.Directory")};
+  constexpr std::string_view meta_prefix = "Muster.Agent.Meta.";
+  for (const auto& [name, value] : properties) {
+    if (name.starts_with(meta_prefix) && !value.empty()) out.meta.emplace(name.substr(meta_prefix.size()), value);
+  }
+  if (auto status = reader.outcome(); !status) return fail(status.error());
+  if (auto status = check_anonymous_right("Muster.Agent.Http.Anonymous", out.anonymous_right); !status) {
+    return fail(status.error());
+  }
+  if (auto status = check_limits({.name = "node", .address = out.address, .meta = out.meta}); !status) {
+    return fail(errc::invalid_argument, "Muster.Agent.Address or Muster.Agent.Meta: {}", status.error().message);
+  }
+  if (!out.https) return out;
+  out.https->uses_tls = true;
+  if (reader.is_set("IceSSL.CertFile")) return out;
+  return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the agent has no certificate; set IceSSL.CertFile");
+}
+
+}  // namespace muster::config

@@ -1,0 +1,28 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include "muster/base/result.hpp"
+#include "muster/config/property_map.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
+
+namespace muster::config {
+
+/// What makes a node an agent.
+struct agent_settings {
+  std::string address{};
+  std::map<std::string, std::string> meta{};
+  http_settings http{};
+  std::optional<http_settings> https{};
+  std::string anonymous_right{};  ///< of callers on other machines
+  service_settings services{};
+  std::string definitions_directory{};  ///< may be empty
+
+  friend bool operator==(const agent_settings&, const agent_settings&) = default;
+};
+
+/// Returns nothing unless Muster.Agent.Http.Endpoint is set.
+[[nodiscard]] result<std::optional<agent_settings>> read_agent_settings(const property_map& properties);
+
+}  // namespace muster::config

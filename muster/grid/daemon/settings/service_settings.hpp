@@ -1,0 +1,44 @@
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <string>
+#include <vector>
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/daemon/settings/host_port.hpp"
+
+namespace muster::config {
+
+class value_reader;
+
+struct dns_settings {
+  std::string host{};  ///< empty: DNS is off
+  std::uint16_t port{};
+  std::string domain{};  ///< in lower case, without the last dot; `consul` is always answered too
+  std::vector<ip_network> networks{};
+  std::uint32_t ttl_s{};
+
+  friend bool operator==(const dns_settings&, const dns_settings&) = default;
+};
+
+struct service_settings {
+  std::string datacenter{"dc1"};  ///< in lower case
+  bool checks_callers{true};      ///< the master may call the address from which a check was registered
+  std::vector<ip_network> check_networks{};
+  std::chrono::seconds remove_after_min{};
+  std::chrono::seconds adapter_check_interval{};  ///< zero: dynamic adapters are not checked
+  std::chrono::seconds adapter_remove_after{};    ///< zero: never
+  dns_settings dns{};
+  bool is_exclusive{false};  ///< nothing that registers itself joins a service that a deployment defines
+  bool accepts_agents{false};
+  std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
+  bool pauses_removal{true};  ///< while most checks are silent; an agent is too close to its checks to doubt them
+
+  friend bool operator==(const service_settings&, const service_settings&) = default;
+};
+
+[[nodiscard]] result<service_settings> read_service_settings(value_reader& reader);
+/// The same from the properties of an agent.
+[[nodiscard]] result<service_settings> read_agent_service_settings(value_reader& reader);
+
+}  // namespace muster::config

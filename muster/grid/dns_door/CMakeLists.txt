@@ -1,1 +1,0 @@
-muster_folder(DEPENDS grid/dns grid/http)

@@ -1,0 +1,80 @@
+#include "muster/grid/front_end/api/access.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include "muster/base/ascii.hpp"
+#include "muster/base/base64.hpp"
+
+namespace muster::api {
+namespace {
+
+bool has_only(std::string_view text, std::string_view characters) {
+  return text.find_first_not_of(characters) == std::string_view::npos;
+}
+
+}  // namespace
+
+std::optional<right> parse_right(std::string_view name) {
+  const auto* found = std::ranges::find(right_names, name);
+  return found != right_names.end() ? std::optional{static_cast<right>(found - right_names.begin())} : std::nullopt;
+}
+
+result<token_table> parse_tokens(std::string_view text) {
+  constexpr std::size_t hash_digits = 64;
+  token_table tokens;
+  std::istringstream lines{std::string{text}};
+  std::string line;
+  for (std::size_t number = 1; std::getline(lines, line); ++number) {
+    std::array<std::string, 4> words;
+    auto& [name, right_name, hash, excess] = words;
+    std::istringstream{line.substr(0, line.find('#'))} >> name >> right_name >> hash >> excess;
+    if (name.empty()) continue;
+    const auto granted = parse_right(right_name).value_or(right::none);
+    hash = in_lower_case(hash);
+    if (granted == right::none || hash.size() != hash_digits || !has_only(hash, "0123456789abcdef") ||
+        !excess.empty()) {
+      return fail(errc::invalid_argument, "line {}: expected a name, then read, register or admin, then a SHA-256 hash",
+                  number);
+    }
+    tokens[hash] = {name, granted};
+  }
+  return tokens;
+}
+
+std::optional<authorization> parse_authorization(std::string_view header) {
+  std::string scheme;
+  std::string value;
+  std::istringstream{std::string{header}} >> scheme >> value;
+  scheme = in_lower_case(scheme);
+  if (scheme == "bearer") return authorization{std::nullopt, value};
+  const auto login = scheme == "basic" ? from_base64(value).value_or("") : "";
+  const auto colon = login.find(':');
+  if (colon == 0 || colon == std::string::npos) return std::nullopt;
+  return authorization{login.substr(0, colon), login.substr(colon + 1)};
+}
+
+result<void> check_host(std::string_view header, const host_rules& rules) {
+  const auto name = in_lower_case(header.substr(0, header.find(':')));
+  const auto is_below = [&](const std::string& domain) {
+    return !domain.empty() && (name.ends_with('.' + domain) || name.ends_with('.' + domain + '.'));
+  };
+  const bool is_address = name.starts_with('[') || has_only(name, "0123456789.");
+  if (is_address || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
+      std::ranges::count(rules.names, name, in_lower_case) != 0) {
+    return {};
+  }
+  return fail(errc::permission_denied, "this server is not named '{}'; add the name to {}, or send a token", name,
+              rules.property);
+}
+
+result<void> check_origin(const browser_headers& headers, bool uses_tls) {
+  const auto host = in_lower_case(headers.host);
+  // A proxy may add TLS.
+  const auto origin = in_lower_case(headers.origin);
+  const bool is_own = origin.empty() || origin == "https://" + host || (!uses_tls && origin == "http://" + host);
+  if (is_own && headers.fetch_site != "cross-site" && headers.fetch_site != "same-site") return {};
+  return fail(errc::permission_denied, "a page from another origin may not use this interface");
+}
+
+}  // namespace muster::api

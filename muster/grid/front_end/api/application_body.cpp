@@ -1,0 +1,93 @@
+#include "muster/grid/front_end/api/application_body.hpp"
+
+#include <algorithm>
+#include <sstream>
+
+#include <boost/json/parse.hpp>
+
+namespace muster::api {
+namespace {
+
+namespace json = boost::json;
+namespace xml = descriptor::xml;
+
+struct carried_files {
+  std::map<std::string, std::string> texts;
+  std::string main;
+};
+
+/// Resolves `.` and `..` in the text alone.
+std::string normal_path(const std::string& path) {
+  std::vector<std::string> parts;
+  std::istringstream input{path};
+  for (std::string part; std::getline(input, part, '/');) {
+    if (part == ".." && !parts.empty() && parts.back() != "..") {
+      parts.pop_back();
+    } else if (!part.empty() && part != ".") {
+      parts.push_back(part);
+    }
+  }
+  return fmt::format("{}{}", path.starts_with('/') ? "/" : "", fmt::join(parts, "/"));
+}
+
+/// Returns false for an unknown member, or one of the wrong type.
+bool read_body_member(std::string_view key, const json::value& value, carried_files& files, xml::options& options) {
+  if (key == "main" && value.is_string()) {
+    files.main = std::string_view{value.get_string()};
+    return true;
+  }
+  if (key == "targets" && value.is_array() && std::ranges::all_of(value.get_array(), &json::value::is_string)) {
+    for (const auto& target : value.get_array()) options.targets.emplace_back(target.get_string());
+    return true;
+  }
+  if ((key != "files" && key != "variables") || !value.is_object()) return false;
+  for (const auto& entry : value.get_object()) {
+    if (!entry.value().is_string()) return false;
+    const std::string name{entry.key()};
+    (key == "files" ? files.texts[normal_path(name)] : options.variables[name]) =
+        std::string_view{entry.value().get_string()};
+  }
+  return true;
+}
+
+result<carried_files> unpack_body(std::string_view body, xml::options& options) {
+  const auto start = body.find_first_not_of("\xef\xbb\xbf \t\r\n");
+  if (start == std::string_view::npos) {
+    return fail(errc::invalid_argument, "the request has no application in its body");
+  }
+  if (body[start] != '{') return carried_files{{{"body", std::string{body}}}, "body"};
+
+  json::parse_options limits;
+  limits.max_depth = 8;
+  json::error_code damage;
+  const auto parsed = json::parse(body.substr(start), damage, {}, limits);
+  if (damage) return fail(errc::invalid_argument, "the body is not JSON of up to 8 levels: {}", damage.message());
+  carried_files files;
+  for (const auto& member : parsed.as_object()) {
+    if (read_body_member(member.key(), member.value(), files, options)) continue;
+    return fail(errc::invalid_argument,
+                "the body may have only 'files' and 'variables' (objects of texts), 'main' (a text) and 'targets' (an "
+                "array of texts)");
+  }
+  if (files.main.empty() && files.texts.size() == 1) files.main = files.texts.begin()->first;
+  if (files.main.empty()) return fail(errc::invalid_argument, "'main' must name one of the body's 'files'");
+  return files;
+}
+
+}  // namespace
+
+result<xml::loaded_application> read_application_body(std::string_view body, xml::options options) {
+  const auto files = unpack_body(body, options);
+  if (!files) return fail(files.error());
+  const auto find_file = [&](const std::string& path, std::size_t bytes_max) -> result<xml::source_file> {
+    const auto found = files->texts.find(normal_path(path));
+    if (found == files->texts.end()) return fail(errc::invalid_argument, "the request carries no file '{}'", path);
+    if (found->second.size() > bytes_max) {
+      return fail(errc::invalid_argument, "with '{}', the files are too large", path);
+    }
+    return xml::source_file{found->first, found->second};
+  };
+  return xml::read_application(files->main, find_file, options);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,53 @@
+#include "muster/grid/front_end/api/application_change.hpp"
+
+#include <IceGrid/Admin.h>
+
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+
+namespace muster::api {
+namespace {
+
+/// Calls `visit` for each server that the application defines, in a template or directly.
+template <typename Visit>
+void for_each_server_descriptor(const IceGrid::ApplicationDescriptor& application, const Visit& visit) {
+  for (const auto& [id, definition] : application.serverTemplates) {
+    if (auto* server = dynamic_cast<IceGrid::ServerDescriptor*>(definition.descriptor.get())) visit(*server);
+  }
+  for (const auto& [name, node] : application.nodes) {
+    for (const auto& server : node.servers) {
+      if (server) visit(*server);
+    }
+  }
+}
+
+}  // namespace
+
+void adopt_defaults_of_ice_38(const IceGrid::ApplicationDescriptor& from_file, descriptor::contents& expanded,
+                              const catalog::state& stored) {
+  const auto* before = stored.find_application(from_file.name);
+  if (before == nullptr || !from_file.distrib.icepatch.empty()) return;
+  bool has_flag = false;
+  bool has_server = false;
+  for_each_server_descriptor(before->info->descriptor, [&](const auto& server) {
+    has_server = true;
+    has_flag |= server.applicationDistrib;
+  });
+  if (has_flag || !has_server) return;
+  for_each_server_descriptor(from_file, [](auto& server) { server.applicationDistrib = false; });
+  expanded = descriptor::expand_application(from_file);
+}
+
+const char* outcome_of(const catalog::application* before, const IceGrid::ApplicationDescriptor* after) {
+  if (after == nullptr) return "removed";
+  if (before == nullptr) return "added";
+  return descriptor::encode(before->info->descriptor) == descriptor::encode(*after) ? "unchanged" : "updated";
+}
+
+boost::json::array changed_values(const catalog::application* before, const IceGrid::ApplicationDescriptor* after) {
+  const boost::json::object empty = application_json({}, {});
+  return changes_between(before != nullptr ? application_json(before->info->descriptor, *before->owned) : empty,
+                         after != nullptr ? application_json(*after, descriptor::expand_application(*after)) : empty);
+}
+
+}  // namespace muster::api

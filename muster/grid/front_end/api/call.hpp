@@ -1,0 +1,123 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <string_view>
+
+#include <boost/json/value.hpp>
+
+#include "muster/grid/front_end/api/instance_request.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
+
+/// The handlers of the routes, and what they share. Internal to this folder.
+namespace muster::api {
+
+namespace json = boost::json;
+
+[[nodiscard]] std::string_view parameter_of(const parsed_target& target, std::string_view key,
+                                            std::string_view otherwise);
+/// A missing parameter is false.
+[[nodiscard]] result<bool> flag_of(const parsed_target& target, std::string_view key);
+
+/// One request. A handler answers it once, and copies it if that happens later.
+struct call {
+  backend replica;
+  std::shared_ptr<const registry::published_state> state;  ///< at the request's arrival
+  registry::requester caller{};
+  right granted{right::read};
+  bool sees_secrets{false};  ///< properties, options, environments and logs
+  std::string name{};        ///< the segment at the route's `*`
+  parsed_target target{};
+  std::string_view body{};  ///< valid until the handler returns
+  responder done{};
+
+  [[nodiscard]] std::string_view parameter(std::string_view key, std::string_view otherwise = {}) const {
+    return parameter_of(target, key, otherwise);
+  }
+  [[nodiscard]] result<bool> flag(std::string_view key) const { return flag_of(target, key); }
+  void answer(const json::value& content) const;
+  void refuse(const error& cause) const;
+  /// After an action: answers as `describe` does for the new state, unless the action has failed.
+  [[nodiscard]] registry::admin_answer<void> then(void (*describe)(const call&)) const;
+};
+
+/// Bytes that are not UTF-8 are escaped.
+[[nodiscard]] json::string text(std::string_view value);
+[[nodiscard]] json::value text_or_null(std::string_view value);
+/// All problems, or those of one subject.
+[[nodiscard]] json::array problems_of(const call& asked, std::string_view subject_type = {});
+[[nodiscard]] json::array nodes_of(const call& asked);
+[[nodiscard]] json::array applications_of(const call& asked);
+/// The unfinished ones, running or not.
+[[nodiscard]] json::array rollouts_of(const call& asked);
+[[nodiscard]] json::object summarise_server(const call& asked, const descriptor::server_entry& server);
+[[nodiscard]] json::object summarise_adapter(const call& asked, const descriptor::adapter_entry& adapter);
+[[nodiscard]] json::object summarise_group(const call& asked, const catalog::replica_group& group);
+[[nodiscard]] json::object summarise_service(const services::service& service);
+[[nodiscard]] json::array members_of(const call& asked);
+/// Calls `use` on the replica's strand.
+void with_replicas(const call& asked, std::function<void(json::array)> use);
+
+// grid_routes.cpp
+void get_counters(const call& asked);
+void get_status(const call& asked);
+void list_problems(const call& asked);
+void list_replicas(const call& asked);
+void promote_replica(const call& asked);
+void pause_takeover(const call& asked);
+void resume_takeover(const call& asked);
+void forget_replica(const call& asked);
+void list_events(const call& asked);
+void list_sessions(const call& asked);
+// application_routes.cpp
+void list_applications(const call& asked);
+void describe_application(const call& asked);
+void validate_application(const call& asked);
+void diff_application(const call& asked);
+void sync_application(const call& asked);
+void remove_application(const call& asked);
+void resume_rollout(const call& asked);
+void undo_rollout(const call& asked);
+// catalog_routes.cpp
+void list_groups(const call& asked);
+void describe_group(const call& asked);
+void list_adapters(const call& asked);
+void list_objects(const call& asked);
+// service_routes.cpp
+void list_services(const call& asked);
+void describe_service(const call& asked);
+void list_prometheus_targets(const call& asked);
+// instance_routes.cpp
+void edit_instance(const call& asked);
+/// `target` is that of a route of `edit_instance`.
+[[nodiscard]] result<instance_request> instance_request_of(const std::string& name, const parsed_target& target);
+
+// cluster_routes.cpp
+void list_members(const call& asked);
+void list_keys(const call& asked);
+void list_singletons(const call& asked);
+
+// token_routes.cpp
+void get_caller(const call& asked);
+void list_tokens(const call& asked);
+void create_token(const call& asked);
+void remove_token(const call& asked);
+
+// node_routes.cpp
+void list_nodes(const call& asked);
+void describe_node(const call& asked);
+void drain_node(const call& asked);
+void resume_node(const call& asked);
+// server_routes.cpp
+void list_servers(const call& asked);
+void describe_server(const call& asked);
+void start_server(const call& asked);
+void stop_server(const call& asked);
+void restart_server(const call& asked);
+void enable_server(const call& asked);
+void disable_server(const call& asked);
+void signal_server(const call& asked);
+void read_server_log(const call& asked);
+
+}  // namespace muster::api

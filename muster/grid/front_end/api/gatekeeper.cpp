@@ -1,0 +1,112 @@
+#include "muster/grid/front_end/api/gatekeeper.hpp"
+
+#include <algorithm>
+
+namespace muster::api {
+namespace {
+
+constexpr unsigned failures_without_delay = 5;
+constexpr unsigned delay_doublings_max = 6;
+constexpr duration failure_memory = std::chrono::minutes{10};
+constexpr std::size_t sources_max = 10'000;
+constexpr unsigned status_unauthorized = 401;
+constexpr unsigned status_too_many_requests = 429;
+
+}  // namespace
+
+void gatekeeper::admit(const credentials& sender, right needed, admission_done done) {
+  const auto deny = [&](std::string message, unsigned status) {
+    done(tl::unexpected{to_response({errc::permission_denied, std::move(message)}, status)});
+  };
+  if (sender.authorization.empty()) {
+    const auto granted = std::max(anonymous_, std::min(sender.granted, right::register_services));
+    if (granted >= needed) return done(principal{"anonymous", granted});
+    return deny(fmt::format("this needs a login, or a token with the right '{}'", to_string(needed)),
+                status_unauthorized);
+  }
+  auto parsed = parse_authorization(sender.authorization);
+  if (!parsed) return deny("the header Authorization must have a Basic login or a Bearer token", status_unauthorized);
+  // A token is also accepted as the password of any user.
+  const auto owner = ports_.find_token(parsed->secret);
+  if (parsed->user && !owner) {
+    auto& attempts = source_at(sender.address).attempts;
+    attempts.push_back({*std::move(parsed), sender.is_local, std::move(done)});
+    if (attempts.size() == 1) verify_next(sender.address);
+    return;
+  }
+  // A token cannot be guessed, so the failures of others behind the same address do not keep its owner out.
+  if (!owner) {
+    const auto key = sender.address + " with tokens";  // nor does a script with a revoked token keep logins out
+    const auto delay = delay_of(source_at(key));
+    return done(tl::unexpected{delay ? *delay : count_failure(key)});
+  }
+  if (owner->right >= needed) return done(*owner);
+  deny(fmt::format("this needs the right '{}', and the token of '{}' has '{}'", to_string(needed), owner->name,
+                   to_string(owner->right)),
+       /*status=*/0);
+}
+
+void gatekeeper::refuse_waiting() {
+  const admission refusal = tl::unexpected{to_response({errc::unavailable, "the replica is shutting down"})};
+  for (const auto& [address, from] : std::exchange(sources_, {})) {
+    for (const auto& waiting : from.attempts) waiting.done(refusal);
+  }
+}
+
+void gatekeeper::verify_next(const std::string& address) {
+  auto& from = sources_.at(address);
+  if (const auto delay = delay_of(from)) {
+    for (const auto& waiting : std::exchange(from.attempts, {})) waiting.done(tl::unexpected{*delay});
+  }
+  if (from.attempts.empty()) return;
+  const auto conclude = [this, address, &from](const result<bool>& accepted) {
+    const auto checked = from.attempts.front();
+    admission outcome{principal{*checked.login.user, right::admin}};
+    if (!accepted.value_or(false)) {
+      outcome = tl::unexpected{accepted ? count_failure(address) : to_response(accepted.error())};
+    }
+    // One verdict serves all equal logins. A verifier that hangs fails all, or each would wait for its own timeout.
+    std::erase_if(from.attempts, [&](const attempt& waiting) {
+      const bool is_answered = !accepted || (waiting.login == checked.login && waiting.is_local == checked.is_local);
+      if (is_answered) waiting.done(outcome);
+      return is_answered;
+    });
+    verify_next(address);
+  };
+  const auto& first = from.attempts.front();
+  ports_.verify(first.login, first.is_local, [&strand = ports_.strand, conclude](const result<bool>& accepted) {
+    strand.post([conclude, accepted] { conclude(accepted); });
+  });
+}
+
+gatekeeper::source& gatekeeper::source_at(const std::string& address) {
+  if (sources_.size() >= sources_max && !sources_.contains(address)) {
+    const auto oldest = std::ranges::min_element(sources_, {}, [](const auto& entry) {
+      return entry.second.attempts.empty() ? entry.second.last_failure : instant_never;
+    });
+    if (oldest->second.attempts.empty()) sources_.erase(oldest);
+  }
+  return sources_[address];
+}
+
+std::optional<response> gatekeeper::delay_of(const source& from) const {
+  if (from.failures < failures_without_delay) return std::nullopt;
+  const std::chrono::seconds delay{1 << std::min(from.failures - failures_without_delay, delay_doublings_max)};
+  const auto left = std::chrono::ceil<std::chrono::seconds>(from.last_failure + delay - ports_.strand.now());
+  if (left.count() <= 0) return std::nullopt;
+  return to_response({errc::limit_exceeded,
+                      fmt::format("too many logins from this address have failed; try again in {} s", left.count())},
+                     status_too_many_requests);
+}
+
+response gatekeeper::count_failure(const std::string& address) {
+  auto& from = sources_.at(address);
+  const auto now = ports_.strand.now();
+  if (now - std::exchange(from.last_failure, now) > failure_memory) from.failures = 0;
+  if (++from.failures == failures_without_delay) {
+    ports_.log.write(event{severity::warning, "logins_slowed"}.with("address", address));
+  }
+  return to_response({errc::permission_denied, "the login or the token is not accepted"}, status_unauthorized);
+}
+
+}  // namespace muster::api

@@ -1,0 +1,176 @@
+// The routes about the grid as a whole, its replicas and its events.
+
+#include <algorithm>
+
+#include <boost/json/parse.hpp>
+
+#include "muster/grid/front_end/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+std::string_view takeover_of(const std::string& name, const replication::status& status) {
+  if (!status.record) return "unknown";
+  if (std::ranges::count(status.in_sync, name) == 0) return "not_in_sync";
+  return status.record->is_paused ? "paused" : "in_sync";
+}
+
+json::object describe_replica(const call& asked, const problems::replica_view& view,
+                              const replication::status& status) {
+  constexpr std::array<std::string_view, 3> presence_names{"active", "behind", "missing"};
+  const bool is_self = view.name == asked.replica.settings.replica_name;
+  const bool is_master = is_self ? status.role == replication::role::master : view.name == status.master_name;
+  const bool shares_term =
+      is_self || (view.presence == problems::replica_presence::active && !status.master_name.empty());
+  const auto* endpoints = asked.state->replicas->find(view.name);
+  json::object out{
+      {"name", text(view.name)},
+      {"role", is_master ? "master" : "slave"},
+      {"state", presence_names.at(static_cast<std::size_t>(view.presence))},
+      {"term", nullptr},
+      {"lag", nullptr},
+      {"takeover", asked.replica.settings.arbiter.kind.empty() ? "manual" : takeover_of(view.name, status)},
+      {"version", text_or_null(view.condition.version)},
+      {"host", text_or_null(endpoints != nullptr ? endpoints->host : "")},
+      {"url", text_or_null(endpoints != nullptr ? endpoints->url : "")}};
+  if (shares_term) out["term"] = status.history.terms.current().number;
+  if (is_master) out["lag"] = 0;
+  if (const auto slave = std::ranges::find(status.slaves, view.name, &replication::slave_status::name);
+      slave != status.slaves.end()) {
+    out["lag"] = status.history.last.value() - std::min(status.history.last, slave->matched).value();
+  }
+  return out;
+}
+
+/// Leaves the replica's strand, which must not wait while a long answer is written.
+void answer_at_door(const call& asked, std::function<json::value()> make) {
+  if (asked.replica.strand.post([asked, make = std::move(make)] { asked.answer(make()); })) return;
+  asked.refuse({errc::unavailable, "the replica is shutting down"});
+}
+
+}  // namespace
+
+void with_replicas(const call& asked, std::function<void(json::array)> use) {
+  asked.replica.service.list_replicas([asked, use = std::move(use)](auto views, const replication::status& status) {
+    std::ranges::sort(views, {}, [&](const auto& view) {
+      return std::pair{view.name != status.master_name, view.name};
+    });
+    json::array replicas;
+    for (const auto& view : views) replicas.emplace_back(describe_replica(asked, view, status));
+    use(std::move(replicas));
+  });
+}
+
+json::array problems_of(const call& asked, std::string_view subject_type) {
+  std::map<std::string_view, const problems::problem*> sorted;
+  for (const auto& problem : asked.state->problems) {
+    if (subject_type.empty() || (problem.subject_type == subject_type && problem.subject == asked.name)) {
+      sorted.emplace(problem.key, &problem);
+    }
+  }
+  const auto now_ms = asked.replica.wall_clock_ms();
+  json::array out;
+  for (const auto& [key, problem] : sorted) {
+    out.emplace_back(json::object{
+        {"kind", to_string(problem->kind)},
+        {"subject", text(problem->subject)},
+        {"subject_type", problem->subject_type},
+        {"since", to_time_text(problem->since_ms)},
+        {"age_s", std::max<std::int64_t>(now_ms - problem->since_ms, 0) / 1000},
+        {"message", text(asked.sees_secrets ? problem->message : problems::without_secrets(problem->message))}});
+  }
+  return out;
+}
+
+void get_counters(const call& asked) {
+  std::uint64_t locates = 0;
+  const auto& by_kind = asked.replica.metrics.locates;
+  for (std::size_t kind = 0; kind < by_kind.size(); ++kind) {
+    const auto& by_outcome = by_kind[static_cast<metrics::locate_kind>(kind)];
+    for (std::size_t outcome = 0; outcome < by_outcome.size(); ++outcome) {
+      locates += by_outcome[static_cast<metrics::locate_outcome>(outcome)].value();
+    }
+  }
+  asked.answer(json::object{{"time", to_time_text(asked.replica.wall_clock_ms())},
+                            {"locates", locates},
+                            {"changes", asked.state->serial.value()}});
+}
+
+void get_status(const call& asked) {
+  json::object servers;
+  for (const auto& [state, count] : count_servers(*asked.state)) servers[state] = count;
+  json::object status{{"instance", text(asked.replica.settings.instance_name)},
+                      {"replica", text(asked.replica.settings.replica_name)},
+                      {"problems", problems_of(asked)},
+                      {"replicas", nullptr},
+                      {"nodes", nodes_of(asked)},
+                      {"servers", std::move(servers)},
+                      {"rollouts", rollouts_of(asked)}};
+  with_replicas(asked, [asked, status = std::move(status)](json::array replicas) mutable {
+    status["replicas"] = std::move(replicas);
+    answer_at_door(asked, [status = std::move(status)] { return status; });
+  });
+}
+
+void list_problems(const call& asked) { asked.answer(problems_of(asked)); }
+
+void list_replicas(const call& asked) {
+  with_replicas(asked, [asked](json::array replicas) { asked.answer(std::move(replicas)); });
+}
+
+void promote_replica(const call& asked) {
+  const auto force = asked.flag("force");
+  if (!force) return asked.refuse(force.error());
+  asked.replica.administration->promote_replica(asked.caller, asked.name, *force, asked.then(list_replicas));
+}
+
+void pause_takeover(const call& asked) {
+  asked.replica.administration->pause_takeover(asked.caller, /*pauses=*/true, asked.then(list_replicas));
+}
+
+void resume_takeover(const call& asked) {
+  asked.replica.administration->pause_takeover(asked.caller, /*pauses=*/false, asked.then(list_replicas));
+}
+
+void forget_replica(const call& asked) {
+  asked.replica.administration->forget_replica(asked.caller, asked.name, asked.then(list_replicas));
+}
+
+void list_events(const call& asked) {
+  const auto page = asked.replica.read_events(asked.parameter("cursor"));
+  if (!page) return asked.refuse(page.error());
+  json::array events;
+  for (const auto& line : page->lines) {
+    json::error_code damage;  // a crash or a full disk can leave half a line
+    auto record = json::parse(line, damage);
+    const auto* time = record.find_pointer("/time", damage);
+    if (time != nullptr && time->is_string() && std::string_view{time->get_string()} >= asked.parameter("since")) {
+      events.push_back(std::move(record));
+    }
+  }
+  asked.answer(json::object{
+      {"events", std::move(events)}, {"cursor", page->cursor}, {"at_end", page->is_at_end}, {"gap", page->has_gap}});
+}
+
+void list_sessions(const call& asked) {
+  auto& sessions = asked.replica.service.sessions();
+  sessions.list([asked, &sessions](const std::vector<session::session_info>& all) {
+    std::optional<session::session_id> holder;
+    if (!sessions.check_lock(session::session_id{})) {
+      for (const auto& info : all) holder = sessions.check_lock(info.id) ? info.id : holder;
+    }
+    answer_at_door(asked, [all, holder, now = sessions.strand().now()] {
+      json::array out;
+      for (const auto& info : all) {
+        out.emplace_back(json::object{{"id", info.id.value()},
+                                      {"kind", to_string(info.kind)},
+                                      {"user", text(info.user)},
+                                      {"age_s", (now - info.created_at) / std::chrono::seconds{1}},
+                                      {"holds_lock", holder == info.id}});
+      }
+      return out;
+    });
+  });
+}
+
+}  // namespace muster::api

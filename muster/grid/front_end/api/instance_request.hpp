@@ -1,0 +1,29 @@
+#pragma once
+
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
+
+namespace muster::api {
+
+/// A request to one of the routes that edit a registered instance. A replica carries it out in the database, and an
+/// agent among its own instances.
+struct instance_request {
+  std::string id{};
+  std::vector<catalog::service_edit> edits{};  ///< at least one
+  std::string_view outcome{};                  ///< a literal, for the answer
+};
+
+/// Returns nothing if the request is for another route, or if its route would refuse its target.
+[[nodiscard]] std::optional<result<instance_request>> read_instance_request(const request& asked);
+
+using instance_editor =
+    std::function<void(const catalog::service_edit&, const std::function<void(const result<void>&)>&)>;
+/// Makes the edits one after another, and answers.
+void carry_out(instance_request wanted, const instance_editor& edit, const responder& done);
+
+}  // namespace muster::api

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include <boost/json/value.hpp>
+
+#include "muster/grid/front_end/api/routes.hpp"
+
+namespace muster::api {
+
+/// The server-sent events of `/api/v1/stream`: a picture of the grid, and then its differences. Each event is encoded
+/// once for all subscribers, so none has secrets. Owned by one strand.
+class live_feed {
+ public:
+  using event_text = std::shared_ptr<const std::string>;
+  /// Must not block. Returns false to end its subscription.
+  using subscriber = std::function<bool(const event_text&)>;
+
+  explicit live_feed(backend replica) : replica_{std::move(replica)} {}
+
+  void subscribe(subscriber send) { newcomers_.push_back(std::move(send)); }
+
+  /// Call it after each turn of the strand. Returns when to call it at the latest.
+  [[nodiscard]] instant turn();
+
+ private:
+  void refresh(boost::json::array replicas);
+  [[nodiscard]] boost::json::object take_differences(boost::json::array replicas);
+  void broadcast(const event_text& event);
+
+  backend replica_;
+  executor& strand_{replica_.strand};
+  std::vector<subscriber> subscribers_;
+  std::vector<subscriber> newcomers_;  ///< they get the picture with the next refresh
+  instant refresh_at_{};
+  instant heartbeat_at_{};
+  std::shared_ptr<const registry::published_state> shown_;
+  boost::json::object picture_;  ///< by collection, then by key
+  event_text picture_event_;     ///< null if it is outdated
+};
+
+}  // namespace muster::api

@@ -1,0 +1,43 @@
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/front_end/api/access.hpp"
+
+/// The requests of operators, as paths below `/api/v1/` with answers in JSON. A *door* carries them to a replica, and
+/// knows who the caller is.
+namespace muster::api {
+
+struct request {
+  std::string method;
+  std::string target;  ///< path and query, with percent escapes
+  std::string body{};
+};
+
+struct response {
+  unsigned status{200};  ///< as in HTTP
+  std::string body;      ///< on failure `{"error": SENTENCE, "code": CODE}`
+};
+
+/// Called once, on any thread.
+using responder = std::function<void(response)>;
+
+/// Without a `status`, it follows from the error's code.
+[[nodiscard]] response to_response(const error& cause, unsigned status = 0);
+
+/// What an HTTP request says about its sender.
+struct credentials {
+  std::string authorization{};  ///< the header's value
+  std::string address{};        ///< without the port
+  bool is_local{false};         ///< from loopback, and not through a proxy
+  bool is_proxied{false};
+  right granted{right::none};  ///< by the agent that took the request; it counts only without `authorization`
+  std::string replica{};       ///< the slave that took the request, if the sender runs on its machine
+};
+
+/// Carries a change from a slave to the master. It must not block.
+using forwarder = std::function<void(const credentials&, const request&, const responder&)>;
+
+}  // namespace muster::api

@@ -1,0 +1,87 @@
+#include <cmath>
+
+#include "muster/grid/front_end/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+struct server_tally {
+  std::size_t deployed{0};
+  std::size_t running{0};
+};
+
+std::map<std::string_view, server_tally> tally_by_node(const registry::published_state& state) {
+  std::map<std::string_view, server_tally> tallies;
+  for (const auto& server : state.view.state.servers()) ++tallies[server.entry.node].deployed;
+  for (const auto* servers : {&state.nodes.servers, &state.nodes.leaving_servers}) {
+    for (const auto& server : *servers) {
+      if (server.status.state != node_protocol::server_state::inactive) ++tallies[server.node].running;
+    }
+  }
+  return tallies;
+}
+
+json::object summarise_node(const deployment::grid_state& grid, const std::string& name, server_tally servers) {
+  json::object out{{"name", text(name)},
+                   {"state", grid.is_awaited(name) ? "connecting" : "down"},
+                   {"servers", servers.deployed},
+                   {"running", nullptr},
+                   {"load", nullptr},
+                   {"version", nullptr},
+                   {"host", nullptr},
+                   {"runs_programs", nullptr}};
+  const auto* node = grid.nodes.find(name);
+  if (node == nullptr) return out;
+  const auto condition = node->condition.value_or(node_protocol::node_condition{});
+  out["state"] = "up";
+  if (condition.is_drained) out["state"] = servers.running == 0 ? "drained" : "draining";
+  if (grid.activity.nodes.find(name)->presence == locator::node_presence::silent) out["state"] = "silent";
+  out["running"] = servers.running;
+  if (node->load[0] >= 0) out["load"] = std::round(static_cast<double>(node->load[0]) * 100) / 100;
+  out["version"] = text_or_null(condition.daemon.version);
+  out["host"] = text(node->facts.hostname);
+  if (node->runs_programs) out["runs_programs"] = *node->runs_programs;
+  return out;
+}
+
+}  // namespace
+
+json::array nodes_of(const call& asked) {
+  auto tallies = tally_by_node(*asked.state);
+  json::array nodes;
+  const auto names = asked.replica.administration->node_names();
+  for (const auto& name : names) nodes.emplace_back(summarise_node(asked.state->nodes, name, tallies[name]));
+  return nodes;
+}
+
+void list_nodes(const call& asked) { asked.answer(nodes_of(asked)); }
+
+void describe_node(const call& asked) {
+  const auto known = asked.replica.administration->host_of({registry::process_kind::node, asked.name});
+  if (!known) return asked.refuse(known.error().cause);
+  auto out = summarise_node(asked.state->nodes, asked.name, tally_by_node(*asked.state)[asked.name]);
+  if (const auto* node = asked.state->nodes.nodes.find(asked.name)) {
+    out["address"] = text(node->address);
+    out["system"] = text(fmt::format("{} {} {}", node->facts.os, node->facts.release, node->facts.machine));
+    out["processors"] = node->facts.processors;
+    out["data_directory"] = text(node->facts.data_directory);
+  }
+  out["problems"] = problems_of(asked, "node");
+  asked.answer(out);
+}
+
+void drain_node(const call& asked) {
+  const auto delay = parse_delay(asked.parameter("delay", "5s"));
+  if (!delay) return asked.refuse(delay.error());
+  const auto is_forced = asked.flag("force");
+  if (!is_forced) return asked.refuse(is_forced.error());
+  asked.replica.administration->drain_node(asked.caller, asked.name, {.is_drained = true, .delay = *delay}, *is_forced,
+                                           asked.then(describe_node));
+}
+
+void resume_node(const call& asked) {
+  asked.replica.administration->drain_node(asked.caller, asked.name, {.is_drained = false}, /*is_forced=*/false,
+                                           asked.then(describe_node));
+}
+
+}  // namespace muster::api

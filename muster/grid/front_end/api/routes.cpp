@@ -1,0 +1,177 @@
+#include "muster/grid/front_end/api/routes.hpp"
+
+#include <algorithm>
+#include <array>
+
+#include "muster/base/invariant.hpp"
+#include "muster/grid/front_end/api/call.hpp"
+
+namespace muster::api {
+namespace {
+
+struct route {
+  std::string_view method;
+  std::string_view path;  ///< `*` stands for a name
+  route_needs needs;
+  void (*handler)(const call&);
+  std::array<std::string_view, 11> parameters{};
+};
+
+constexpr route_needs for_readers{right::read};
+constexpr route_needs for_admins{right::admin};
+constexpr route_needs for_master{right::admin, route_kind::change};
+constexpr route_needs for_registrants{right::register_services, route_kind::change};
+
+void list_routes(const call& asked);
+void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "only HTTP carries the stream"}); }
+
+/// docs/grid/openapi.yaml describes them.
+constexpr auto routes = std::to_array<route>({
+    {"GET", "/api/v1", for_readers, list_routes},
+    {"GET", "/api/v1/caller", for_readers, get_caller},
+    {"GET", "/api/v1/counters", for_readers, get_counters},
+    {"GET", "/api/v1/status", for_readers, get_status},
+    {"GET", "/api/v1/problems", for_readers, list_problems},
+    {"GET", "/api/v1/stream", {right::read, route_kind::stream}, refuse_stream},
+    {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor"}},
+    {"GET", "/api/v1/sessions", for_readers, list_sessions},
+    {"GET", "/api/v1/tokens", for_admins, list_tokens},
+    {"POST", "/api/v1/tokens/*", for_master, create_token, {"right", "hash"}},
+    {"DELETE", "/api/v1/tokens/*", for_master, remove_token},
+    {"GET", "/api/v1/replicas", for_readers, list_replicas},
+    {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
+    {"POST", "/api/v1/replicas/*/promote", {right::admin, route_kind::promotion}, promote_replica, {"force"}},
+    {"POST", "/api/v1/takeover/pause", {right::admin, route_kind::promotion}, pause_takeover},
+    {"POST", "/api/v1/takeover/resume", {right::admin, route_kind::promotion}, resume_takeover},
+    {"GET", "/api/v1/nodes", for_readers, list_nodes},
+    {"GET", "/api/v1/nodes/*", for_readers, describe_node},
+    {"POST", "/api/v1/nodes/*/drain", for_admins, drain_node, {"delay", "force"}},
+    {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
+    {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},
+    {"GET", "/api/v1/servers/*", for_readers, describe_server},
+    {"GET", "/api/v1/servers/*/logs", for_admins, read_server_log, {"file", "lines", "cursor"}},
+    {"POST", "/api/v1/servers/*/start", for_admins, start_server},
+    {"POST", "/api/v1/servers/*/stop", for_admins, stop_server},
+    {"POST", "/api/v1/servers/*/restart", for_admins, restart_server, {"delay"}},
+    {"POST", "/api/v1/servers/*/enable", for_admins, enable_server},
+    {"POST", "/api/v1/servers/*/disable", for_admins, disable_server},
+    {"POST", "/api/v1/servers/*/signal", for_admins, signal_server, {"signal"}},
+    {"GET", "/api/v1/applications", for_readers, list_applications, {"consistent"}},
+    {"POST", "/api/v1/applications/validate", for_admins, validate_application},
+    {"POST", "/api/v1/applications/diff", for_admins, diff_application},
+    {"POST",
+     "/api/v1/applications/sync",
+     for_master,
+     sync_application,
+     {"restart", "wait", "rolling", "delay", "force"}},
+    {"GET", "/api/v1/applications/*", for_readers, describe_application},
+    {"DELETE", "/api/v1/applications/*", for_master, remove_application},
+    {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout},
+    {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout},
+    {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
+    {"GET", "/api/v1/groups/*", for_readers, describe_group},
+    {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
+    {"GET", "/api/v1/objects", for_readers, list_objects, {"after", "limit", "type"}},
+    {"GET", "/api/v1/services", for_readers, list_services, {"tag"}},
+    {"GET", "/api/v1/services/*", for_readers, describe_service},
+    {"POST",
+     "/api/v1/services/*/register",
+     for_registrants,
+     edit_instance,
+     {"id", "address", "port", "tag", "meta", "ttl", "http", "tcp", "grpc", "interval", "remove-after"}},
+    {"DELETE", "/api/v1/instances/*", for_registrants, edit_instance},
+    {"POST", "/api/v1/instances/*/maintenance", for_registrants, edit_instance, {"end", "reason"}},
+    {"GET", "/api/v1/prometheus", for_readers, list_prometheus_targets, {"service", "tag", "passing"}},
+    {"GET", "/api/v1/cluster/members", for_readers, list_members},
+    {"GET", "/api/v1/cluster/keys", for_readers, list_keys, {"after", "limit"}},
+    {"GET", "/api/v1/cluster/singletons", for_readers, list_singletons, {"after", "limit"}},
+});
+
+constexpr std::size_t name_index = 3;
+
+void list_routes(const call& asked) {
+  json::array out;
+  for (const auto& row : routes) {
+    json::array parameters;
+    for (const auto name : row.parameters) {
+      if (!name.empty()) parameters.emplace_back(name);
+    }
+    out.emplace_back(json::object{
+        {"method", row.method}, {"path", row.path}, {"right", to_string(row.needs.right)}, {"parameters", parameters}});
+  }
+  asked.answer(out);
+}
+
+std::vector<const route*> routes_at(const parsed_target& target) {
+  std::string path;
+  std::string pattern;
+  for (std::size_t i = 0; i < target.segments.size(); ++i) {
+    const auto segment = percent_encode(target.segments[i]);
+    path.append("/").append(segment);
+    pattern.append("/").append(i == name_index ? "*" : segment);
+  }
+  std::vector<const route*> out;
+  for (const auto& row : routes) {
+    if (row.path == path || row.path == pattern) out.push_back(&row);
+  }
+  return out;
+}
+
+/// Fails with `unsupported` if the path takes only other methods.
+result<const route*> find_route(std::string_view method, const parsed_target& target) {
+  std::vector<std::string_view> other_methods;
+  for (const auto* row : routes_at(target)) {
+    other_methods.push_back(row->method);
+    if (row->method != method) continue;
+    for (const auto& [key, value] : target.parameters) {
+      if (std::ranges::count(row->parameters, key) != 0) continue;
+      return fail(errc::invalid_argument, "{} has no parameter '{}'", row->path, key);
+    }
+    return row;
+  }
+  if (other_methods.empty()) return fail(errc::not_found, "this replica has no such route; GET /api/v1 lists them");
+  return fail(errc::unsupported, "this path takes only {}", fmt::join(other_methods, " and "));
+}
+
+}  // namespace
+
+route_needs needs_of(const request& asked) {
+  const auto target = parse_target(asked.target);
+  const auto found = target ? find_route(asked.method, *target) : fail(target.error());
+  return found ? (*found)->needs : route_needs{};
+}
+
+std::string allowed_methods(std::string_view target) {
+  const auto parsed = parse_target(target);
+  if (!parsed) return {};
+  std::vector<std::string_view> methods;
+  for (const auto* row : routes_at(*parsed)) methods.push_back(row->method == "GET" ? "GET, HEAD" : row->method);
+  return fmt::to_string(fmt::join(methods, ", "));
+}
+
+std::optional<result<instance_request>> read_instance_request(const request& asked) {
+  const auto target = parse_target(asked.target);
+  const auto found = target ? find_route(asked.method, *target) : fail(target.error());
+  if (!found || (*found)->handler != edit_instance) return std::nullopt;
+  return instance_request_of(target->segments.at(name_index), *target);
+}
+
+void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
+            responder done) {
+  call current{.replica = replica,
+               .state = replica.service.current(),
+               .caller = caller,
+               .granted = granted,
+               .sees_secrets = granted == right::admin,
+               .body = asked.body,
+               .done = std::move(done)};
+  auto target = parse_target(asked.target);
+  const auto found = target ? find_route(asked.method, *target) : fail(target.error());
+  if (!found) return current.refuse(found.error());
+  MUSTER_INVARIANT(granted >= (*found)->needs.right, "the door has checked the caller's right");
+  current.target = *std::move(target);
+  if (current.target.segments.size() > name_index) current.name = current.target.segments[name_index];
+  (*found)->handler(current);
+}
+
+}  // namespace muster::api

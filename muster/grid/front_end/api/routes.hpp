@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/grid/front_end/api/access.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
+#include "muster/grid/registry/administration.hpp"
+
+namespace muster::api {
+
+/// Some lines of the event log.
+struct event_page {
+  std::vector<std::string> lines;
+  std::string cursor;  ///< where the next page begins
+  bool is_at_end{false};
+  bool has_gap{false};  ///< events before these were deleted unread
+};
+
+struct new_token {
+  std::string secret{};
+  std::string hash{};
+};
+
+/// One replica, as the routes see it.
+struct backend {
+  const config::registry_settings& settings;
+  registry::service& service;
+  executor& strand;  ///< the door's, on which the routes run
+  std::shared_ptr<registry::administration> administration;
+  std::function<std::int64_t()> wall_clock_ms;
+  /// An empty cursor means the oldest event, and `recent` about the last thousand.
+  std::function<result<event_page>(std::string_view cursor)> read_events;
+  const metrics::registry_metrics& metrics;
+  // Only the door for HTTP sets the rest.
+  std::function<new_token()> make_token{};
+  std::string first_token_file{};  ///< absolute, for commands on this machine
+  std::string authority_file{};    ///< likewise
+};
+
+enum class route_kind : std::uint8_t {
+  local,      ///< any replica answers
+  change,     ///< only the master does
+  promotion,  ///< the master does, if there is one
+  stream,     ///< the door subscribes to a `live_feed`
+};
+
+/// What a door must know of a request before it reads the body.
+struct route_needs {
+  api::right right{right::read};
+  route_kind kind{route_kind::local};
+};
+
+[[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {
+  return {.user = user, .address = sender.address, .is_proxied = sender.is_proxied, .replica = sender.replica};
+}
+
+/// A request without a route needs the defaults, and `handle` then says what is wrong with it.
+[[nodiscard]] route_needs needs_of(const request& asked);
+
+/// The methods that the path of `target` takes, for the header `Allow`.
+[[nodiscard]] std::string allowed_methods(std::string_view target);
+
+/// Lists can be long, and events are read from files, so do not call it on a dispatch thread or the replica's strand.
+void handle(const backend& replica, const registry::requester& caller, right granted, const request& asked,
+            responder done);
+
+/// Adds the path of the first token to the gatekeeper's refusal, if the sender is on this machine and has sent no
+/// token.
+[[nodiscard]] response with_token_file(response refusal, const backend& replica, const credentials& sender);
+
+/// How many deployed servers are in each state. The state is "unknown" if no node reports the server.
+[[nodiscard]] std::map<std::string_view, std::uint64_t> count_servers(const registry::published_state& state);
+
+}  // namespace muster::api

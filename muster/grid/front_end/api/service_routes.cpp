@@ -1,0 +1,149 @@
+// The routes about services and their instances.
+
+#include <algorithm>
+#include <boost/json/value_from.hpp>
+#include <chrono>
+#include <utility>
+#include <vector>
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/services/idle.hpp"
+
+namespace muster::api {
+namespace {
+
+using catalog::health;
+
+json::object describe_check(const catalog::service_check& check) {
+  const auto& [definition, last] = check;
+  const auto time_or_null = [](std::int64_t ms) {
+    return text_or_null(ms != 0 ? to_duration_text(std::chrono::milliseconds{ms}) : "");
+  };
+  return {
+      {"id", definition.id},
+      {"kind", to_string(definition.kind)},
+      {"target", text_or_null(definition.target.substr(0, definition.target.find('?')))},  // a query may hold a secret
+      {"interval", time_or_null(definition.interval_ms)},
+      {"remove_after", time_or_null(definition.remove_after_ms)},
+      {"health", to_string(last.status)},
+      {"notes", definition.notes},
+      {"output", last.output}};
+}
+
+json::object describe_instance(const services::instance& one) {
+  json::array checks;
+  for (const auto& check : one.record->checks) checks.emplace_back(describe_check(check));
+  json::array history;
+  for (const auto& step : one.history) {
+    history.emplace_back(json::object{{"time", to_time_text(step.time_ms)},
+                                      {"health", to_string(step.status)},
+                                      {"reason", text_or_null(step.reason)}});
+  }
+  return {{"id", one.id()},
+          {"source", to_string(one.source)},
+          {"address", text_or_null(one.address())},
+          {"port", one.port()},
+          {"health", to_string(one.verdict.status)},
+          {"idle", one.verdict.is_idle},
+          {"starting", services::is_starting(one)},
+          {"reason", text_or_null(one.verdict.reason)},
+          {"since", to_time_text(one.history.back().time_ms)},
+          {"node", text_or_null(one.node)},
+          {"server", text_or_null(one.server)},
+          {"tags", json::value_from(one.record->instance.tags)},
+          {"meta", json::value_from(one.record->instance.meta)},
+          {"checks", std::move(checks)},
+          {"history", std::move(history)}};
+}
+
+int count_starting(const services::service& service) {
+  if (service.idle == 0) return 0;
+  int count = 0;
+  for (const auto& one : service.instances) count += services::is_starting(one.value) ? 1 : 0;
+  return count;
+}
+
+json::object prometheus_target(const services::service& service, const services::instance& one) {
+  const auto& described = one.record->instance;
+  json::object labels{{"__meta_muster_service", service.name},
+                      {"__meta_muster_id", one.id()},
+                      {"__meta_muster_source", to_string(one.source)},
+                      {"__meta_muster_health", to_string(one.verdict.status)},
+                      {"__meta_muster_node", text(one.node)},
+                      {"__meta_muster_tags", fmt::format(",{},", fmt::join(described.tags, ","))}};
+  for (const auto& [key, value] : described.meta) {
+    auto label = "__meta_muster_metadata_" + key;
+    std::ranges::replace(label, '-', '_');
+    labels[label] = value;
+  }
+  return {{"targets", json::array(1, json::value(catalog::authority_of(one.address(), one.port())))},
+          {"labels", std::move(labels)}};
+}
+
+}  // namespace
+
+json::object summarise_service(const services::service& service) {
+  json::array sources;
+  for (std::size_t i = 0; i < service.by_source.size(); ++i) {
+    if (service.by_source.at(i) != 0) sources.emplace_back(services::source_names.at(i));
+  }
+  const auto passing = service.count(health::passing);
+  const auto critical = service.count(health::critical) - service.idle;
+  const auto* state = passing != 0 ? "passing" : "idle";
+  if (critical + service.count(health::warning) != 0) state = passing + service.idle != 0 ? "degraded" : "failing";
+  return {{"name", service.name},
+          {"state", state},
+          {"passing", passing},
+          {"warning", service.count(health::warning)},
+          {"critical", critical},
+          {"idle", service.idle},
+          {"starting", count_starting(service)},
+          {"sources", std::move(sources)},
+          {"tags", json::value_from(service.sorted_tags())},
+          {"index", service.index}};
+}
+
+void list_services(const call& asked) {
+  const auto tags = asked.target.values_of("tag");
+  json::array out;
+  for (const auto* service : asked.state->services.sorted()) {
+    if (service->is_built_in()) continue;
+    auto next = service->instances.begin();
+    while (next != std::default_sentinel && !next->value.has_tags(tags)) ++next;
+    if (next != std::default_sentinel) out.emplace_back(summarise_service(*service));
+  }
+  asked.answer(std::move(out));
+}
+
+void describe_service(const call& asked) {
+  const auto* service = asked.state->services.find(asked.name);
+  if (service == nullptr) return asked.refuse({errc::not_found, fmt::format("there is no service '{}'", asked.name)});
+  auto out = summarise_service(*service);
+  auto& instances = out["instances"].emplace_array();
+  for (const auto* one : service->sorted()) instances.emplace_back(describe_instance(*one));
+  asked.answer(std::move(out));
+}
+
+void list_prometheus_targets(const call& asked) {
+  const auto only_passing = asked.flag("passing");
+  if (!only_passing) return asked.refuse(only_passing.error());
+  if (!asked.state->knows_services) return asked.refuse({errc::unavailable, "this replica still awaits its nodes"});
+  const auto& view = asked.state->services;
+  const auto names = asked.target.values_of("service");
+  const auto tags = asked.target.values_of("tag");
+  auto selected = names.empty() ? view.sorted() : std::vector<const services::service*>{};
+  std::erase_if(selected, [](const auto* service) { return service->is_built_in(); });
+  for (const auto& name : names) {
+    const auto* service = view.find(name);
+    if (service != nullptr && std::ranges::count(selected, service) == 0) selected.push_back(service);
+  }
+  json::array out;
+  for (const auto* service : selected) {
+    for (const auto* one : service->callable(*only_passing ? health::passing : health::critical)) {
+      if (one->port() != 0 && one->has_tags(tags)) out.emplace_back(prometheus_target(*service, *one));
+    }
+  }
+  asked.answer(std::move(out));
+}
+
+}  // namespace muster::api

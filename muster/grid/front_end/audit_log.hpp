@@ -1,0 +1,37 @@
+#pragma once
+
+#include <cstdint>
+#include <span>
+#include <string>
+#include <utility>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/daemon/metrics/registry_metrics.hpp"
+#include "muster/grid/front_end/api/routes.hpp"
+#include "muster/grid/registry/audit_trail.hpp"
+#include "muster/grid/replication/store/event_files.hpp"
+
+namespace muster::audit {
+
+/// See `api::backend::read_events`.
+[[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor);
+
+/// Writes a replica's event log, one JSON object per line (docs/grid/events.md). If records cannot be written, they are
+/// counted and dropped, and the replica continues. Only the replica's strand uses this object.
+class audit_log {
+ public:
+  /// The records go to `files`. Despite the name of its type, `log` is the daemon's ordinary log. It gets an error when
+  /// writing to `files` begins to fail.
+  audit_log(os::event_file_writer files, event_log& log, metrics::registry_metrics& metrics)
+      : files_{std::move(files)}, log_{log}, metrics_{metrics} {}
+
+  void append(std::span<const registry::audit_record> records);
+
+ private:
+  os::event_file_writer files_;
+  event_log& log_;
+  metrics::registry_metrics& metrics_;
+  bool is_failing_{false};
+};
+
+}  // namespace muster::audit

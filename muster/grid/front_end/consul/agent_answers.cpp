@@ -1,0 +1,162 @@
+// The reads below /v1/agent/, which are about the agent or replica that answers.
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
+#include <map>
+#include <utility>
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/front_end/consul/answers.hpp"
+#include "muster/grid/front_end/consul/entries.hpp"
+
+namespace muster::consul {
+namespace {
+
+/// Clients choose their requests by the version, so it is that of the Consul with which the tests compare.
+constexpr std::string_view claimed_version = "1.7.3";
+
+json::object member_json(const reading& in, const catalog::host& host, std::uint16_t port) {
+  constexpr int alive = 1;
+  constexpr int failed = 4;
+  const bool is_silent = std::ranges::any_of(host.checks, [](const catalog::service_check& check) {
+    return check.definition.kind == catalog::check_kind::external && check.last.status == catalog::health::critical;
+  });
+  const json::object tags{{"role", host.role == catalog::host_role::server ? "consul" : "node"},
+                          {"dc", in.self.datacenter},
+                          {"id", host.id},
+                          {"build", fmt::format("{}:muster", claimed_version)}};
+  return {{"Name", host.name},
+          {"Addr", host.address},
+          {"Port", port},
+          {"Tags", tags},
+          {"Status", is_silent ? failed : alive}};
+}
+
+std::string_view local_node_of(const reading& in, const catalog::registration& record) {
+  return in.state.local.host ? in.state.local.host->name : record.address();
+}
+
+result<written> no_such_instance(const reading& in) {
+  return fail(errc::not_found, "no instance is registered with the id '{}'", in.wanted.name);
+}
+
+/// The health of instances, with the checks of their node.
+class local_health {
+ public:
+  explicit local_health(const reading& in) : in_{in} {}
+
+  json::object add(const catalog::registration& record) {
+    std::vector<catalog::service_check> all;
+    json::array checks;
+    const auto add_checks = [&](const catalog::registration* owner, const std::vector<catalog::service_check>& more) {
+      for (const auto& check : more) checks.emplace_back(check_json(local_node_of(in_, record), owner, check));
+      all.insert(all.end(), more.begin(), more.end());
+    };
+    add_checks(&record, record.checks);
+    if (in_.state.local.host) add_checks(/*owner=*/nullptr, in_.state.local.host->checks);
+    if (const auto* worst = catalog::worst_of(all)) worst_.push_back(*worst);
+    return {{"AggregatedStatus", status_of(all)}, {"Service", service_json(record)}, {"Checks", std::move(checks)}};
+  }
+
+  /// The status of the answer tells the worst health, for load balancers that read nothing else.
+  [[nodiscard]] written finish(const json::value& content) const {
+    const auto status = status_of(worst_);
+    return {in_.wanted.wants_text ? std::string{status} : json::serialize(content), status == "passing"   ? 200U
+                                                                                    : status == "warning" ? 429U
+                                                                                                          : 503U};
+  }
+
+ private:
+  static std::string_view status_of(const std::vector<catalog::service_check>& checks) {
+    const auto* worst = catalog::worst_of(checks);
+    if (worst == nullptr) return "passing";
+    return worst->definition.kind == catalog::check_kind::maintenance ? "maintenance" : to_string(worst->last.status);
+  }
+
+  const reading& in_;
+  std::vector<catalog::service_check> worst_;  ///< of each instance
+};
+
+}  // namespace
+
+result<written> agent_self(const reading& in) {
+  const auto& own = in.state.local.host;
+  const auto host =
+      own ? *own : catalog::host{.name = in.self.name, .address = in.self.address, .role = catalog::host_role::server};
+  const json::object configuration{{"Datacenter", in.self.datacenter},
+                                   {"NodeName", host.name},
+                                   {"NodeID", host.id},
+                                   {"Server", host.role == catalog::host_role::server},
+                                   {"Version", claimed_version},
+                                   {"Revision", "muster"}};
+  return written{json::serialize(json::object{{"Config", configuration},
+                                              {"Member", member_json(in, host, in.self.port)},
+                                              {"Meta", json::value_from(host.meta)}})};
+}
+
+result<written> agent_members(const reading& in) {
+  std::map<std::string_view, json::object> members;
+  if (const auto* replicas = in.state.services.find("consul")) {
+    for (const auto* one : replicas->sorted()) {
+      if (one->source != services::source::replicas) continue;
+      const catalog::host replica{.name = one->node, .address = one->address(), .role = catalog::host_role::server};
+      members[one->node] = member_json(in, one->host ? *one->host : replica, one->port());
+    }
+  }
+  for (const auto& entry : in.state.services.hosts) {
+    const auto& host = *entry.value;
+    if (host.role < (in.wanted.wants_servers ? catalog::host_role::server : catalog::host_role::agent)) continue;
+    members.try_emplace(host.name, member_json(in, host, /*port=*/0));
+  }
+  item_writer out{"[]", in};
+  for (const auto& [name, member] : members) out.add(member);
+  return out.finish();
+}
+
+result<written> agent_services(const reading& in) {
+  item_writer out{"{}", in};
+  for (const auto& stored : in.state.local.instances) out.add(stored.id(), service_json(*stored.value.content));
+  return out.finish();
+}
+
+result<written> agent_service(const reading& in) {
+  const auto* stored = in.state.local.instances.get(in.wanted.name);
+  if (stored == nullptr) return no_such_instance(in);
+  return written{json::serialize(service_json(*stored->content))};
+}
+
+result<written> agent_checks(const reading& in) {
+  item_writer out{"{}", in};
+  if (const auto& host = in.state.local.host) {
+    for (const auto& check : host->checks) out.add(check.definition.id, check_json(host->name, nullptr, check));
+  }
+  for (const auto& stored : in.state.local.instances) {
+    const auto& record = *stored.value.content;
+    for (const auto& check : record.checks) {
+      out.add(check.definition.id, check_json(local_node_of(in, record), &record, check));
+    }
+  }
+  return out.finish();
+}
+
+result<written> agent_health_by_id(const reading& in) {
+  const auto* stored = in.state.local.instances.get(in.wanted.name);
+  if (stored == nullptr) return no_such_instance(in);
+  local_health health{in};
+  const auto entry = health.add(*stored->content);
+  return health.finish(entry);
+}
+
+result<written> agent_health_by_name(const reading& in) {
+  std::map<std::string_view, const catalog::registration*> by_id;
+  for (const auto& stored : in.state.local.instances) {
+    if (stored.value.content->instance.name == in.wanted.name) by_id[stored.name] = stored.value.content.get();
+  }
+  if (by_id.empty()) return written{in.wanted.wants_text ? "critical" : "[]", 404};
+  local_health health{in};
+  json::array entries;
+  for (const auto& [id, record] : by_id) entries.emplace_back(health.add(*record));
+  return health.finish(entries);
+}
+
+}  // namespace muster::consul

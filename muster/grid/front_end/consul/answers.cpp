@@ -1,0 +1,199 @@
+#include "muster/grid/front_end/consul/answers.hpp"
+
+#include <algorithm>
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/front_end/consul/entries.hpp"
+
+namespace muster::consul {
+namespace {
+
+using catalog::health;
+using instance_list = std::vector<const services::instance*>;
+
+bool has_wanted_meta(const reading& in, const catalog::host* host) {
+  return std::ranges::all_of(in.wanted.node_meta, [&](const std::string& pair) {
+    if (host == nullptr) return false;
+    const auto colon = pair.find(':');
+    const auto found = host->meta.find(pair.substr(0, colon));
+    return found != host->meta.end() && found->second == (colon == pair.npos ? "" : pair.substr(colon + 1));
+  });
+}
+
+bool is_named(std::string_view name, std::string_view wanted) {
+  return name.size() == wanted.size() && in_lower_case(name) == in_lower_case(wanted);
+}
+
+instance_list of_service(const reading& in) {
+  const auto* service = in.state.services.find(in.wanted.name);
+  if (service == nullptr) return {};
+  auto out = service->callable(in.wanted.wants_passing ? health::passing : health::critical);
+  std::erase_if(
+      out, [&](const auto* one) { return !one->has_tags(in.wanted.tags) || !has_wanted_meta(in, one->host.get()); });
+  return out;
+}
+
+/// An empty `node` means all.
+instance_list of_node(const reading& in, std::string_view node = {}) {
+  instance_list out;
+  for (const auto* service : in.state.services.sorted()) {
+    for (const auto* one : service->callable(health::critical)) {
+      if ((node.empty() || is_named(one->host_name(), node)) && has_wanted_meta(in, one->host.get())) {
+        out.push_back(one);
+      }
+    }
+  }
+  return out;
+}
+
+/// By name. An empty `node` means all.
+std::map<std::string_view, node_ref> hosts_of(const reading& in, std::string_view node = {}) {
+  std::map<std::string_view, node_ref> out;
+  for (const auto& entry : in.state.services.hosts) {
+    const auto* host = entry.value.get();
+    if ((node.empty() || is_named(host->name, node)) && has_wanted_meta(in, host)) out[host->name] = {host};
+  }
+  return out;
+}
+
+/// Clients read health from the checks, and Traefik notices only those. So an instance gets a check of Muster's, unless
+/// its own checks and its host's tell all.
+void add_instance_checks(const services::instance& one, json::array& out) {
+  for (const auto& check : one.record->checks) out.emplace_back(check_json(one.host_name(), one.record.get(), check));
+  if (!one.record->checks.empty() || (one.host && one.server.empty())) return;
+  // The port is in the notes so that a watcher of checks sees an instance move.
+  const catalog::check_definition own{"muster:" + one.id(), fmt::format("Muster: {}", to_string(one.source)),
+                                      fmt::format("port {}", one.port()), catalog::check_kind::external};
+  out.emplace_back(check_json(one.host_name(), one.record.get(), {own, {one.verdict.status, one.verdict.reason}}));
+}
+
+void add_host_checks(const catalog::host* host, json::array& out) {
+  if (host == nullptr) return;
+  for (const auto& check : host->checks) out.emplace_back(check_json(host->name, /*owner=*/nullptr, check));
+}
+
+result<written> checks_text(const reading& in, const std::map<std::string_view, node_ref>& nodes,
+                            const instance_list& instances, std::string_view status = "any") {
+  item_writer out{"[]", in};
+  json::array checks;
+  const auto write_checks = [&] {
+    for (const auto& check : std::exchange(checks, {})) {
+      if (status == "any" || std::string_view{check.at("Status").get_string()} == status) out.add(check);
+    }
+  };
+  for (const auto& [name, node] : nodes) {
+    add_host_checks(node.host, checks);
+    write_checks();
+  }
+  for (const auto* one : instances) {
+    add_instance_checks(*one, checks);
+    write_checks();
+  }
+  return out.finish();
+}
+
+json::object catalog_entry(const reading& in, const services::instance& one) {
+  auto entry = node_json(in, node_of(one), "NodeMeta");
+  for (auto& member : service_json(*one.record)) {
+    const std::string key{member.key()};
+    entry["Service" + (key == "Service" ? "Name" : key)] = std::move(member.value());
+  }
+  return entry;
+}
+
+}  // namespace
+
+result<written> catalog_datacenters(const reading& in) { return written{fmt::format(R"(["{}"])", in.self.datacenter)}; }
+
+result<written> catalog_services(const reading& in) {
+  const auto& view = in.state.services;
+  item_writer out{"{}", in};
+  std::map<std::string_view, std::set<std::string_view>> tags_by_name;
+  if (in.filter || !in.wanted.node_meta.empty()) {
+    for (const auto* one : of_node(in)) {
+      if (in.filter && !out.admits(catalog_entry(in, *one))) continue;
+      const auto& described = one->record->instance;
+      tags_by_name[view.find(described.name)->name].insert(described.tags.begin(), described.tags.end());
+    }
+  } else {
+    for (const auto& known : view.outlines)
+      tags_by_name[known.value.name].insert(known.value.tags.begin(), known.value.tags.end());
+    for (const auto& service : view.by_name) {
+      const auto* outline = view.outlines.get(service.name);
+      auto& tags = tags_by_name[outline != nullptr ? outline->name : service.value.name];
+      for (const auto& tag : service.value.by_tag) tags.insert(tag.id());
+    }
+  }
+  for (const auto& [name, tags] : tags_by_name) out.add_unfiltered(name, json::array(tags.begin(), tags.end()));
+  return out.finish();
+}
+
+result<written> catalog_service(const reading& in) {
+  item_writer out{"[]", in};
+  for (const auto* one : of_service(in)) out.add(catalog_entry(in, *one));
+  return out.finish();
+}
+
+result<written> catalog_nodes(const reading& in) {
+  auto nodes = hosts_of(in);
+  for (const auto* one : of_node(in)) nodes.try_emplace(one->host_name(), node_of(*one));
+  item_writer out{"[]", in};
+  for (const auto& [name, node] : nodes) out.add(node_json(in, node));
+  return out.finish();
+}
+
+result<written> catalog_node(const reading& in) {
+  const auto* host = in.state.services.find_host(in.wanted.name);
+  const auto instances = of_node(in, in.wanted.name);
+  if (host == nullptr && instances.empty()) return written{"null"};
+  std::map<std::string_view, const services::instance*> by_id;
+  for (const auto* one : instances) by_id[one->id()] = one;
+  item_writer out{"{}", in};
+  for (const auto& [id, one] : by_id) out.add(id, service_json(*one->record));
+  return out.finish().map([&](const written& listed) {
+    return written{fmt::format(R"({{"Node":{},"Services":{}}})", json::serialize(node_json(in, {host, in.wanted.name})),
+                               listed.body)};
+  });
+}
+
+result<written> health_service(const reading& in) {
+  item_writer out{"[]", in};
+  for (const auto* one : of_service(in)) {
+    json::array checks;
+    add_host_checks(one->host.get(), checks);
+    add_instance_checks(*one, checks);
+    out.add(json::object{{"Node", node_json(in, node_of(*one))},
+                         {"Service", service_json(*one->record)},
+                         {"Checks", std::move(checks)}});
+  }
+  return out.finish();
+}
+
+result<written> health_checks(const reading& in) { return checks_text(in, /*nodes=*/{}, of_service(in)); }
+
+result<written> health_node(const reading& in) {
+  return checks_text(in, hosts_of(in, in.wanted.name), of_node(in, in.wanted.name));
+}
+
+result<written> health_state(const reading& in) {
+  if (in.wanted.name == "unknown") return written{"[]"};
+  if (in.wanted.name != "any" && !catalog::parse_health(in.wanted.name)) {
+    return fail(errc::invalid_argument, "the state must be any, passing, warning or critical");
+  }
+  return checks_text(in, hosts_of(in), of_node(in), in.wanted.name);
+}
+
+result<written> status_leader(const reading& in) {
+  return written{json::serialize(json::string_view{in.state.leader})};
+}
+
+result<written> status_peers(const reading& in) { return written{json::serialize(json::value_from(in.state.peers))}; }
+
+result<written> missing_key(const reading& /*in*/) { return written{.status = 404}; }
+
+}  // namespace muster::consul

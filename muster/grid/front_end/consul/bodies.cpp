@@ -1,0 +1,215 @@
+#include "muster/grid/front_end/consul/bodies.hpp"
+
+#include <algorithm>
+#include <boost/json/parser.hpp>
+#include <map>
+#include <utility>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/front_end/consul/field_reader.hpp"
+
+namespace muster::consul {
+namespace {
+
+void read_http_fields(field_reader& in, catalog::check_definition& check) {
+  check.method = in.text("Method");
+  check.body = in.text("Body");
+  check.verifies_tls = !in.flag("TLSSkipVerify");
+  check.follows_redirects = !in.flag("DisableRedirects");
+  std::map<std::string, std::vector<std::string>> headers;
+  in.read("Header", headers);
+  for (const auto& [name, values] : headers) {
+    if (!in.require(!name.empty() && name.size() <= 100 && is_word_with("-_.", name), "a header's name", "one word")) {
+      return;
+    }
+    for (const auto& value : values) check.headers.push_back(fmt::format("{}: {}", name, value));
+  }
+}
+
+catalog::service_check read_check(field_reader& in, const std::string& id, const std::string& name) {
+  using enum catalog::check_kind;
+  catalog::check_definition check{.id = in.text("CheckID", in.text("ID", id)),
+                                  .name = in.text("Name", name),
+                                  .notes = in.text("Notes"),
+                                  .interval_ms = in.time_ms("Interval"),
+                                  .remove_after_ms = in.time_ms("DeregisterCriticalServiceAfter"),
+                                  .timeout_ms = in.time_ms("Timeout")};
+  in.read("SuccessBeforePassing", check.successes_before_passing);
+  in.read("FailuresBeforeWarning", check.failures_before_warning);
+  in.read("FailuresBeforeCritical", check.failures_before_critical);
+  read_http_fields(in, check);
+  const auto status = in.status("critical");
+  const auto url = in.text("HTTP");
+  const auto port = in.text("TCP");
+  const auto service = in.text("GRPC");
+  const auto* grpc_scheme = in.flag("GRPCUseTLS") ? "grpcs:" : "grpc:";
+  const auto ttl_ms = in.time_ms("TTL");
+  in.ignore({"Token"});  // an agent would present it to its servers
+  in.refuse_unread("; a check has a TTL, HTTP, TCP or GRPC, and runs no script");
+  check.kind = !url.empty() ? http : !port.empty() ? tcp : !service.empty() ? grpc : ttl;
+  check.target = url + port + service;
+  const bool has_one_target = check.target == url || check.target == port || check.target == service;
+  const bool has_its_time = (ttl_ms != 0) == (check.kind == ttl) && (check.interval_ms == 0) == (check.kind == ttl);
+  in.require(has_its_time && has_one_target, "a check", "a TTL, or else HTTP, TCP or GRPC with an Interval");
+  if (check.kind == grpc) check.target = grpc_scheme + ((service.starts_with(':') ? "localhost" : "") + service);
+  if (check.kind == http) descriptor::move_login_to_header(check.target, check.headers);
+  check.interval_ms += ttl_ms;
+  return {std::move(check), {status}};
+}
+
+void read_checks(field_reader& in, catalog::registration& record, result<void>& outcome) {
+  const auto given = in.objects("Check", "Checks");
+  if (outcome) outcome = check_limits(record.instance);  // each check copies the id and the name
+  for (std::size_t i = 0; i < given.size() && outcome; ++i) {
+    field_reader fields{*given[i], "a check", outcome};
+    const auto id = "service:" + record.instance.id + (given.size() > 1 ? fmt::format(":{}", i + 1) : "");
+    record.checks.push_back(read_check(fields, id, fmt::format("Service '{}' check", record.instance.name)));
+  }
+}
+
+/// Reads all but the checks. `name_field` has the service's name.
+catalog::registration read_instance(field_reader& in, std::string_view name_field, result<void>& outcome) {
+  if ((!is_blank(in.take("Kind")) || !is_blank(in.take("Connect")) || !is_blank(in.take("Proxy"))) && outcome) {
+    outcome = fail(errc::unsupported, "Muster has no service mesh, so a service has no Kind, Connect or Proxy");
+  }
+  catalog::registration record{{.name = in.text(name_field), .address = in.text("Address")}};
+  record.instance.id = in.text("ID", record.instance.name);
+  in.read("Port", record.instance.port);
+  in.read("Tags", record.instance.tags);
+  in.read("Meta", record.instance.meta);
+  in.read("TaggedAddresses", record.tagged_addresses);
+  record.allows_tag_override = in.flag("EnableTagOverride");
+  if (const auto& given = in.take("Weights"); !is_blank(given)) {
+    field_reader weights{given, "Weights", outcome};
+    weights.read("Passing", record.passing_weight);
+    weights.read("Warning", record.warning_weight);
+    weights.refuse_unread();
+  }
+  return record;
+}
+
+catalog::registration read_service(const json::value& object, std::string_view subject, result<void>& outcome) {
+  field_reader in{object, subject, outcome};
+  auto record = read_instance(in, "Name", outcome);
+  read_checks(in, record, outcome);
+  in.ignore({"Token"});
+  in.refuse_unread();
+  return record;
+}
+
+catalog::put_check read_separate_check(const json::value& object, std::string_view subject, result<void>& outcome) {
+  field_reader in{object, subject, outcome};
+  catalog::put_check edit{in.text("ServiceID")};
+  const auto name = in.text("Name");
+  in.require(!name.empty(), "Name", "given");
+  edit.check = read_check(in, /*id=*/name, name);
+  return edit;
+}
+
+/// Muster runs no check of the catalog, so its definition is ignored.
+catalog::put_check read_catalog_check(const json::value& object, result<void>& outcome) {
+  field_reader in{object, "a check", outcome};
+  catalog::put_check edit{in.text("ServiceID")};
+  const auto name = in.text("Name");
+  edit.check.definition = {in.text("CheckID", name), name, in.text("Notes"), catalog::check_kind::external};
+  edit.check.last = {in.status("critical"), catalog::to_check_output(in.text("Output")), /*is_initial=*/false};
+  in.ignore({"Node", "ServiceName", "ServiceTags", "Type", "Definition", "CreateIndex", "ModifyIndex"});
+  in.refuse_unread();
+  return edit;
+}
+
+/// Parses the body, and lets `read` take it apart.
+template <typename Read>
+auto read_body(std::string_view body, const Read& read) {
+  result<void> outcome;
+  const auto document = parse_body(body, outcome);
+  auto content = read(document, outcome);
+  return outcome.map([&] { return std::move(content); });
+}
+
+}  // namespace
+
+result<void> check_datacenter(std::string_view wanted, std::string_view own) {
+  if (wanted.empty() || in_lower_case(wanted) == own) return {};
+  return fail(errc::not_found, "the only datacenter is '{}'; a property Services.Datacenter names it", own);
+}
+
+result<catalog::registration> read_service_body(std::string_view body) {
+  return read_body(
+      body, [](const json::value& document, auto& outcome) { return read_service(document, "the body", outcome); });
+}
+
+result<catalog::put_check> read_check_body(std::string_view body) {
+  return read_body(body, [](const json::value& document, auto& outcome) {
+    return read_separate_check(document, "the body", outcome);
+  });
+}
+
+result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter) {
+  return read_body(body, [&](const json::value& document, result<void>& outcome) {
+    field_reader in{document, "the body", outcome};
+    catalog::register_external edit{{.name = in.text("Node"), .address = in.text("Address"), .id = in.text("ID")},
+                                    in.flag("SkipNodeUpdate")};
+    in.require(!edit.host.name.empty(), "Node", "given");
+    in.require(edit.keeps_host || !edit.host.address.empty(), "Address", "given");
+    in.read("NodeMeta", edit.host.meta);
+    in.read("TaggedAddresses", edit.host.tagged_addresses);
+    if (const auto& service = in.take("Service"); !is_blank(service)) {
+      field_reader fields{service, "Service", outcome};
+      edit.instance = read_instance(fields, "Service", outcome);
+      if (outcome) outcome = check_limits(edit.instance->instance);
+      fields.ignore({"CreateIndex", "ModifyIndex", "ContentHash", "Datacenter"});
+      fields.refuse_unread();
+    }
+    for (const auto* check : in.objects("Check", "Checks")) edit.checks.push_back(read_catalog_check(*check, outcome));
+    if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
+    in.ignore({"WriteRequest", "Token"});
+    in.refuse_unread();
+    return edit;
+  });
+}
+
+result<catalog::deregister_external> read_catalog_removal(std::string_view body, std::string_view datacenter) {
+  return read_body(body, [&](const json::value& document, result<void>& outcome) {
+    field_reader in{document, "the body", outcome};
+    catalog::deregister_external edit{in.text("Node"), in.text("ServiceID"), in.text("CheckID")};
+    in.require(!edit.host.empty(), "Node", "given");
+    if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
+    in.ignore({"Address", "WriteRequest", "Token"});
+    in.refuse_unread();
+    return edit;
+  });
+}
+
+result<std::vector<catalog::service_edit>> read_definitions(std::string_view text) {
+  json::parser parser;
+  json::error_code failure;
+  if (const auto read = parser.write(text, failure); failure) {
+    return fail(errc::invalid_argument, "line {} is not JSON in UTF-8: {}",
+                1 + std::ranges::count(text.substr(0, read), '\n'), failure.message());
+  }
+  return read_body(text, [](const json::value& document, result<void>& outcome) {
+    field_reader in{document, "the file", outcome};
+    std::vector<catalog::service_edit> edits;
+    for (const auto* service : in.objects("service", "services")) {
+      edits.emplace_back(catalog::register_instance{read_service(*service, "a service", outcome)});
+    }
+    for (const auto* check : in.objects("check", "checks")) {
+      edits.emplace_back(read_separate_check(*check, "a check", outcome));
+    }
+    in.refuse_unread("; such a file has only service, services, check and checks");
+    return edits;
+  });
+}
+
+result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body) {
+  result<void> outcome;
+  const auto document = parse_body(body, outcome);
+  field_reader in{document, "the body", outcome};
+  catalog::report_check edit{std::string{check_id}, in.status(""), catalog::to_check_output(in.text("Output"))};
+  in.refuse_unread();
+  if (!outcome) return fail(outcome.error());
+  return edit;
+}
+
+}  // namespace muster::consul

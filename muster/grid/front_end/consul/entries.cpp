@@ -1,0 +1,80 @@
+#include "muster/grid/front_end/consul/entries.hpp"
+
+#include <boost/json/serialize.hpp>
+#include <boost/json/value_from.hpp>
+#include <utility>
+
+namespace muster::consul {
+
+bool item_writer::admits(const json::value& item) {
+  if (!filter_) return true;
+  const auto matches = outcome_ ? filter_->matches(item) : result<bool>{false};
+  if (!matches) outcome_ = fail(matches.error());
+  return matches.value_or(false);
+}
+
+void item_writer::add(const json::value& item) {
+  if (admits(item)) next().append(json::serialize(item));
+}
+
+void item_writer::add(std::string_view key, const json::value& item) {
+  if (admits(item)) add_unfiltered(key, item);
+}
+
+void item_writer::add_unfiltered(std::string_view key, const json::value& item) {
+  next().append(json::serialize(json::string_view{key})).append(":").append(json::serialize(item));
+}
+
+result<written> item_writer::finish() {
+  if (!outcome_) return fail(outcome_.error());
+  return written{std::move(text_) + end_};
+}
+
+json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key) {
+  const auto* host = node.host;
+  const std::string_view address = host != nullptr ? host->address : node.address;
+  const bool has_tagged = host != nullptr && !host->tagged_addresses.empty();
+  return {{"ID", host != nullptr ? std::string_view{host->id} : address},
+          {"Node", node.name()},
+          {"Address", address},
+          {"Datacenter", in.self.datacenter},
+          {"TaggedAddresses", has_tagged ? json::value_from(host->tagged_addresses)
+                                         : json::value(json::object{{"lan", address}, {"wan", address}})},
+          {meta_key, host != nullptr ? json::value_from(host->meta) : json::value(json::object())}};
+}
+
+json::object service_json(const catalog::registration& record) {
+  json::object out{{"ID", record.instance.id},
+                   {"Service", record.instance.name},
+                   {"Tags", json::value_from(record.instance.tags)},
+                   {"Address", record.address()},
+                   {"Port", record.instance.port},
+                   {"Meta", json::value_from(record.instance.meta)},
+                   {"Weights", json::object{{"Passing", record.passing_weight}, {"Warning", record.warning_weight}}},
+                   {"EnableTagOverride", record.allows_tag_override}};
+  if (record.tagged_addresses.empty()) return out;
+  auto& tagged = out["TaggedAddresses"].emplace_object();
+  for (const auto& [tag, at] : record.tagged_addresses) {
+    tagged[tag] = json::object{{"Address", at.address}, {"Port", at.port}};
+  }
+  return out;
+}
+
+json::object check_json(std::string_view node, const catalog::registration* owner,
+                        const catalog::service_check& check) {
+  static const service_instance no_instance;
+  const auto& instance = owner != nullptr ? owner->instance : no_instance;
+  const auto kind = check.definition.kind;
+  return {{"Node", node},
+          {"CheckID", check.definition.id},
+          {"Name", check.definition.name},
+          {"Status", to_string(check.last.status)},
+          {"Notes", check.definition.notes},
+          {"Output", check.last.output},
+          {"ServiceID", instance.id},
+          {"ServiceName", instance.name},
+          {"ServiceTags", json::value_from(instance.tags)},
+          {"Type", kind == catalog::check_kind::external ? "" : to_string(kind)}};
+}
+
+}  // namespace muster::consul

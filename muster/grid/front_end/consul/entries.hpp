@@ -1,0 +1,52 @@
+#pragma once
+
+#include <boost/json/value.hpp>
+#include <string>
+#include <string_view>
+#include "muster/grid/front_end/consul/query.hpp"
+
+/// The parts of which Consul's answers are made. Internal to this folder.
+namespace muster::consul {
+
+namespace json = boost::json;
+
+/// Writes a list or an object item by item, so that a long one never exists as a tree. It leaves out the items that the
+/// query's filter does not match.
+class item_writer {
+ public:
+  item_writer(std::string_view brackets, const reading& in)
+      : filter_{in.filter}, text_{brackets.substr(0, 1)}, end_{brackets.back()} {}
+
+  /// Whether the filter matches. If it does not suit the item, `finish` fails.
+  [[nodiscard]] bool admits(const json::value& item);
+  void add(const json::value& item);
+  void add(std::string_view key, const json::value& item);
+  void add_unfiltered(std::string_view key, const json::value& item);
+  [[nodiscard]] result<written> finish();
+
+ private:
+  std::string& next() { return text_.size() > 1 ? text_ += ',' : text_; }
+
+  const std::optional<filter>& filter_;
+  std::string text_;
+  char end_;
+  result<void> outcome_;
+};
+
+/// A host, or an address that has instances without one.
+struct node_ref {
+  const catalog::host* host{nullptr};
+  std::string_view address{};
+
+  [[nodiscard]] std::string_view name() const noexcept { return host != nullptr ? host->name : address; }
+};
+
+[[nodiscard]] inline node_ref node_of(const services::instance& one) { return {one.host.get(), one.address()}; }
+
+[[nodiscard]] json::object node_json(const reading& in, const node_ref& node, std::string_view meta_key = "Meta");
+[[nodiscard]] json::object service_json(const catalog::registration& record);
+/// `owner` is null for a check of the node.
+[[nodiscard]] json::object check_json(std::string_view node, const catalog::registration* owner,
+                                      const catalog::service_check& check);
+
+}  // namespace muster::consul

@@ -1,0 +1,148 @@
+#include "muster/grid/front_end/consul/filter.hpp"
+
+#include <re2/re2.h>
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <span>
+#include "muster/base/utf8.hpp"
+#include "muster/grid/front_end/consul/filter_syntax.hpp"
+
+namespace muster::consul {
+namespace {
+
+/// The keys of these fields are the users' own, so a missing one is no mistake.
+constexpr auto map_fields =
+    std::to_array<std::string_view>({"Meta", "NodeMeta", "ServiceMeta", "TaggedAddresses", "ServiceTaggedAddresses"});
+/// Consul knows these fields and what is below them, but leaves them out of an answer unless they are set.
+constexpr auto omitted_fields =
+    std::to_array<std::string_view>({"Kind", "ServiceKind", "Connect", "ServiceConnect", "Proxy", "ServiceProxy",
+                                     "Namespace", "Partition", "PeerName"});
+
+/// Applies one test to an entry.
+class field_tester {
+ public:
+  explicit field_tester(const filter_test& test) : test_{test} {}
+
+  /// `value` is what the first `depth` steps of the selector have reached.
+  [[nodiscard]] result<bool> holds_below(const boost::json::value& value, std::size_t depth) const {
+    if (value.is_null()) return holds_for_absent();
+    if (depth == test_.path.size()) {
+      return holds_for(value).map([this](bool holds) { return holds != test_.is_negated; });
+    }
+    if (const auto* list = value.if_array()) return holds_in_list(*list, depth);
+    if (!value.is_object()) return unknown(depth);
+    const std::string_view key = test_.path[depth];
+    if (const auto* member = value.get_object().if_contains(key)) return holds_below(*member, depth + 1);
+    const auto is_map = [](std::string_view name) { return std::ranges::count(map_fields, name) != 0; };
+    const auto is_omitted = [](std::string_view name) { return std::ranges::count(omitted_fields, name) != 0; };
+    if (is_map(key) || (depth > 0 && is_map(test_.path[depth - 1]))) return holds_for_absent();
+    if (std::ranges::any_of(std::span{test_.path}.first(depth + 1), is_omitted)) return holds_for_zero();
+    return unknown(depth);
+  }
+
+ private:
+  using operation = filter_test::operation;
+
+  [[nodiscard]] result<bool> holds_in_list(const boost::json::array& list, std::size_t depth) const {
+    const auto& key = test_.path[depth];
+    std::size_t number = 0;
+    if (const auto [end, failure] = std::from_chars(key.data(), key.data() + key.size(), number);
+        failure == std::errc{} && end == key.data() + key.size()) {
+      return number < list.size() ? holds_below(list[number], depth + 1) : holds_for_absent();
+    }
+    for (const auto& element : list) {
+      if (auto holds = holds_below(element, depth); !holds || *holds) return holds;
+    }
+    return false;
+  }
+
+  [[nodiscard]] bool holds_for_absent() const { return (test_.asks == operation::is_empty) != test_.is_negated; }
+
+  /// The field's type is not known here, so it equals the zero value of each type.
+  [[nodiscard]] bool holds_for_zero() const {
+    const bool holds = test_.asks == operation::equals ? test_.value.text.empty() || test_.value.truth == false
+                                                       : holds_for(boost::json::string{}).value_or(false);
+    return holds != test_.is_negated;
+  }
+
+  /// Ignores the negation.
+  [[nodiscard]] result<bool> holds_for(const boost::json::value& field) const {
+    switch (test_.asks) {
+      case operation::equals: return equals(field);
+      case operation::contains: return contains(field);
+      case operation::is_empty:
+        if (field.is_string()) return field.get_string().empty();
+        if (field.is_array()) return field.get_array().empty();
+        if (field.is_object()) return field.get_object().empty();
+        return unsuited("is no string, list or map, so it cannot be empty");
+      case operation::matches:
+        if (!field.is_string()) return unsuited("is no string, so it cannot match a regular expression");
+        return re2::RE2::PartialMatch({field.get_string().data(), field.get_string().size()}, *test_.pattern);
+    }
+    return false;
+  }
+
+  [[nodiscard]] result<bool> equals(const boost::json::value& field) const {
+    const auto& wanted = test_.value;
+    if (field.is_string()) return std::string_view{field.get_string()} == wanted.text;
+    if (field.is_bool()) {
+      if (!wanted.truth) return unsuited("can only be compared with true or false");
+      return field.get_bool() == *wanted.truth;
+    }
+    if (!field.is_number()) return unsuited("is a list or an object, so it cannot equal a value; try 'in'");
+    if (!wanted.number) return unsuited("can only be compared with a number");
+    if (field.is_int64()) return static_cast<long double>(field.get_int64()) == *wanted.number;
+    if (field.is_uint64()) return static_cast<long double>(field.get_uint64()) == *wanted.number;
+    return field.get_double() == static_cast<double>(*wanted.number);
+  }
+
+  [[nodiscard]] result<bool> contains(const boost::json::value& field) const {
+    const std::string_view text = test_.value.text;
+    if (field.is_string()) return std::string_view{field.get_string()}.find(text) != text.npos;
+    if (field.is_object()) return field.get_object().contains(text);
+    if (!field.is_array()) return unsuited("is no string, list or map, so it cannot contain a value");
+    for (const auto& element : field.get_array()) {
+      if (element.is_structured()) return unsuited("is a list of objects, so one of their fields must be named");
+      if (auto is_equal = equals(element); !is_equal || *is_equal) return is_equal;
+    }
+    return false;
+  }
+
+  [[nodiscard]] std::string selector() const { return escape_invalid_utf8(fmt::to_string(fmt::join(test_.path, "."))); }
+  [[nodiscard]] tl::unexpected<error> unknown(std::size_t depth) const {
+    return fail(errc::invalid_argument, "the filter's selector '{}' is not valid, because there is no field '{}'",
+                selector(), escape_invalid_utf8(test_.path[depth]));
+  }
+  [[nodiscard]] tl::unexpected<error> unsuited(std::string_view reason) const {
+    return fail(errc::invalid_argument, "the filter's field '{}' {}", selector(), reason);
+  }
+
+  const filter_test& test_;
+};
+
+result<bool> evaluate_filter(const filter_expression& expression, const boost::json::value& entry) {
+  using kind = filter_expression::kind;
+  if (expression.form == kind::test) return field_tester{expression.test}.holds_below(entry, /*depth=*/0);
+  // All operands are evaluated, so that a mistake in one is reported whatever the others give.
+  std::size_t count = 0;
+  for (const auto& operand : expression.operands) {
+    auto holds = evaluate_filter(operand, entry);
+    if (!holds) return holds;
+    if (*holds) ++count;
+  }
+  if (expression.form == kind::all_of) return count == expression.operands.size();
+  return expression.form == kind::any_of ? count > 0 : count == 0;
+}
+
+}  // namespace
+
+result<filter> filter::parse(std::string_view text) {
+  auto root = parse_filter_expression(text);
+  if (!root) return fail(root.error());
+  return filter{std::make_shared<const filter_expression>(*std::move(root))};
+}
+
+result<bool> filter::matches(const boost::json::value& entry) const { return evaluate_filter(*root_, entry); }
+
+}  // namespace muster::consul

@@ -1,0 +1,68 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/instant.hpp"
+#include "muster/grid/front_end/consul/filter.hpp"
+#include "muster/grid/services/picture.hpp"
+
+namespace muster::consul {
+
+/// The replica or agent that answers.
+struct identity {
+  std::string name{};
+  std::string datacenter{};
+  std::string address{};
+  std::uint16_t port{0};  ///< of HTTP
+};
+
+/// What a read asks for.
+struct selection {
+  std::string name{};  ///< the rest of the path
+  std::vector<std::string> tags{};
+  bool wants_passing{false};
+  std::vector<std::string> node_meta{};  ///< each `KEY:VALUE`
+  std::string filter_text{};
+  bool wants_text{false};
+  bool wants_servers{false};
+
+  friend auto operator<=>(const selection&, const selection&) = default;
+};
+
+/// All from which an answer is written.
+struct reading {
+  const services::picture& state;
+  const identity& self;
+  const selection& wanted;
+  const std::optional<consul::filter>& filter;
+};
+
+struct written {
+  std::string body{};
+  unsigned status{200};
+};
+
+/// Which index of the `services::view` covers an answer. With `none`, it is neither kept nor waited for. A `constant`
+/// answer never changes.
+enum class index_scope : std::uint8_t { none, constant, service, catalog, all };
+
+/// What an agent must have from a replica to answer.
+enum class extent : std::uint8_t { own, outlines, service, members, everything };
+
+struct query {
+  std::string_view route{};  ///< a literal
+  result<written> (*write)(const reading&){nullptr};
+  index_scope scope{};
+  consul::extent extent{};
+  selection wanted{};
+  std::optional<consul::filter> filter{};  ///< of `wanted.filter_text`
+  std::uint64_t known_index{0};
+  duration wait{};
+  bool needs_master{false};
+  bool wakes{false};  ///< the answer waits up to `wait` for a sleeping service to start
+};
+
+}  // namespace muster::consul

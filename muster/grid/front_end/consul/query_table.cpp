@@ -1,0 +1,119 @@
+#include "muster/grid/front_end/consul/query_table.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <vector>
+#include "muster/base/ascii.hpp"
+#include "muster/grid/deployment/observation/map_difference.hpp"
+
+namespace muster::consul {
+namespace {
+
+constexpr std::size_t kept_bytes_max = std::size_t{96} << 20U;
+constexpr std::size_t kept_count_max = 16'384;
+constexpr duration sweep_interval = std::chrono::seconds{2};
+constexpr duration rest_per_byte = std::chrono::nanoseconds{100};
+
+}  // namespace
+
+bool query_table::handle_query(query asked, caller from, const state_pointer& state, instant now) {
+  follow(state, now);
+  const bool is_wide = asked.scope > index_scope::service;
+  const bool is_current = asked.known_index == index_of(asked);
+  const bool rests = is_wide && asked.known_index != 0 && now < wide_rest_ends_;
+  if (asked.scope == index_scope::none || !(is_current || rests)) {
+    from.respond(answer_to(asked));
+    return false;
+  }
+  has_wide_news_ |= !is_current;
+  const waiter_id id{now + asked.wait, ++last_number_};
+  auto service = asked.scope == index_scope::service ? in_lower_case(asked.wanted.name) : "";
+  by_service_[service].insert(id);
+  waiters_.emplace(id, waiter{std::move(asked), std::move(from), std::move(service)});
+  return true;
+}
+
+instant query_table::handle_turn(const state_pointer& state, instant now) {
+  follow(state, now);
+  if (now >= wide_rest_ends_ && std::exchange(has_wide_news_, false)) wake(/*service=*/{});
+  while (!waiters_.empty() && waiters_.begin()->first.first <= now) {
+    const auto overdue = take(waiters_.begin()->first);
+    overdue.from.respond(answer_to(overdue.asked));
+  }
+  if (now >= sweep_at_) {
+    sweep_at_ = now + sweep_interval;
+    for (auto next = waiters_.begin(); next != waiters_.end();) {
+      if (const auto& [id, waiting] = *next++; !waiting.from.is_there()) take(id);
+    }
+  }
+  if (waiters_.empty()) return instant_never;
+  return std::min({waiters_.begin()->first.first, sweep_at_, has_wide_news_ ? wide_rest_ends_ : instant_never});
+}
+
+void query_table::follow(const state_pointer& state, instant now) {
+  now_ = now;
+  const auto previous = std::exchange(state_, state);
+  // An excluded instance changes no index, but is among the agent's own.
+  if (!previous->local.instances.is_same_as(state->local.instances)) {
+    kept_.erase(kept_.lower_bound({"agent/", {}}), kept_.lower_bound({"agent0", {}}));
+  }
+  if (waiters_.empty() || previous->services.index == state->services.index) return;
+  has_wide_news_ = true;
+  observation::for_each_changed(previous->services.by_name, state->services.by_name,
+                                [this](std::string_view name, const auto*) { this->wake(std::string{name}); });
+}
+
+void query_table::wake(const std::string& service) {
+  const auto found = by_service_.find(service);
+  if (found == by_service_.end()) return;
+  for (const auto& id : std::vector<waiter_id>{found->second.begin(), found->second.end()}) {
+    if (const auto& asked = waiters_.at(id).asked; asked.known_index == index_of(asked)) continue;
+    const auto woken = take(id);
+    woken.from.respond(answer_to(woken.asked));
+  }
+}
+
+query_table::waiter query_table::take(waiter_id id) {
+  auto taken = std::move(waiters_.extract(id).mapped());
+  const auto peers = by_service_.find(taken.service);
+  peers->second.erase(id);
+  if (peers->second.empty()) by_service_.erase(peers);
+  return taken;
+}
+
+std::uint64_t query_table::index_of(const query& asked) const {
+  const auto& view = state_->services;
+  if (asked.scope == index_scope::constant) return 1;
+  if (asked.scope == index_scope::service) return view.index_of(asked.wanted.name);
+  return asked.scope == index_scope::catalog ? view.catalog_index : view.index;
+}
+
+result<query_table::answer> query_table::answer_to(const query& asked) {
+  const bool knows_master = state_->knows_master;
+  if (asked.needs_master && !knows_master) {
+    return fail(errc::not_master, "this replica reaches no master, so its answer may be stale");
+  }
+  if (kept_bytes_ > kept_bytes_max || kept_.size() > kept_count_max) {
+    kept_.clear();
+    kept_bytes_ = 0;
+  }
+  auto& kept = kept_[{asked.route, asked.wanted}];
+  if (!kept.body) {
+    kept_bytes_ += asked.wanted.name.size() + asked.wanted.filter_text.size();
+    for (const auto* list : {&asked.wanted.tags, &asked.wanted.node_meta}) {
+      for (const auto& item : *list) kept_bytes_ += sizeof(std::string) + item.size();
+    }
+  }
+  if (const auto index = index_of(asked); kept.index != index || asked.scope == index_scope::none) {
+    auto fresh = asked.write({*state_, self_, asked.wanted, asked.filter});
+    if (!fresh) return fail(fresh.error());
+    auto& text = fresh->body;
+    const bool is_for_wide_watcher = asked.scope > index_scope::service && asked.known_index != 0;
+    if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(text));
+    kept_bytes_ += text.size() - (kept.body ? kept.body->size() : 0);
+    kept = {std::make_shared<const std::string>(std::move(text)), index, fresh->status};
+  }
+  return answer{kept.body, kept.index, kept.status, knows_master};
+}
+
+}  // namespace muster::consul

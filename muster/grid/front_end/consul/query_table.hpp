@@ -1,0 +1,67 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include "muster/grid/front_end/consul/query.hpp"
+
+namespace muster::consul {
+
+/// Answers reads, and holds blocking queries until their index changes. The answer for an index is written once,
+/// however many ask for it. Owned by one strand.
+class query_table {
+ public:
+  struct answer {
+    std::shared_ptr<const std::string> body;
+    std::uint64_t index{0};
+    unsigned status{200};
+    bool knows_master{false};
+  };
+  struct caller {
+    std::function<void(const result<answer>&)> respond;
+    std::function<bool()> is_there;
+  };
+  using state_pointer = std::shared_ptr<const services::picture>;
+
+  explicit query_table(const identity& self) : self_{self} {}
+
+  /// Returns whether the caller waits.
+  bool handle_query(query asked, caller from, const state_pointer& state, instant now);
+  /// Call it when the services have changed. Returns when to call it at the latest.
+  [[nodiscard]] instant handle_turn(const state_pointer& state, instant now);
+
+ private:
+  using waiter_id = std::pair<instant, std::uint64_t>;  ///< begins with the deadline
+  struct waiter {
+    query asked;
+    caller from;
+    std::string service;  ///< in lower case; empty unless the query is for one
+  };
+
+  void follow(const state_pointer& state, instant now);
+  void wake(const std::string& service);
+  waiter take(waiter_id id);
+  [[nodiscard]] std::uint64_t index_of(const query& asked) const;
+  [[nodiscard]] result<answer> answer_to(const query& asked);
+
+  const identity& self_;
+  state_pointer state_{std::make_shared<services::picture>()};
+  instant now_{};
+  std::map<waiter_id, waiter> waiters_;
+  std::map<std::string, std::set<waiter_id>> by_service_;
+  std::uint64_t last_number_{0};
+  instant sweep_at_{};
+  /// Watchers of all services rest in proportion to the size of their answers, or they would take the whole thread.
+  instant wide_rest_ends_{};
+  bool has_wide_news_{false};
+  std::map<std::pair<std::string_view, selection>, answer> kept_;
+  std::size_t kept_bytes_{0};
+};
+
+}  // namespace muster::consul

@@ -1,0 +1,41 @@
+#pragma once
+
+#include <functional>
+#include <string>
+#include <string_view>
+#include "muster/grid/front_end/api/access.hpp"
+#include "muster/grid/front_end/api/messages.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
+#include "muster/grid/front_end/consul/query.hpp"
+
+/// The part of Consul's HTTP interface that is service discovery (docs/grid/consul.md).
+namespace muster::consul {
+
+inline constexpr std::string_view path_prefix = "/v1/";
+
+/// A request whose path and parameters are understood.
+struct routed_request {
+  api::right right{api::right::read};
+  std::string token{};  ///< from the query
+  query read{};
+  /// Empty for a read.
+  std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
+  bool is_reload{false};
+};
+
+/// The error is the answer to send.
+[[nodiscard]] tl::expected<routed_request, api::response> route(const api::request& asked, std::string_view datacenter);
+
+/// The value of the header `Allow` for a target that `route` has refused with 405.
+[[nodiscard]] std::string_view allowed_methods(std::string_view target);
+
+/// Makes the callback for the outcome of an edit.
+[[nodiscard]] std::function<void(const result<void>&)> answer_with(api::responder done,
+                                                                   const catalog::service_edit& edit);
+[[nodiscard]] api::response refusal_of(const error& cause);
+/// The same for an error of `routed_request::edit_from`.
+[[nodiscard]] api::response refusal_of_body(const error& cause);
+/// Turns an error into Consul's form, which is plain text.
+[[nodiscard]] api::response as_plain_text(api::response answer);
+
+}  // namespace muster::consul

@@ -1,0 +1,116 @@
+#include "muster/grid/front_end/dns/content.hpp"
+
+#include <algorithm>
+#include <functional>
+#include <set>
+#include <utility>
+#include "muster/base/ascii.hpp"
+
+namespace muster::dns {
+namespace {
+
+bool is_host_name(std::string_view name) {
+  constexpr std::size_t name_bytes_max = 253;
+  constexpr std::size_t label_bytes_max = 63;
+  if (name.size() > name_bytes_max || !is_word_with("-_.", name)) return false;
+  do {
+    const auto length = std::min(name.find('.'), name.size());
+    if (length == 0 || length > label_bytes_max) return false;
+    name.remove_prefix(std::min(length + 1, name.size()));
+  } while (!name.empty());
+  return true;
+}
+
+/// Collects the records of one name that suit one type.
+class record_set {
+ public:
+  explicit record_set(record_type wanted) : wanted_{wanted} {}
+
+  /// The name exists, even if it has no record of the wanted type.
+  bool exists{false};
+
+  void add(record one) {
+    exists = true;
+    if (wanted_ != one.type && wanted_ != record_type::any) return;
+    const auto text = fmt::format("{} {} {}", one.target, one.port,
+                                  fmt::join(one.address.value_or(config::ip_address{}).octets, "."));
+    records_.emplace(std::hash<std::string>{}(text), std::move(one));
+  }
+  void add_address(const config::ip_address& address) {
+    has_addresses_ = true;
+    add({.type = address.is_version_4() ? record_type::a : record_type::aaaa, .address = address});
+  }
+  /// Ignores a text that is neither an IP address nor a host name.
+  void add_host(const std::string& host) {
+    if (const auto address = config::parse_ip_address(host)) return add_address(*address);
+    if (!is_host_name(host)) return;
+    exists = true;
+    aliases_.insert({record_type::cname, host});
+  }
+
+  [[nodiscard]] std::vector<record> answers() const {
+    if (!has_addresses_ && !aliases_.empty()) return {aliases_.begin(), aliases_.end()};
+    std::vector<record> out;
+    out.reserve(records_.size());
+    for (const auto& [hash, one] : records_) out.push_back(one);
+    return out;
+  }
+
+ private:
+  record_type wanted_;
+  bool has_addresses_{false};
+  std::set<std::pair<std::size_t, record>> records_;
+  std::set<record> aliases_;
+};
+
+void add_srv_record(record_set& records, const services::instance& one, std::string_view datacenter,
+                    std::string_view domain) {
+  const auto address = config::parse_ip_address(one.address());
+  if (!address && !is_host_name(one.address())) return;
+  const bool passes = one.verdict.status == catalog::health::passing;
+  records.add({record_type::srv, address ? name_of(*address, datacenter, domain) : one.address(), address, one.port(),
+               passes ? one.record->passing_weight : one.record->warning_weight});
+}
+
+void add_service(record_set& records, const zone_name& name, record_type type, const services::view& view,
+                 std::string_view datacenter) {
+  if (const auto choice = choose_service(name.prefix, view); choice.service != nullptr) {
+    const auto is_longer_tag = [&](const std::string& tag) { return is_below(tag, choice.tags.front()); };
+    for (const auto* one : choice.service->callable(catalog::health::warning)) {
+      if (!one->has_tags(choice.tags)) {
+        records.exists |= std::ranges::any_of(one->record->instance.tags, is_longer_tag);
+      } else if (type == record_type::srv) {
+        add_srv_record(records, *one, datacenter, name.domain);
+      } else {
+        records.add_host(one->address());
+      }
+    }
+  }
+  if (!records.exists) records.exists = has_services_below(name.prefix, view);
+}
+
+void add_node(record_set& records, const zone_name& name, const services::view& view) {
+  if (const auto* host = view.find_host(name.prefix)) records.add_host(host->address);
+  if (!records.exists) records.exists = has_nodes_below(name.prefix, view);
+}
+
+}  // namespace
+
+reply content_of(const zone_name& name, record_type type, const services::view& view,
+                 const config::service_settings& settings) {
+  using kind = zone_name::kind;
+  record_set records{type};
+  switch (name.meaning) {
+    case kind::foreign: return {response_code::refused};
+    case kind::missing: break;
+    case kind::apex: records.add({record_type::soa, name.domain}); break;
+    case kind::branch: records.exists = true; break;
+    case kind::address: records.add_address(name.address); break;
+    case kind::service: add_service(records, name, type, view, settings.datacenter); break;
+    case kind::node: add_node(records, name, view); break;
+  }
+  return {records.exists ? response_code::no_error : response_code::no_such_name, name.domain, records.answers(),
+          settings.dns.ttl_s};
+}
+
+}  // namespace muster::dns

@@ -1,0 +1,13 @@
+#pragma once
+
+#include "muster/grid/front_end/dns/packet.hpp"
+#include "muster/grid/front_end/dns/zone.hpp"
+
+namespace muster::dns {
+
+/// All records of `name` that suit `type`, without following aliases. Their order mixes the addresses, is the same on
+/// all replicas, and hardly changes when an instance comes or goes.
+[[nodiscard]] reply content_of(const zone_name& name, record_type type, const services::view& view,
+                               const config::service_settings& settings);
+
+}  // namespace muster::dns

@@ -1,0 +1,181 @@
+#include "muster/grid/front_end/dns/responder.hpp"
+
+#include <algorithm>
+#include <functional>
+#include "muster/grid/front_end/dns/content.hpp"
+
+namespace muster::dns {
+namespace {
+
+constexpr std::size_t stream_bytes_max = 65'535;
+constexpr std::size_t written_bytes_max = std::size_t{16} << 20U;
+constexpr std::size_t entry_overhead_bytes = 512;
+constexpr std::size_t aliases_max = 8;
+
+bool is_query(byte_view message) {
+  constexpr unsigned response_bit = 0x80;
+  return message.size() >= header_bytes && (message[2] & response_bit) == 0;
+}
+
+bytes with_id_of(byte_view query, bytes wire) {
+  std::copy_n(query.begin(), 2, wire.begin());
+  return wire;
+}
+
+/// RFC 1034, section 4.3.2, step 3a.
+bool follows_aliases(record_type type) { return type != record_type::cname && type != record_type::any; }
+
+reply_limits limits_of(const question& asked, carrier over) {
+  const std::size_t bytes_max =
+      over == carrier::tcp ? stream_bytes_max
+                           : std::clamp(asked.edns_bytes.value_or(0), plain_datagram_bytes, datagram_bytes_max);
+  reply_limits limits{bytes_max};
+  // HAProxy discards truncated addresses, and does not try TCP. It does use truncated SRV records, so these can send
+  // other clients to TCP for all instances. But dnsmasq empties them on the way, and HAProxy is known by its default:
+  // EDNS without more room.
+  const bool is_srv = asked.type == record_type::srv;
+  const bool offers_no_more_room = asked.edns_bytes == plain_datagram_bytes && !asked.accepts_dnssec;
+  if (!is_srv || over == carrier::tcp || offers_no_more_room) limits.selection_bytes_max = bytes_max;
+  // Recursive resolvers always set this bit (RFC 4035, section 3.2.1). BIND fails on more than 100 records of a type.
+  // Addresses must still fit into a plain datagram after the resolver has put aliases before them.
+  if (asked.accepts_dnssec) {
+    constexpr std::size_t aliases_bytes = 112;
+    limits.selection_answers_max = 100;
+    if (!is_srv) limits.selection_bytes_max = plain_datagram_bytes - aliases_bytes;
+  }
+  return limits;
+}
+
+}  // namespace
+
+bytes server_failure(byte_view query) {
+  if (!is_query(query)) return {};
+  return with_id_of(query, write_reply(read_question(query), {response_code::server_failure}));
+}
+
+bool is_negative(byte_view reply) {
+  if (reply.size() < header_bytes) return false;
+  const auto code = static_cast<response_code>(reply[3] & 0x0fU);
+  return code == response_code::no_such_name || (code == response_code::no_error && answer_count(reply) == 0);
+}
+
+bytes responder::answer(byte_view query, const config::ip_address& sender, carrier over, const services::view* view) {
+  if (!is_query(query)) return {};
+  limit_memory();
+  auto asked = read_question(query);
+  if (view == nullptr) asked.fault = response_code::server_failure;
+  if (!is_in_any(settings_.dns.networks, sender)) asked.fault = response_code::refused;
+  if (asked.fault != response_code::no_error) return with_id_of(query, write_reply(asked, {asked.fault}));
+  return with_id_of(query, reply_to(asked, sender, over, *view));
+}
+
+lookups responder::lookups_of(byte_view query, const config::ip_address& sender, const services::view& view) {
+  if (!is_query(query) || !is_in_any(settings_.dns.networks, sender)) return {};
+  const auto asked = read_question(query);
+  if (asked.fault != response_code::no_error) return {};
+  limit_memory();
+  lookups out;
+  std::set<std::string> names{asked.name};
+  for (std::size_t depth = 0; depth <= aliases_max && !names.empty(); ++depth) {
+    for (const auto& name : std::exchange(names, {})) {
+      const auto& kept = kept_for(name, asked.type, view);
+      if (kept.name.meaning == zone_name::kind::node) out.nodes.insert(kept.name.prefix);
+      if (kept.name.meaning == zone_name::kind::service) {
+        for (const auto service : service_names_in(kept.name.prefix, view)) {
+          if (!service.empty()) out.services.emplace(service);
+        }
+        if (auto [service, tags] = choose_service(kept.name.prefix, view); service != nullptr) {
+          services::wake_request wanted{service->name, std::move(tags)};
+          if (!sleepers_for(wanted, view).empty()) out.asleep.insert(std::move(wanted));
+        }
+      }
+      if (!kept.content.is_alias() || !follows_aliases(asked.type)) continue;
+      for (const auto& alias : kept.content.answers) names.insert(alias.target);
+    }
+  }
+  return out;
+}
+
+void responder::limit_memory() {
+  if (written_bytes_ <= written_bytes_max) return;
+  kept_.clear();
+  written_bytes_ = 0;
+}
+
+responder::kept_reply& responder::kept_for(std::string key, std::string_view name, record_type type,
+                                           const services::view& view) {
+  const auto [entry, is_new] = kept_.try_emplace(std::move(key));
+  auto& kept = entry->second;
+  if (is_new) kept.name = interpret(name, settings_);
+  const bool is_node = kept.name.meaning == zone_name::kind::node;
+  const auto* service = is_node ? nullptr : choose_service(kept.name.prefix, view).service;
+  const std::pair indexes{service != nullptr ? service->index : 0, view.catalog_index};
+  // Only a name without records depends on other services. A node has no index.
+  const bool is_current = kept.content.answers.empty() ? kept.indexes == indexes : kept.indexes.first == indexes.first;
+  if (is_current && !is_new && !is_node) return kept;
+  kept.indexes = indexes;
+  auto content = content_of(kept.name, type, view, settings_);
+  if (content == kept.content && !is_new) return kept;
+  kept.content = std::move(content);
+  kept.by_first.assign(std::max<std::size_t>(kept.content.answers.size(), 1), {});
+  written_bytes_ += entry_overhead_bytes + 2 * sizeof(record) * kept.content.answers.size();
+  return kept;
+}
+
+const responder::kept_reply& responder::kept_for(std::string_view name, record_type type, const services::view& view) {
+  if (name.ends_with('.')) name.remove_suffix(1);  // an instance's address may have it
+  return kept_for(fmt::format("name {} {}", static_cast<int>(type), name), name, type, view);
+}
+
+bytes responder::reply_to(const question& asked, const config::ip_address& sender, carrier over,
+                          const services::view& view) {
+  const auto limits = limits_of(asked, over);
+  auto key =
+      fmt::format("{} {} {:d}{:d}{:d}{:d}", static_cast<int>(asked.type), limits.bytes_max, asked.wants_recursion,
+                  asked.edns_bytes.has_value(), asked.accepts_dnssec, limits.selection_bytes_max > limits.bytes_max);
+  key.append(asked.wire_name.begin(), asked.wire_name.end());
+  auto& kept = kept_for(std::move(key), asked.name, asked.type, view);
+  if (kept.content.is_alias() && follows_aliases(asked.type)) return follow_aliases(asked, kept.content, limits, view);
+  const auto wire_from = [&](std::size_t first) -> const bytes& {
+    auto& wire = kept.by_first[first];
+    if (wire.empty()) {
+      wire = write_reply(asked, kept.content, limits, first);
+      written_bytes_ += wire.size();
+    }
+    return wire;
+  };
+  const bool is_partial_srv = asked.type == record_type::srv && over == carrier::udp &&
+                              answer_count(wire_from(0)) < kept.content.answers.size();
+  return wire_from(is_partial_srv ? first_for_sender(kept, sender) : random_.below(kept.by_first.size()));
+}
+
+bytes responder::follow_aliases(const question& asked, const reply& start, const reply_limits& limits,
+                                const services::view& view) {
+  std::vector<std::string> aliases;
+  for (const auto* content = &start; aliases.size() <= aliases_max;) {
+    const auto first = random_.below(std::max<std::size_t>(content->answers.size(), 1));
+    const auto* next = content->is_alias() ? &kept_for(content->answers[first].target, asked.type, view) : nullptr;
+    // The code is that of the last name within the zones (RFC 6604, section 3).
+    if (next == nullptr || next->name.meaning == zone_name::kind::foreign) {
+      return write_reply(asked, *content, limits, first, aliases);
+    }
+    aliases.push_back(content->answers[first].target);
+    content = &next->content;
+  }
+  return write_reply(asked, {response_code::server_failure});  // most likely a loop
+}
+
+/// HAProxy gives up a server as soon as its SRV record is missing, and needs further queries for the address of the
+/// next one. So a sender's selection moves on slowly. It starts at the same place on all replicas.
+std::size_t responder::first_for_sender(kept_reply& kept, const config::ip_address& sender) {
+  constexpr std::size_t queries_per_step = 16;
+  constexpr std::size_t sender_bytes = 64;
+  const auto count = kept.by_first.size();
+  const auto start = std::hash<std::string>{}({sender.octets.begin(), sender.octets.end()}) % count;
+  const auto [entry, is_new] = kept.progress_by_sender.try_emplace(sender, start * queries_per_step);
+  if (is_new) written_bytes_ += sender_bytes;
+  entry->second = (entry->second + 1) % (count * queries_per_step);
+  return entry->second / queries_per_step;
+}
+
+}  // namespace muster::dns

@@ -1,0 +1,79 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+#include "muster/base/prng.hpp"
+#include "muster/grid/front_end/dns/packet.hpp"
+#include "muster/grid/front_end/dns/zone.hpp"
+#include "muster/grid/services/wake.hpp"
+
+namespace muster::dns {
+
+enum class carrier : std::uint8_t { udp, tcp };
+
+/// What the answer to a query reads from a view. The names are in lower case, and need not exist.
+struct lookups {
+  std::set<std::string> services{};
+  std::set<std::string> nodes{};
+  std::set<muster::services::wake_request> asleep{};  ///< the answer has no instance until one of these has started
+
+  friend bool operator==(const lookups&, const lookups&) = default;
+};
+
+/// The reply SERVFAIL. Returns no bytes for what is no query. Any input is safe, on any thread.
+[[nodiscard]] bytes server_failure(byte_view query);
+
+/// Whether the reply says that its name, or the target of its alias, does not exist or has no such records.
+[[nodiscard]] bool is_negative(byte_view reply);
+
+/// Answers DNS queries from the `services::view`. It never recurses. Sans-IO, and owned by one thread.
+///
+/// It keeps replies, and notices a change by a service's `index` and the view's `catalog_index`.
+class responder {
+ public:
+  responder(config::service_settings settings, std::uint64_t seed) : settings_{std::move(settings)}, random_{seed} {}
+
+  /// `view` is null while the replica does not serve. Returns no bytes for what is no query. Any input is safe.
+  [[nodiscard]] bytes answer(byte_view query, const config::ip_address& sender, carrier over,
+                             const services::view* view);
+
+  /// For a caller whose view has only the services that were asked for. A service that arrives may bring aliases, so
+  /// call it again until the view covers the result, and then call `answer`. The result is empty for a query that is
+  /// refused or malformed. It may have one name for each label, because a tag and a service's name both may have dots.
+  [[nodiscard]] lookups lookups_of(byte_view query, const config::ip_address& sender, const services::view& view);
+
+ private:
+  /// A question that was asked before. Writing a reply costs far more than sending it.
+  struct kept_reply {
+    zone_name name{};
+    std::pair<std::uint64_t, std::uint64_t> indexes{};  ///< of the service and the catalog, when `content` was made
+    reply content{};
+    std::vector<bytes> by_first{};  ///< by the number of the first answer; written on demand
+    std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
+  };
+
+  /// Brings the entry up to date, or makes it.
+  [[nodiscard]] kept_reply& kept_for(std::string key, std::string_view name, record_type type,
+                                     const services::view& view);
+  [[nodiscard]] const kept_reply& kept_for(std::string_view name, record_type type, const services::view& view);
+  void limit_memory();
+
+  [[nodiscard]] bytes reply_to(const question& asked, const config::ip_address& sender, carrier over,
+                               const services::view& view);
+  [[nodiscard]] bytes follow_aliases(const question& asked, const reply& start, const reply_limits& limits,
+                                     const services::view& view);
+  [[nodiscard]] std::size_t first_for_sender(kept_reply& kept, const config::ip_address& sender);
+
+  config::service_settings settings_;
+  prng random_;
+  std::unordered_map<std::string, kept_reply> kept_;
+  std::size_t written_bytes_{0};  ///< since `kept_` was cleared
+};
+
+}  // namespace muster::dns

@@ -1,0 +1,72 @@
+#include "muster/grid/front_end/dns/server/dns_door.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include "muster/os/entropy.hpp"
+
+namespace muster::dns {
+namespace {
+
+/// Resolvers give up after five seconds.
+constexpr duration dns_wait_max = std::chrono::seconds{3};
+constexpr duration dns_wake_interval = std::chrono::milliseconds{100};
+
+}  // namespace
+
+dns_door::dns_door(const config::service_settings& settings, ports backend)
+    : backend_{std::move(backend)},
+      prompt_zone_{settings, os::entropy_seed()},
+      late_zone_{settings, os::entropy_seed()} {
+  strand_.at_turn_end([this] { turn(); });
+}
+
+result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted) {
+  return os::dns_server::start({wanted.host, wanted.port, wanted.networks}, std::bind_front(&dns_door::take, this));
+}
+
+bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_stream,
+                     const os::dns_server::postponer& postpone) {
+  const auto over = is_stream ? carrier::tcp : carrier::udp;
+  std::set<services::wake_request> asleep;  // the strand finds these again, and starts each once for all queries
+  if (auto reply = answer(prompt_zone_, {query, sender, over}, asleep)) return *std::move(reply);
+  auto late = postpone();
+  if (!late) return server_failure(query);
+  waiting_query entry{{query.begin(), query.end()}, sender, over, std::move(late), strand_.now() + dns_wait_max};
+  strand_.post([this, entry = std::move(entry)]() mutable { waiting_.push_back(std::move(entry)); });
+  return {};
+}
+
+std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
+                                      std::set<services::wake_request>& asleep) const {
+  const auto lookups_in = [&](const services::view& view) { return zone.lookups_of(asked.query, asked.sender, view); };
+  const auto view = backend_.view_for(lookups_in);
+  if (view && !*view) return std::nullopt;
+  auto reply = zone.answer(asked.query, asked.sender, asked.over, view ? view->get() : nullptr);
+  if (!view || !is_negative(reply)) return reply;
+  auto wanted = lookups_in(**view).asleep;
+  if (wanted.empty()) return reply;
+  asleep.merge(wanted);
+  return std::nullopt;
+}
+
+void dns_door::wake() {
+  if (has_waiting_) strand_.post([] {});
+}
+
+void dns_door::turn() {
+  // This comes before the look at the services, so that no later change is missed.
+  has_waiting_ = !waiting_.empty();
+  std::set<services::wake_request> asleep;
+  std::erase_if(waiting_, [&](const waiting_query& one) {
+    auto reply = answer(late_zone_, {one.query, one.sender, one.over}, asleep);
+    if (!reply && strand_.now() < one.deadline) return false;
+    one.reply(reply ? *std::move(reply) : server_failure(one.query));
+    return true;
+  });
+  for (const auto& wanted : asleep) backend_.start_service(wanted);
+  strand_.wake_at(waiting_.empty() ? instant_never
+                                   : std::min(waiting_.front().deadline, strand_.now() + dns_wake_interval));
+}
+
+}  // namespace muster::dns

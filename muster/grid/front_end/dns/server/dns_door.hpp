@@ -1,0 +1,68 @@
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <set>
+#include <vector>
+#include "muster/grid/front_end/dns/responder.hpp"
+#include "muster/grid/front_end/dns/server/dns_server.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::dns {
+
+/// Answers DNS queries, at a replica or at an agent. A query waits while an agent fetches its service, or while a
+/// sleeping service starts. After three seconds it gets SERVFAIL, which resolvers retry.
+class dns_door {
+ public:
+  /// Tells which names of a view the answer to one query reads.
+  using lookup_source = std::function<lookups(const services::view&)>;
+  /// Both of the door's threads call these. They must not block.
+  struct ports {
+    /// Returns a view that has these names. It is null if there will soon be one, and an error if there will not.
+    std::function<result<std::shared_ptr<const services::view>>(const lookup_source&)> view_for;
+    std::function<void(const services::wake_request&)> start_service;
+  };
+
+  dns_door(const config::service_settings& settings, ports backend);
+  dns_door(const dns_door&) = delete;
+  dns_door& operator=(const dns_door&) = delete;
+  ~dns_door() { stop(); }
+
+  /// The server must end before the door does.
+  [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted);
+  /// Makes the waiting queries look at the services. Any thread may call it.
+  void wake();
+  void stop() { strand_.stop(); }
+
+ private:
+  struct question {
+    byte_view query;
+    config::ip_address sender;
+    carrier over;
+  };
+  struct waiting_query {
+    bytes query;
+    config::ip_address sender;
+    carrier over;
+    os::dns_server::late_reply reply;
+    instant deadline;
+  };
+
+  [[nodiscard]] bytes take(byte_view query, const config::ip_address& sender, bool is_stream,
+                           const os::dns_server::postponer& postpone);
+  /// Returns nothing if the query must wait, and adds the services that must start for it to `asleep`.
+  [[nodiscard]] std::optional<bytes> answer(responder& zone, const question& asked,
+                                            std::set<services::wake_request>& asleep) const;
+  void turn();
+
+  const ports backend_;
+  responder prompt_zone_;  ///< belongs to the server's thread
+  responder late_zone_;    ///< belongs to `strand_`, like `waiting_`
+  std::vector<waiting_query> waiting_;
+  std::atomic<bool> has_waiting_{false};
+  os::strand strand_{{.name = "dns waiting"}};
+};
+
+}  // namespace muster::dns

@@ -1,0 +1,58 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/grid/daemon/settings/service_settings.hpp"
+#include "muster/grid/services/view.hpp"
+
+/// What the names of Muster's zones mean (docs/grid/dns.md).
+namespace muster::dns {
+
+struct zone_name {
+  enum class kind : std::uint8_t {
+    foreign,  ///< outside the zones
+    missing,
+    apex,
+    branch,  ///< it has no records, but names below it do
+    address,
+    service,
+    node,
+  };
+  kind meaning{kind::foreign};
+  std::string domain{};
+  std::string prefix{};  ///< what stands before `.service` or `.node`
+  config::ip_address address{};
+};
+
+/// `name` has no last dot.
+[[nodiscard]] zone_name interpret(std::string_view name, const config::service_settings& settings);
+
+struct service_choice {
+  const services::service* service{nullptr};
+  std::vector<std::string> tags{};
+};
+
+/// The ids of Ice adapters have dots, so the longest name of an existing service wins over a tag.
+[[nodiscard]] service_choice choose_service(std::string_view prefix, const services::view& view);
+
+/// The names that `choose_service` tries, up to the first one that exists, if only as an outline.
+[[nodiscard]] std::vector<std::string_view> service_names_in(std::string_view prefix, const services::view& view);
+
+/// Whether longer names of services end in `prefix`. Then it exists even without records, because NXDOMAIN would deny
+/// those names too (RFC 8020). The time is linear in the number of services.
+[[nodiscard]] bool has_services_below(std::string_view prefix, const services::view& view);
+[[nodiscard]] bool has_nodes_below(std::string_view prefix, const services::view& view);
+
+/// Whether `name` is `parent` with more labels before it. Ignores the case of `name`.
+[[nodiscard]] bool is_below(std::string_view name, std::string_view parent);
+
+/// The name that stands for an address in an SRV record, such as `7f000001.addr.dc1.consul`.
+[[nodiscard]] std::string name_of(const config::ip_address& address, std::string_view datacenter,
+                                  std::string_view domain);
+
+/// The 4 or 16 bytes.
+[[nodiscard]] byte_view short_form(const config::ip_address& address);
+
+}  // namespace muster::dns

@@ -1,1 +1,0 @@
-muster_folder(TOGETHER COLD DEPENDS grid/ice/locate grid/node PCH <Ice/Ice.h>)

@@ -1,0 +1,173 @@
+#include "muster/grid/ice/plugins/filter_threads.hpp"
+
+#include <algorithm>
+#include <condition_variable>
+#include <cstdint>
+#include <map>
+#include <mutex>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/base/result.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+
+class filter_threads::state : public std::enable_shared_from_this<state> {
+ public:
+  state(limits bounds, event_log& log) : limits_{bounds}, log_{log} {}
+
+  void run(const std::string& name, job work) {
+    std::unique_lock lock{mutex_};
+    auto& lane = lanes_[name];
+    lane.name = name;
+    if (auto admitted = admit(lane); !admitted) {
+      const auto failure = report(lane, admitted.error());
+      lock.unlock();
+      return work.on_failure(failure);
+    }
+    lane.waiting.emplace(++last_number_, std::move(work.call));
+    unanswered_.emplace(last_number_, pending_job{std::move(work), &lane, clock::now() + limits_.timeout});
+    lane.has_work.notify_one();
+  }
+
+  void close() {
+    std::unique_lock lock{mutex_};
+    if (std::exchange(is_closed_, true)) return;
+    for (auto& [name, lane] : lanes_) lane.has_work.notify_all();
+    closed_.notify_all();
+    while (!unanswered_.empty()) fail_oldest(lock, closed_error());
+    // Ice destroys the plug-ins next, and with them the data that running filters use.
+    thread_ended_.wait_for(lock, limits_.close_timeout, [&] {
+      return std::ranges::all_of(lanes_, [](const auto& entry) { return entry.second.thread_count == 0; });
+    });
+  }
+
+ private:
+  using clock = std::chrono::steady_clock;
+
+  struct lane_state {
+    std::string name;
+    clock::time_point quiet_until;                           ///< limits the log
+    std::map<std::uint64_t, std::function<void()>> waiting;  ///< by the job's number
+    std::size_t thread_count{0};
+    std::size_t idle_count{0};
+    std::condition_variable has_work;
+  };
+
+  struct pending_job {
+    job work;
+    lane_state* lane{};
+    clock::time_point deadline;
+  };
+
+  static error closed_error() { return {errc::unavailable, "the replica is shutting down"}; }
+
+  /// Call it with the lock.
+  error report(lane_state& lane, const error& cause) {
+    constexpr std::chrono::seconds log_interval{10};
+    error failure{cause.code, fmt::format("{} has failed: {}", lane.name, cause.message)};
+    if (const auto now = clock::now(); !is_closed_ && now >= lane.quiet_until) {
+      lane.quiet_until = now + log_interval;
+      log_.write(event{severity::warning, "filter_failed"}.with("message", failure.message));
+    }
+    return failure;
+  }
+
+  result<void> admit(lane_state& lane) {
+    if (is_closed_) return fail(closed_error());
+    if (lane.waiting.size() >= limits_.waiting_per_lane) {
+      return fail(errc::limit_exceeded, "{} requests are already waiting for it", lane.waiting.size());
+    }
+    try {
+      if (!has_watchdog_) std::thread{[self = shared_from_this()] { self->watch_deadlines(); }}.detach();
+      has_watchdog_ = true;
+      if (lane.waiting.size() < lane.idle_count || lane.thread_count >= limits_.threads_per_lane) return {};
+      std::thread{[self = shared_from_this(), &lane] { self->serve(lane); }}.detach();
+      ++lane.thread_count;
+    } catch (const std::system_error& failure) {
+      if (lane.thread_count == 0) return fail(errc::limit_exceeded, "cannot start a thread: {}", failure.what());
+    }
+    return {};
+  }
+
+  void serve(lane_state& lane) {
+    constexpr std::chrono::seconds idle_timeout{10};
+    std::unique_lock lock{mutex_};
+    while (true) {
+      ++lane.idle_count;
+      lane.has_work.wait_for(lock, idle_timeout, [&] { return is_closed_ || !lane.waiting.empty(); });
+      --lane.idle_count;
+      if (lane.waiting.empty()) break;
+      auto next = lane.waiting.extract(lane.waiting.begin());
+      lock.unlock();
+      finish(next.key(), call(next.mapped()));
+      next = {};  // Its destructor is users' code, too.
+      lock.lock();
+    }
+    --lane.thread_count;
+    thread_ended_.notify_all();
+  }
+
+  static result<void> call(const std::function<void()>& users_code) {
+    try {
+      users_code();
+      return {};
+    } catch (...) {
+      return fail(errc::unavailable, "it has thrown {}", to_text(std::current_exception()));
+    }
+  }
+
+  void finish(std::uint64_t number, result<void> outcome) {
+    std::unique_lock lock{mutex_};
+    const auto finished = unanswered_.extract(number);
+    if (finished && !outcome) outcome = fail(report(*finished.mapped().lane, outcome.error()));
+    lock.unlock();
+    if (finished) outcome ? finished.mapped().work.on_success() : finished.mapped().work.on_failure(outcome.error());
+  }
+
+  /// All jobs have the same timeout, so the oldest expires first.
+  void watch_deadlines() {
+    std::unique_lock lock{mutex_};
+    while (!unanswered_.empty()) {
+      if (const auto deadline = unanswered_.begin()->second.deadline; clock::now() < deadline) {
+        closed_.wait_until(lock, deadline);
+      } else {
+        fail_oldest(lock, {errc::timed_out, "it has not answered within " + to_duration_text(limits_.timeout)});
+      }
+    }
+    has_watchdog_ = false;
+  }
+
+  void fail_oldest(std::unique_lock<std::mutex>& lock, const error& cause) {
+    {
+      const auto oldest = unanswered_.extract(unanswered_.begin());
+      const auto never_called = oldest.mapped().lane->waiting.extract(oldest.key());
+      const auto failure = report(*oldest.mapped().lane, cause);
+      lock.unlock();
+      oldest.mapped().work.on_failure(failure);
+    }
+    lock.lock();
+  }
+
+  const limits limits_;
+  event_log& log_;
+  std::mutex mutex_;
+  std::condition_variable closed_;
+  std::condition_variable thread_ended_;
+  std::map<std::string, lane_state> lanes_;
+  std::map<std::uint64_t, pending_job> unanswered_;
+  std::uint64_t last_number_{0};
+  bool has_watchdog_{false};
+  bool is_closed_{false};
+};
+
+filter_threads::filter_threads(limits bounds, event_log& log) : state_{std::make_shared<state>(bounds, log)} {}
+
+void filter_threads::run(const std::string& lane, job work) { state_->run(lane, std::move(work)); }
+
+void filter_threads::close() { state_->close(); }
+
+}  // namespace muster::ice

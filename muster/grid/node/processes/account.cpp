@@ -1,0 +1,108 @@
+#include "muster/grid/node/processes/account.hpp"
+
+#include <grp.h>
+#include <linux/capability.h>
+#include <pwd.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstdint>
+#include <fstream>
+
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+namespace {
+
+result<account> look_up_account(const std::string& name) {
+  constexpr std::size_t entry_bytes_max = 1U << 20U;
+  std::vector<char> buffer(1024);
+  passwd entry{};
+  passwd* found = nullptr;
+  int failure = 0;
+  while ((failure = ::getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found)) == ERANGE &&
+         buffer.size() < entry_bytes_max) {
+    buffer.resize(buffer.size() * 2);
+  }
+  if (failure != 0) return fail(errc::unavailable, "cannot look up the user '{}': {}", name, system_message(failure));
+  if (found == nullptr) return fail(errc::invalid_argument, "the user '{}' has no account on this machine", name);
+  return account{entry.pw_name, entry.pw_uid, entry.pw_gid};
+}
+
+/// The first range of this process's user namespace; see user_namespaces(7). The defaults are those of a kernel that
+/// has no user namespaces.
+struct user_mapping {
+  uid_t first_outside{0};
+  bool has_one_user{false};
+};
+
+user_mapping own_user_mapping() {
+  std::ifstream map{"/proc/self/uid_map"};
+  uid_t inside = 0;
+  uid_t outside = 0;
+  uid_t count = 0;
+  if (!(map >> inside >> outside >> count)) return {};
+  return {outside, count == 1 && !(map >> inside)};
+}
+
+/// Root in a rootless container has no other user to switch to, and a container may have dropped the capabilities.
+bool can_switch_users() {
+  __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, /*pid=*/0};
+  std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> capabilities{};
+  constexpr std::uint32_t needed = (1U << CAP_SETUID) | (1U << CAP_SETGID);
+  if (::geteuid() != 0) return false;
+  if (::syscall(SYS_capget, &header, capabilities.data()) == 0 && (capabilities[0].effective & needed) != needed) {
+    return false;
+  }
+  std::string setting;
+  std::ifstream{"/proc/self/setgroups"} >> setting;
+  return setting != "deny" && !own_user_mapping().has_one_user;
+}
+
+/// For a daemon that cannot switch users, and a server without a `user`.
+result<std::optional<account>> keep_own_account(bool allows_root) {
+  const bool is_root_outside = ::geteuid() == 0 && own_user_mapping().first_outside == 0;
+  if (!is_root_outside || allows_root) return std::nullopt;
+  return fail(errc::permission_denied,
+              "this node's container cannot switch to the user 'nobody', and running as root is allowed only with "
+              "IceGrid.Node.AllowRunningServersAsRoot=1");
+}
+
+}  // namespace
+
+result<std::optional<account>> account_for(const std::string& user, bool allows_root) {
+  const uid_t own_uid = ::geteuid();
+  const bool can_switch = can_switch_users();
+  if (!can_switch && user.empty()) return keep_own_account(allows_root);
+  auto found = look_up_account(user.empty() ? "nobody" : user);
+  if (!found) return fail(found.error());
+  if (!can_switch && found->user != own_uid) {
+    return fail(
+        errc::permission_denied, "cannot switch to the user '{}', because {}", user,
+        own_uid != 0 ? "the node does not run as root" : "the node's user namespace or container allows no other user");
+  }
+  if (found->user == 0 && !allows_root) {
+    return fail(errc::permission_denied,
+                "running as the user '{}' is allowed only with IceGrid.Node.AllowRunningServersAsRoot=1", found->name);
+  }
+  if (!can_switch) return std::nullopt;
+  return *std::move(found);
+}
+
+std::vector<gid_t> groups_of(const account& user) {
+  std::vector<gid_t> groups(32);
+  while (true) {
+    const int capacity = static_cast<int>(groups.size());
+    int count = capacity;
+    const bool is_complete = ::getgrouplist(user.name.c_str(), user.group, groups.data(), &count) >= 0;
+    // If memory runs out, the call fails and fills in nothing. Do not return the list then: it holds only zeros, and 0
+    // is root's group.
+    if (!is_complete && count <= capacity) return {user.group};
+    groups.resize(static_cast<std::size_t>(count));
+    if (is_complete) return groups;
+  }
+}
+
+}  // namespace muster::os

@@ -1,0 +1,94 @@
+#include "muster/grid/node/processes/environment.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <cctype>
+
+namespace muster::os {
+namespace {
+
+/// `$NAME` or `${NAME}`.
+struct variable_reference {
+  std::string_view name;  ///< as in IceGrid, it may be empty
+  std::size_t length{};   ///< including `$` and braces; 0 if there is no reference
+};
+
+variable_reference reference_at_start(std::string_view text) {
+  if (!text.starts_with('$') || text.size() == 1) return {};
+  if (text.starts_with("${")) {
+    const std::size_t closing = text.find('}');
+    if (closing == std::string_view::npos) return {};
+    return {text.substr(2, closing - 2), closing + 1};
+  }
+  std::size_t end = 1;
+  while (end < text.size() && (std::isalnum(static_cast<unsigned char>(text[end])) != 0 || text[end] == '_')) ++end;
+  return {text.substr(1, end - 1), end};
+}
+
+}  // namespace
+
+environment environment::inherited() {
+  environment out;
+  for (char** variable = ::environ; variable != nullptr && *variable != nullptr; ++variable) {
+    const std::string_view entry = *variable;
+    const std::size_t equals = entry.find('=');
+    if (equals != std::string_view::npos) out.variables_.emplace(entry.substr(0, equals), entry.substr(equals + 1));
+  }
+  for (const char* name :
+       {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
+    out.variables_.erase(name);
+  }
+  return out;
+}
+
+environment environment::with_changes(std::span<const std::string> changes, values kind) const {
+  environment out = *this;
+  for (const std::string& change : changes) {
+    if (const std::size_t equals = change.find('='); equals != std::string::npos) {
+      const auto value = change.substr(equals + 1);
+      out.variables_[change.substr(0, equals)] = kind == values::expanded ? expanded(value) : value;
+    } else {
+      out.variables_.erase(change);
+    }
+  }
+  return out;
+}
+
+std::string environment::expanded(std::string_view text) const {
+  std::string out;
+  while (!text.empty()) {
+    const auto [name, length] = reference_at_start(text);
+    if (length == 0 && text.starts_with("${")) return out.append(text);
+    if (length == 0) {
+      out += text.front();
+      text.remove_prefix(1);
+    } else {
+      if (const auto found = variables_.find(name); found != variables_.end()) out += found->second;
+      text.remove_prefix(length);
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> environment::entries() const {
+  std::vector<std::string> out;
+  out.reserve(variables_.size());
+  for (const auto& [name, value] : variables_) out.emplace_back(name).append("=").append(value);
+  return out;
+}
+
+std::vector<std::string> environment::paths_for(const std::string& program) const {
+  if (program.find('/') != std::string::npos) return {program};
+  const auto found = variables_.find("PATH");
+  const std::string_view list = found == variables_.end() ? "/bin:/usr/bin" : std::string_view{found->second};
+  std::vector<std::string> out;
+  for (std::size_t begin = 0; begin <= list.size();) {
+    const std::size_t end = std::min(list.find(':', begin), list.size());
+    out.emplace_back(begin == end ? "." : list.substr(begin, end - begin)).append("/").append(program);
+    begin = end + 1;
+  }
+  return out;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,26 @@
+#include "muster/grid/node/processes/environment.hpp"
+
+#include <gtest/gtest.h>
+
+namespace muster::os {
+namespace {
+
+using texts = std::vector<std::string>;
+
+TEST(environment, expands_variables_in_a_change_to_their_old_values) {
+  const environment variables = environment{}.with_changes(texts{"A=1", "B_2=x", "GONE=1"});
+  EXPECT_EQ(
+      variables.with_changes(texts{"A=0:$A", "C=${A}b${B_2}$B_2/$NONE", "D=$ ${A $A", "E=a${}b$$NONE$-5$", "GONE"})
+          .entries(),
+      (texts{"A=0:1", "B_2=x", "C=1bxx/", "D= ${A $A", "E=ab-5$"}));
+}
+
+TEST(environment, searches_the_path_only_for_a_bare_name) {
+  const environment variables = environment{}.with_changes(texts{"PATH=/a:b:"});
+  EXPECT_EQ(variables.paths_for("x"), (texts{"/a/x", "b/x", "./x"}));
+  EXPECT_EQ(variables.paths_for("bin/x"), texts{"bin/x"});
+  EXPECT_EQ(environment{}.paths_for("x"), (texts{"/bin/x", "/usr/bin/x"}));
+}
+
+}  // namespace
+}  // namespace muster::os

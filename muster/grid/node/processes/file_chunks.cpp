@@ -1,0 +1,183 @@
+#include "muster/grid/node/processes/file_chunks.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <bit>
+#include <cerrno>
+
+#include "muster/base/utf8.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+namespace {
+
+using node_protocol::file_chunk;
+using node_protocol::file_position;
+
+constexpr std::uint64_t preceding_bytes_max = 256;
+constexpr std::uint64_t scan_block_bytes = 65536;
+
+/// True if the text is an incomplete UTF-8 character. The process that writes the file may still add the rest.
+bool is_unfinished_character(std::string_view text) {
+  const auto leading_ones = [](char byte) { return std::countl_one(static_cast<unsigned char>(byte)); };
+  const int length = leading_ones(text.front());
+  return length <= 4 && std::ssize(text) < length &&
+         std::ranges::all_of(text.substr(1), [&](char byte) { return leading_ones(byte) == 1; });
+}
+
+/// Cuts the text to the whole characters that fit in `bytes_max` bytes, and replaces bytes that are not UTF-8 with '?'.
+/// Returns true if `bytes_max` was too small for the whole text.
+///
+/// The administrator receives each line as an Ice string, without its line break. So `bytes_max` must cover the text of
+/// each line, plus `line_overhead_bytes` for the string's length prefix.
+bool fit_text(std::string& text, std::size_t bytes_max) {
+  std::size_t used = node_protocol::line_overhead_bytes;
+  std::size_t end = 0;
+  while (end < text.size()) {
+    const auto rest = std::string_view{text}.substr(end);
+    std::size_t length = utf8_length(rest);
+    if (length == 0) {
+      if (is_unfinished_character(rest)) break;
+      text[end] = '?';
+      length = 1;
+    }
+    used += text[end] == '\n' ? node_protocol::line_overhead_bytes : length;
+    if (used > bytes_max) break;
+    end += length;
+  }
+  text.resize(end);
+  return used > bytes_max;
+}
+
+class text_file {
+ public:
+  static result<text_file> open(const std::filesystem::path& path) {
+    text_file file;
+    file.path_ = path;
+    // The type is checked first, because opening a pipe or a device has side effects.
+    struct stat status {};
+    if (::stat(path.c_str(), &status) != 0) return file.errno_failure();
+    if (!S_ISREG(status.st_mode)) return fail(errc::unavailable, "'{}' is not a regular file", path.string());
+    file.fd_ = file_descriptor{::open(path.c_str(), O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC)};
+    if (!file.fd_ || ::fstat(file.fd_.get(), &status) != 0) return file.errno_failure();
+    file.size_ = static_cast<std::uint64_t>(status.st_size);
+    return file;
+  }
+
+  [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
+  [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
+
+  /// Whether the file has the bytes that preceded the position, whichever file that was in.
+  [[nodiscard]] bool leads_to(const file_position& position) const {
+    const auto own = position_at(std::min(position.offset, size_));
+    return own && own->offset == position.offset && own->preceding == position.preceding;
+  }
+
+  [[nodiscard]] result<file_position> find_last_lines(std::int32_t count, std::uint64_t not_before = 0) const {
+    const auto first = not_before <= size_ ? not_before : 0;
+    if (count < 0 || is_empty()) return position_at(first);
+    if (count == 0) return position_at(size_);
+    // Skip the last byte, because a final line break does not begin a new line.
+    for (std::uint64_t end = size_ - 1; end > first;) {
+      const auto begin = end - std::min(end - first, scan_block_bytes);
+      const auto block = read(begin, end - begin);
+      if (!block) return fail(block.error());
+      for (auto index = block->size(); index > 0; --index) {
+        if ((*block)[index - 1] == '\n' && --count == 0) return position_at(begin + index);
+      }
+      end = begin;
+    }
+    return position_at(first);
+  }
+
+  /// Reads at the position `from`. If the file has been truncated or replaced since that position was recorded, reads
+  /// from the beginning instead.
+  [[nodiscard]] result<file_chunk> read_from(const file_position& from, std::uint32_t bytes_max) const {
+    const std::uint64_t offset = identity() == from.file && leads_to(from) ? from.offset : 0;
+    auto text = read(offset, std::min<std::uint64_t>(bytes_max, size_ - offset));
+    if (!text) return fail(text.error());
+    const bool is_chunk_full = fit_text(*text, bytes_max);
+    auto next = position_at(offset + text->size());
+    if (!next) return fail(next.error());
+    return file_chunk{*std::move(text), *std::move(next), /*is_at_end=*/!is_chunk_full};
+  }
+
+ private:
+  [[nodiscard]] tl::unexpected<error> errno_failure() const {
+    const auto reason = system_message(errno);
+    return fail(errc::unavailable, "cannot read '{}': {}", path_, reason);
+  }
+
+  [[nodiscard]] result<std::string> read(std::uint64_t offset, std::uint64_t count) const {
+    std::string text(count, '\0');
+    const auto bytes_read = ::pread(fd_.get(), text.data(), text.size(), static_cast<off_t>(offset));
+    if (bytes_read < 0) return errno_failure();
+    text.resize(static_cast<std::size_t>(bytes_read));
+    return text;
+  }
+
+  [[nodiscard]] result<file_position> position_at(std::uint64_t offset) const {
+    const auto count = std::min(offset, preceding_bytes_max);
+    const auto preceding = read(offset - count, count);
+    if (!preceding) return fail(preceding.error());
+    return file_position{identity(), offset, bytes(preceding->begin(), preceding->end())};
+  }
+
+  std::string path_;
+  file_descriptor fd_;
+  std::uint64_t size_{0};
+};
+
+std::optional<text_file> find_rotated(const std::filesystem::path& path, const bytes& identity) {
+  const auto stem = path.stem().string();
+  std::error_code ignored;
+  for (std::filesystem::directory_iterator entry{path.parent_path(), ignored}, end; entry != end;
+       entry.increment(ignored)) {
+    if (!entry->path().filename().string().starts_with(stem)) continue;
+    if (auto file = text_file::open(entry->path()); file && file->identity() == identity) return *std::move(file);
+  }
+  return std::nullopt;
+}
+
+}  // namespace
+
+result<file_chunk> read_chunk(const std::filesystem::path& path, const node_protocol::file_read& request) {
+  const auto file = text_file::open(path);
+  if (!request.from) {
+    if (!file) return fail(file.error());
+    auto start = file->find_last_lines(request.last_lines);
+    if (!start) return fail(start.error());
+    return file_chunk{.next = *std::move(start)};
+  }
+  const auto& from = *request.from;
+  const auto bytes_max = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
+  if (file && file->identity() == from.file) {
+    if (file->leads_to(from)) return file->read_from(from, bytes_max);
+    const auto copy = text_file::open(path.string() + ".1");
+    if (!copy || !copy->leads_to(from)) return file->read_from(from, bytes_max);
+    auto rest = copy->read_from({copy->identity(), from.offset, from.preceding}, bytes_max);
+    if (rest) rest->is_at_end = false;
+    return rest && !rest->text.empty() ? rest : file->read_from(from, bytes_max);
+  }
+
+  if (const auto rotated = find_rotated(path, from.file)) {
+    auto rest = rotated->read_from(from, bytes_max);
+    // Until the new file has content, the process that logs may still append to the rotated file.
+    if (!rest || !file || file->is_empty()) return rest;
+    rest->is_at_end = false;
+    if (!rest->text.empty()) return rest;
+  }
+  if (!file) return fail(file.error());
+  return file->read_from(from, bytes_max);
+}
+
+result<file_chunk> read_last_lines(const std::filesystem::path& path, std::uint64_t not_before) {
+  const auto file = text_file::open(path);
+  const auto start = file ? file->find_last_lines(/*count=*/3, not_before) : fail(file.error());
+  return start ? file->read_from(*start, /*bytes_max=*/1000) : fail(start.error());
+}
+
+}  // namespace muster::os

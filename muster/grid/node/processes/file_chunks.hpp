@@ -1,0 +1,25 @@
+#pragma once
+
+#include <filesystem>
+
+#include "muster/grid/node/protocol/inspection.hpp"
+
+namespace muster::os {
+
+/// Reads the next chunk of a text file that another process writes. The call blocks. Only the chunk is in memory.
+///
+/// - A truncated file is read again from its beginning. If `<path>.1` is a copy of it, the rest of that comes first.
+/// - After a log rotation, the old file is read to its end before the new one. The old file must still be in the same
+///   directory, and its name must begin with the stem of `path`: `app.log.1` or `app-20240101.log` for `app.log`.
+/// - No character is cut in two. Bytes that are not UTF-8 become `?`, because most Ice clients cannot decode them.
+///
+/// Fails with `unavailable` if the file cannot be read or is not a regular file.
+[[nodiscard]] result<node_protocol::file_chunk> read_chunk(const std::filesystem::path& path,
+                                                           const node_protocol::file_read& request);
+
+/// Reads the last three lines, up to 1,000 bytes, of what was written after the file had `not_before` bytes. If the
+/// file is smaller by now, it was truncated, and all of it counts. Blocks and fails like `read_chunk`.
+[[nodiscard]] result<node_protocol::file_chunk> read_last_lines(const std::filesystem::path& path,
+                                                                std::uint64_t not_before);
+
+}  // namespace muster::os

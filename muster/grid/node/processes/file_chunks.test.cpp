@@ -1,0 +1,100 @@
+#include "muster/grid/node/processes/file_chunks.hpp"
+
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "muster/base/utf8.hpp"
+#include "tests/support/scratch_directory.hpp"
+
+namespace muster::os {
+namespace {
+
+class followed_file : public ::testing::Test {
+ protected:
+  static void append(const std::filesystem::path& path, const std::string& text) {
+    std::ofstream{path, std::ios::app} << text;
+  }
+  /// A negative `last_lines` seeks to the beginning of the file.
+  void seek(std::int32_t last_lines) { position_ = read_chunk(path_, {.last_lines = last_lines}).value().next; }
+
+  std::string read_rest(std::uint32_t bytes_max = 4096) {
+    std::string text;
+    for (bool is_at_end = false; !is_at_end;) {
+      const auto chunk = read_chunk(path_, {.from = position_, .bytes_max = bytes_max}).value();
+      EXPECT_EQ(utf8_prefix_length(chunk.text), chunk.text.size());
+      text += chunk.text;
+      position_ = chunk.next;
+      is_at_end = chunk.is_at_end;
+    }
+    return text;
+  }
+
+  std::string read_last(std::int32_t lines) {
+    seek(lines);
+    return read_rest();
+  }
+
+  const tests::scratch_directory scratch_;
+  const std::filesystem::path path_ = scratch_.path() / "app.log";
+  const std::filesystem::path rotated_ = scratch_.path() / "app-20240101.log";
+  node_protocol::file_position position_;
+};
+
+TEST_F(followed_file, is_read_from_the_requested_last_lines_however_long_they_are) {
+  append(path_, "");
+  EXPECT_EQ(read_last(1), "");
+  const std::string long_line(200'000, 'x');
+  append(path_, "\n" + long_line + "\n\nend");
+  EXPECT_EQ(read_last(1), "end");
+  append(path_, "\n");
+  EXPECT_EQ(read_last(0), "");
+  EXPECT_EQ(read_last(2), "\nend\n");
+  EXPECT_EQ(read_last(3), long_line + "\n\nend\n");
+  for (const auto lines : {4, 5, -1}) EXPECT_EQ(read_last(lines), "\n" + long_line + "\n\nend\n");
+}
+
+TEST_F(followed_file, never_splits_a_character_between_chunks) {
+  append(path_, "aä€😀\n\n😀😀\xff\xe4 z\n");
+  for (auto size = node_protocol::chunk_bytes_min; size < 50; ++size) {
+    seek(/*last_lines=*/-1);
+    EXPECT_EQ(read_rest(size), "aä€😀\n\n😀😀?? z\n") << size;
+  }
+  append(path_, "\xe2\x82");
+  EXPECT_EQ(read_rest(), "");
+  append(path_, "\xac");
+  EXPECT_EQ(read_rest(), "€");
+}
+
+TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since) {
+  append(path_, "first\n");
+  seek(/*last_lines=*/0);
+  for (const auto* text : {"2\n", "longer than before\n"}) {
+    std::ofstream{path_} << text;
+    EXPECT_EQ(read_rest(), text);
+  }
+}
+
+TEST_F(followed_file, loses_no_line_in_a_rotation) {
+  append(path_, "1\n");
+  seek(/*last_lines=*/-1);
+  std::filesystem::rename(path_, rotated_);
+  EXPECT_EQ(read_rest(), "1\n");
+  append(path_, "");
+  EXPECT_EQ(read_rest(), "");
+  append(rotated_, "2\n");
+  append(path_, "3\n");
+  EXPECT_EQ(read_rest(), "2\n3\n");
+}
+
+TEST_F(followed_file, fails_while_it_is_deleted_and_continues_with_the_new_file) {
+  append(path_, "1\n");
+  seek(/*last_lines=*/0);
+  std::filesystem::remove(path_);
+  EXPECT_FALSE(read_chunk(path_, {.from = position_}));
+  append(path_, "2\n");
+  EXPECT_EQ(read_rest(), "2\n");
+}
+
+}  // namespace
+}  // namespace muster::os

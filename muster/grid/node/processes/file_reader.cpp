@@ -1,0 +1,103 @@
+#include "muster/grid/node/processes/file_reader.hpp"
+
+#include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/processes/file_chunks.hpp"
+#include "muster/grid/node/processes/file_user_guard.hpp"
+
+namespace muster::os {
+namespace {
+
+using node_protocol::file_kind;
+
+constexpr std::size_t waiting_reads_max = 1000;
+
+std::filesystem::path full_path(const std::filesystem::path& path) {
+  std::error_code ignored;
+  return std::filesystem::absolute(path, ignored);
+}
+
+std::string_view stream_property(file_kind kind) {
+  return kind == file_kind::standard_output ? "Ice.StdOut" : "Ice.StdErr";
+}
+
+/// As in IceGrid, the path of a log is relative to the node's working directory. The path of a standard stream is
+/// relative to the server's working directory, because the server opens that file itself.
+result<std::filesystem::path> file_of_server(const descriptor::server_plan& plan,
+                                             const node_protocol::file_read& request) {
+  if (request.kind == file_kind::log) {
+    const auto requested = full_path(request.log).lexically_normal();
+    for (const auto& log : plan.logs) {
+      if (full_path(log).lexically_normal() == requested) return full_path(log);
+    }
+    return fail(errc::permission_denied, "server '{}' has no log '{}'; use a path from one of its <log> elements",
+                plan.id, request.log);
+  }
+  const auto property = stream_property(request.kind);
+  const auto path = plan.communicators.empty() ? "" : grid_node::property_value(plan.communicators.front(), property);
+  if (path.empty()) {
+    return fail(errc::unavailable, "server '{}' has no such file; set its {}, or IceGrid.Node.Output", plan.id,
+                property);
+  }
+  return full_path(std::filesystem::path{plan.working_directory} / path);
+}
+
+template <typename Read>
+auto as_user_of(const descriptor::server_plan& plan, bool allows_root, const std::filesystem::path& path,
+                const Read& read) {
+  return [user_name = plan.user, allows_root, path, read]() -> result<node_protocol::file_chunk> {
+    const auto user = account_for(user_name, allows_root);
+    if (!user) return fail(user.error());
+    if (!*user) return read(path);  // the server runs under the node's account
+    const file_user_guard guard{**user};
+    if (guard.is_active()) return read(path);
+    return fail(errc::permission_denied, "cannot switch to the user '{}' to read '{}'", (*user)->name, path.string());
+  };
+}
+
+}  // namespace
+
+void file_reader::read_own_file(const streams& own_streams, const node_protocol::file_read& request,
+                                const node_protocol::inspection_done& done) {
+  if (request.kind == file_kind::log) return done(fail(errc::permission_denied, "only servers have log files"));
+  const auto& name = request.kind == file_kind::standard_output ? own_streams.output : own_streams.errors;
+  if (name.empty()) {
+    return done(fail(errc::unavailable, "the process has no such file; set its {}", stream_property(request.kind)));
+  }
+  const auto path = full_path(name);
+  auto read = [path, request] { return read_chunk(path, request); };
+  post(path, std::move(read), done);
+}
+
+void file_reader::read_server_file(const descriptor::server_plan& plan, bool allows_root,
+                                   const node_protocol::file_read& request,
+                                   const node_protocol::inspection_done& done) {
+  const auto file = file_of_server(plan, request);
+  if (!file) return done(fail(file.error()));
+  const auto read = [request](const std::filesystem::path& path) { return read_chunk(path, request); };
+  post(*file, as_user_of(plan, allows_root, *file, read), done);
+}
+
+void file_reader::read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
+                                    const node_protocol::inspection_done& done) {
+  const auto file = file_of_server(plan, {.kind = file_kind::standard_error});
+  if (!file) return done(fail(file.error()));
+  const auto read = [not_before](const std::filesystem::path& path) { return read_last_lines(path, not_before); };
+  post(*file, as_user_of(plan, allows_root, *file, read), done);
+}
+
+void file_reader::post(const std::filesystem::path& path, chunk_source read,
+                       const node_protocol::inspection_done& done) {
+  if (++waiting_reads_ > waiting_reads_max) {
+    --waiting_reads_;
+    return done(fail(errc::limit_exceeded, "{} file reads are already waiting", waiting_reads_max));
+  }
+  // The reads in one lane may occupy only a few threads. Each directory gets its own lane, so that a directory on a
+  // hanging file system cannot block all threads.
+  jobs_.post(/*queue=*/path, /*lane=*/path.parent_path(), [this, read = std::move(read), done] {
+    auto chunk = read();
+    --waiting_reads_;
+    chunk ? done(node_protocol::inspection_result{*std::move(chunk)}) : done(fail(chunk.error()));
+  });
+}
+
+}  // namespace muster::os

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <atomic>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "muster/grid/node/processes/job_queues.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
+
+namespace muster::os {
+
+/// Reads the files that administrators may see: the standard streams of this process and of servers, and the logs that
+/// a server's descriptor lists. Any thread may request a read. Reads run on background threads, which end when idle.
+class file_reader {
+ public:
+  /// The file names from the properties Ice.StdOut and Ice.StdErr.
+  struct streams {
+    std::string output;
+    std::string errors;
+  };
+
+  void read_own_file(const streams& own_streams, const node_protocol::file_read& request,
+                     const node_protocol::inspection_done& done);
+  /// If this process runs as root, it reads the file as the server's user. So neither a server descriptor nor a
+  /// symbolic link can expose a file that the server cannot read. `allows_root` is the value of the property
+  /// IceGrid.Node.AllowRunningServersAsRoot.
+  void read_server_file(const descriptor::server_plan& plan, bool allows_root, const node_protocol::file_read& request,
+                        const node_protocol::inspection_done& done);
+  /// Likewise for `read_last_lines` of the server's standard error.
+  void read_error_output(const descriptor::server_plan& plan, bool allows_root, std::uint64_t not_before,
+                         const node_protocol::inspection_done& done);
+  /// Waits for the reads in progress. Reads that are requested later get no answer.
+  void stop() { jobs_.stop(); }
+
+ private:
+  using chunk_source = std::function<result<node_protocol::file_chunk>()>;
+
+  void post(const std::filesystem::path& path, chunk_source read, const node_protocol::inspection_done& done);
+
+  std::atomic<std::size_t> waiting_reads_{0};
+  job_queues jobs_;
+};
+
+}  // namespace muster::os

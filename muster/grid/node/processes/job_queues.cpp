@@ -1,0 +1,94 @@
+#include "muster/grid/node/processes/job_queues.hpp"
+
+#include <chrono>
+
+namespace muster::os {
+
+result<void> job_queues::start() {
+  const std::lock_guard lock{mutex_};
+  threads_min_ = 1;
+  if (add_thread()) return {};
+  return fail(errc::limit_exceeded, "cannot start a thread for the servers' files and processes");
+}
+
+void job_queues::post(const std::string& queue, std::string lane, task work) {
+  const std::lock_guard lock{mutex_};
+  if (is_stopping_) return;
+  const auto [it, was_empty] = queues_.try_emplace(queue);
+  it->second.push_back({std::move(lane), std::move(work)});
+  if (was_empty) enter_lane(it);
+}
+
+void job_queues::stop() {
+  {
+    const std::lock_guard lock{mutex_};
+    is_stopping_ = true;
+  }
+  wake_up_.notify_all();
+  threads_.join();
+}
+
+bool job_queues::add_thread() {
+  if (thread_count_ == threads_max || !threads_.start([this] { run_jobs(); })) return false;
+  ++thread_count_;
+  return true;
+}
+
+void job_queues::enter_lane(queue_map::iterator queue) {
+  lane_state& lane = lanes_[queue->second.front().lane];
+  if (lane.admitted == lane_width) {
+    lane.waiting.push_back(queue);
+    return;
+  }
+  ++lane.admitted;
+  make_runnable(queue);
+}
+
+void job_queues::make_runnable(queue_map::iterator queue) {
+  runnable_.push_back(queue);
+  // If no thread can be added, the job waits until a busy thread is free.
+  if (runnable_.size() > thread_count_ - busy_thread_count_) add_thread();
+  wake_up_.notify_one();
+}
+
+void job_queues::finish_first_job(queue_map::iterator queue) {
+  const auto lane = lanes_.find(queue->second.front().lane);
+  if (auto& waiting = lane->second.waiting; !waiting.empty()) {
+    make_runnable(waiting.front());
+    waiting.pop_front();
+  } else if (--lane->second.admitted == 0) {
+    lanes_.erase(lane);
+  }
+  queue->second.pop_front();
+  if (queue->second.empty()) {
+    queues_.erase(queue);
+  } else {
+    enter_lane(queue);
+  }
+}
+
+bool job_queues::wait_for_job(std::unique_lock<std::mutex>& lock) {
+  constexpr std::chrono::milliseconds idle_max{500};
+  const auto is_needed = [&] { return !runnable_.empty() || is_stopping_; };
+  if (!wake_up_.wait_for(lock, idle_max, is_needed) && thread_count_ == threads_min_) wake_up_.wait(lock, is_needed);
+  return !runnable_.empty();
+}
+
+void job_queues::run_jobs() {
+  std::unique_lock lock{mutex_};
+  while (wait_for_job(lock)) {
+    const auto queue = runnable_.front();
+    runnable_.pop_front();
+    task work = std::move(queue->second.front().work);
+    ++busy_thread_count_;
+    lock.unlock();
+    work();
+    work.reset();
+    lock.lock();
+    --busy_thread_count_;
+    finish_first_job(queue);
+  }
+  --thread_count_;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,136 @@
+#include "muster/grid/node/processes/node_directory.hpp"
+
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+
+#include "muster/base/codec.hpp"
+#include "muster/grid/node/processes/process_list.hpp"
+
+namespace muster::os {
+namespace {
+
+result<file_descriptor> lock_for_node(const directory& state_dir) {
+  file_descriptor lock = state_dir.open_file("lock", O_WRONLY | O_CREAT);
+  if (!lock) return state_dir.failure("open", "lock");
+  if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
+    if (errno != EWOULDBLOCK) return state_dir.failure("lock", "lock");
+    return fail(errc::locked, "another node (pid {}) uses this directory; each node needs its own",
+                state_dir.read("lock", /*bytes_max=*/16));
+  }
+  const std::string pid = std::to_string(::getpid());
+  // The pid is only for the message above, so the node starts even if the disk has no room for it.
+  if (::ftruncate(lock.get(), 0) != 0 ||
+      (::write(lock.get(), pid.data(), pid.size()) < 0 && errno != ENOSPC && errno != EDQUOT)) {
+    return state_dir.failure("write", "lock");
+  }
+  return lock;
+}
+
+/// Whether `child` was started with `--Ice.Config=<servers>/<id>/config/config`.
+bool has_config_file_in(const directory& servers, const listed_process& child) {
+  constexpr std::string_view option = "--Ice.Config=";
+  return std::ranges::any_of(command_line_of(child.pid), [&](const std::string& argument) {
+    if (!argument.starts_with(option)) return false;
+    // The parent process may run in a container, where the same path means another directory. So resolve the path
+    // from the parent's root directory.
+    const std::filesystem::path file = fmt::format("/proc/{}/root/{}", child.parent, argument.substr(option.size()));
+    std::error_code ignored;
+    return std::filesystem::equivalent(file.parent_path().parent_path().parent_path(), servers.path(), ignored);
+  });
+}
+
+/// Fails if IceGrid's own daemon, icegridnode, runs servers from this directory. That daemon takes no lock and keeps no
+/// file open, so the only evidence is the command lines of its servers.
+result<void> check_no_icegridnode(const directory& servers) {
+  const auto running = list_processes();
+  for (const listed_process& node : running) {
+    if (node.name != "icegridnode") continue;
+    for (const listed_process& child : running) {
+      if (child.parent != node.pid || !has_config_file_in(servers, child)) continue;
+      return fail(errc::locked, "icegridnode (pid {}) runs servers in this directory; stop it first", node.pid);
+    }
+  }
+  return {};
+}
+
+}  // namespace
+
+result<node_directory> node_directory::open(const std::filesystem::path& location) {
+  const auto top = directory::open_or_make(location);
+  if (!top) return fail(top.error());
+  auto state_dir = directory::open_or_make(top->path_of("muster"), directory::private_mode);
+  if (!state_dir) return fail(state_dir.error());
+  auto lock_file = lock_for_node(*state_dir);
+  if (!lock_file) return fail(lock_file.error());
+
+  auto servers_dir = directory::open_or_make(top->path_of("servers"));
+  // The descriptor variable ${application.distrib} expands to a path in this directory.
+  auto distrib_dir = directory::open_or_make(top->path_of("distrib"));
+  auto disabled_dir = state_dir->open_or_make_child("disabled", /*owner=*/std::nullopt);
+  auto processes_dir = state_dir->open_or_make_child("processes", /*owner=*/std::nullopt);
+  auto trash_dir = state_dir->open_or_make_child("trash", /*owner=*/std::nullopt);
+  auto adoption_dir = state_dir->open_or_make_child("adoption", /*owner=*/std::nullopt);
+  auto starts_dir = state_dir->open_or_make_child("starts", /*owner=*/std::nullopt);
+  for (const auto* opened :
+       {&servers_dir, &distrib_dir, &disabled_dir, &processes_dir, &trash_dir, &adoption_dir, &starts_dir}) {
+    if (!*opened) return fail(opened->error());
+  }
+  if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
+  return node_directory{top->path(),
+                        *std::move(lock_file),
+                        *std::move(servers_dir),
+                        *std::move(disabled_dir),
+                        *std::move(processes_dir),
+                        *std::move(trash_dir),
+                        *std::move(adoption_dir),
+                        *std::move(starts_dir),
+                        *std::move(state_dir)};
+}
+
+result<void> node_directory::store_enabled(const std::string& server, bool is_enabled) const {
+  return store_marker(disabled, server, !is_enabled);
+}
+
+result<void> node_directory::store_drained(bool is_drained) const { return store_marker(state, "drained", is_drained); }
+
+bool node_directory::is_drained() const { return ::faccessat(state.fd(), "drained", F_OK, 0) == 0; }
+
+void node_directory::store_adoption(const std::string& server, const bytes& content) const {
+  // The content follows its size, so one write replaces it, and a kill never leaves the file empty.
+  byte_writer out;
+  out.blob(content);
+  const auto record = std::move(out).take();
+  const auto file = content.empty() ? file_descriptor{} : adoption.open_file(server, O_WRONLY | O_CREAT);
+  if (!file || ::write(file.get(), record.data(), record.size()) != std::ssize(record)) {
+    ::unlinkat(adoption.fd(), server.c_str(), 0);
+  }
+}
+
+bytes node_directory::read_adoption(const std::string& server) const {
+  std::error_code missing;
+  const auto size = std::filesystem::file_size(adoption.path_of(server), missing);
+  const auto text = adoption.read(server, missing ? 0 : size);
+  const bytes record(text.begin(), text.end());
+  const auto content = byte_reader{record}.blob();
+  return {content.begin(), content.end()};
+}
+
+result<void> node_directory::store_marker(const directory& parent, const std::string& name, bool is_wanted) const {
+  if (!is_wanted) {
+    if (::unlinkat(parent.fd(), name.c_str(), 0) == 0) return sync_directory(parent.path());
+    return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
+  }
+  const file_descriptor marker = parent.open_file(name, O_WRONLY | O_CREAT);
+  if (!marker || ::fsync(marker.get()) != 0) return parent.failure("write", name);
+  // The directories above the file may be new, so sync them too.
+  for (const char* ancestor : {"muster/disabled", "muster", "."}) {
+    if (auto synced = sync_directory(path / ancestor); !synced) return synced;
+  }
+  return {};
+}
+
+}  // namespace muster::os

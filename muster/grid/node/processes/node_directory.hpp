@@ -1,0 +1,39 @@
+#pragma once
+
+#include <filesystem>
+#include <string>
+
+#include "muster/base/bytes.hpp"
+#include "muster/grid/node/processes/directory.hpp"
+
+namespace muster::os {
+
+/// A node daemon's data directory (IceGrid.Node.Data), open and locked. The daemon keeps its own state in the
+/// subdirectory `muster/`, where servers that run under other accounts cannot change it.
+struct node_directory {
+  std::filesystem::path path;  ///< absolute
+  file_descriptor lock;        ///< `muster/lock`, held with flock(2); it contains the holder's pid
+  directory servers;           ///< `servers/`
+  directory disabled;          ///< `muster/disabled/`: an empty file for each disabled server
+  directory processes;         ///< `muster/processes/`: a record for each running server
+  directory trash;             ///< `muster/trash/`: data of removed servers, until it is deleted
+  directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
+  directory starts;            ///< `muster/starts/`: see start_records.hpp
+  directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
+
+  /// Fails with `locked` if another node uses the directory.
+  [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
+
+  /// Stores whether the server is enabled. Returns after the change is synced to disk.
+  [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
+  [[nodiscard]] result<void> store_drained(bool is_drained) const;
+  [[nodiscard]] bool is_drained() const;
+  /// If it cannot write the record, it deletes the old one.
+  void store_adoption(const std::string& server, const bytes& content) const;
+  [[nodiscard]] bytes read_adoption(const std::string& server) const;
+
+ private:
+  [[nodiscard]] result<void> store_marker(const directory& parent, const std::string& name, bool is_wanted) const;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <string>
+
+#include "muster/grid/node/processes/directory.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::os {
+
+/// Bounds the files `<server>.out` and `<server>.err`. Each second it moves the content of those that are too large to
+/// `<name>.1`. It copies and truncates, because a server keeps its files open, also while no node runs. It has its own
+/// thread, because a disk may hang.
+class output_limiter {
+ public:
+  /// `servers` has a folder for each server, and outlives this object. `on_loss` learns of a copy that has failed.
+  output_limiter(std::string output_directory, const directory& servers, std::uint64_t bytes_max,
+                 std::function<void(const error&)> on_loss);
+
+ private:
+  void look();
+  /// Returns whether the file was too large.
+  bool limit(const directory& logs, const std::string& name) const;
+
+  const std::string output_directory_;
+  const directory& servers_;
+  const std::uint64_t bytes_max_;
+  const std::function<void(const error&)> on_loss_;
+  strand strand_{{.name = "output"}};
+};
+
+}  // namespace muster::os

@@ -1,0 +1,79 @@
+#include "muster/grid/node/processes/process_list.hpp"
+
+#include <fcntl.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <fstream>
+#include <sstream>
+#include <unordered_set>
+
+#include "muster/grid/node/processes/directory.hpp"
+#include "muster/grid/node/processes/process_mark.hpp"
+
+namespace muster::os {
+
+std::string read_proc_file(pid_t pid, std::string_view name) {
+  const file_descriptor file{::open(fmt::format("/proc/{}/{}", pid, name).c_str(), O_RDONLY | O_CLOEXEC)};
+  std::array<char, 4096> content{};
+  const ssize_t length = file ? ::read(file.get(), content.data(), content.size()) : 0;
+  return {content.data(), static_cast<std::size_t>(std::max<ssize_t>(length, 0))};
+}
+
+std::optional<listed_process> parse_process(const std::string& stat_line) {
+  // The line reads "pid (name) state parent group ...". The name may contain spaces and parentheses.
+  const std::size_t name_begin = stat_line.find('(') + 1;
+  const std::size_t name_end = stat_line.rfind(')');
+  if (name_end == std::string::npos) return std::nullopt;
+  listed_process listed{.name = stat_line.substr(name_begin, name_end - name_begin)};
+  (void)std::from_chars(stat_line.data(), stat_line.data() + name_begin, listed.pid);
+  std::istringstream fields{stat_line.substr(name_end + 1)};
+  char state{};
+  std::string skipped;
+  fields >> state >> listed.parent >> listed.group;
+  for (int number = 6; number < 20; ++number) fields >> skipped;
+  if (!(fields >> listed.thread_count >> skipped >> listed.start_ticks)) return std::nullopt;
+  // A process whose first thread has ended looks like a zombie while its other threads run.
+  listed.has_ended = (state == 'Z' || state == 'X') && listed.thread_count <= 1;
+  return listed;
+}
+
+std::optional<listed_process> read_process(pid_t pid) { return parse_process(read_proc_file(pid, "stat")); }
+
+std::vector<listed_process> list_processes() {
+  constexpr int passes_max = 16;
+  std::vector<listed_process> processes;
+  const auto proc = directory::open_or_make("/proc");
+  if (!proc) return processes;
+  std::unordered_set<pid_t> seen;
+  // A process that has ended before it was read may have left a child that the directory did not list yet.
+  bool has_missed_one = true;
+  for (int pass = 0; pass < passes_max && std::exchange(has_missed_one, false); ++pass) {
+    for (const std::string& entry : proc->names().value_or(std::vector<std::string>{})) {
+      pid_t pid = 0;
+      if (std::from_chars(entry.data(), entry.data() + entry.size(), pid).ec != std::errc{}) continue;
+      if (!seen.insert(pid).second) continue;
+      const auto mark = mark_of(pid);
+      auto listed = read_process(pid);
+      if (!listed || listed->has_ended) {
+        has_missed_one = true;
+        continue;
+      }
+      listed->mark = mark;
+      processes.push_back(*std::move(listed));
+    }
+  }
+  std::ranges::sort(processes, {}, &listed_process::id);
+  return processes;
+}
+
+std::vector<std::string> command_line_of(pid_t pid) {
+  std::vector<std::string> arguments;
+  std::ifstream file{fmt::format("/proc/{}/cmdline", pid)};
+  for (std::string argument; std::getline(file, argument, '\0');) arguments.push_back(argument);
+  return arguments;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,35 @@
+#include "muster/grid/node/processes/process_mark.hpp"
+
+#include <sys/resource.h>
+#include <sys/stat.h>
+
+#include <cstdlib>
+
+#include "muster/grid/node/processes/process_list.hpp"
+
+namespace muster::os {
+
+std::uint64_t mark_for(const directory& servers, const std::string& server) {
+  rlimit locks{};
+  struct stat status {};
+  if (::getrlimit(RLIMIT_LOCKS, &locks) != 0 || locks.rlim_max != RLIM_INFINITY) return 0;
+  if (::fstat(servers.fd(), &status) != 0) return 0;
+  // The inode tells apart two containers that use the same path. The hash is FNV-1a.
+  std::uint64_t hash = 0xcbf29ce484222325U;
+  for (const char byte : fmt::format("{} {} {}", status.st_dev, status.st_ino, servers.path_of(server))) {
+    hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3U;
+  }
+  // Far above any limit that an operator sets, and below "unlimited".
+  constexpr std::uint64_t quarter = RLIM_INFINITY / 4;
+  return quarter + hash % quarter;
+}
+
+std::uint64_t mark_of(pid_t pid) {
+  // Unlike prlimit(2), the file needs no rights over the process.
+  constexpr std::string_view row = "Max file locks";
+  const std::string limits = read_proc_file(pid, "limits");
+  const std::size_t position = limits.find(row);
+  return position == std::string::npos ? 0 : std::strtoull(&limits[position + row.size()], nullptr, 10);
+}
+
+}  // namespace muster::os

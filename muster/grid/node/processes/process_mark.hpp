@@ -1,0 +1,22 @@
+#pragma once
+
+#include <sys/types.h>
+
+#include <cstdint>
+#include <string>
+
+#include "muster/grid/node/processes/directory.hpp"
+
+/// A *mark* is a number that tells which server a process belongs to. It is kept as the soft limit RLIMIT_LOCKS, which
+/// Linux does not enforce. So every descendant inherits it, even one that begins a new session, closes its files and
+/// clears its environment. See docs/internals/adr/0018-a-mark-ties-processes-to-their-server.md.
+namespace muster::os {
+
+/// The mark of a server in the node's directory `servers`. A restarted node computes the same, so the function must
+/// never change. Returns 0, for no mark, if this process has a hard limit that would not leave room for one.
+[[nodiscard]] std::uint64_t mark_for(const directory& servers, const std::string& server);
+
+/// Returns 0 if the process has no mark.
+[[nodiscard]] std::uint64_t mark_of(pid_t pid);
+
+}  // namespace muster::os

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "muster/grid/node/processes/process_family.hpp"
+#include "muster/os/thread_group.hpp"
+
+namespace muster::os {
+
+/// Holds the processes of each running server, and has one thread that waits for any of them to end. Calls for
+/// different servers may run concurrently.
+class process_table {
+ public:
+  using time_point = std::chrono::steady_clock::time_point;
+  /// The table's thread calls this when the watched process of a family may have ended, before `time`.
+  using end_handler = std::function<void(const std::string& server, time_point time)>;
+
+  process_table() = default;
+  process_table(const process_table&) = delete;
+  process_table& operator=(const process_table&) = delete;
+  ~process_table() { stop(); }
+
+  /// Starts the thread. Call it before any other function.
+  [[nodiscard]] result<void> start(end_handler on_end);
+  /// Ends the thread. The table stays usable.
+  void stop();
+
+  [[nodiscard]] child_reaper& reaper() { return reaper_; }
+  /// The server must not be in the table yet.
+  [[nodiscard]] result<void> add(const std::string& server, process_family family);
+  /// Returns null if the server has no process. The pointer is valid until `remove`.
+  [[nodiscard]] process_family* find(const std::string& server);
+  /// Call it when the family watches another process.
+  [[nodiscard]] result<void> watch(const std::string& server);
+  void remove(const std::string& server);
+  [[nodiscard]] std::size_t size() const;
+
+  /// The result of a `list_processes` that began after `time`. Servers that end together share one.
+  [[nodiscard]] std::shared_ptr<const std::vector<listed_process>> processes_after(time_point time);
+
+ private:
+  struct entry {
+    process_family family;
+    std::uint64_t key{};  ///< its key in `servers_by_key_`, and in the events of `poller_`
+  };
+  static constexpr std::uint64_t stop_key = 0;
+  static constexpr std::uint64_t child_key = 1;
+
+  [[nodiscard]] bool poll_for(int fd, std::uint64_t key, std::uint32_t events) const;
+  void report_ends(const end_handler& on_end);
+
+  file_descriptor poller_;
+  file_descriptor stop_event_;
+  child_reaper reaper_;
+
+  mutable std::mutex mutex_;  ///< guards the next three
+  std::map<std::string, entry> entries_;
+  std::map<std::uint64_t, std::string> servers_by_key_;
+  std::uint64_t last_key_{child_key};
+
+  std::mutex list_mutex_;  ///< guards the next two
+  std::shared_ptr<const std::vector<listed_process>> list_;
+  time_point list_time_{};
+
+  thread_group thread_{"server-watch"};
+};
+
+}  // namespace muster::os

@@ -1,0 +1,138 @@
+#include "muster/grid/node/processes/server_files.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <cstdio>
+
+#include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/processes/directory_tree.hpp"
+
+namespace muster::os {
+namespace {
+
+std::string configuration_name(const descriptor::communicator_plan& communicator) {
+  return communicator.service.empty() ? "config" : "config_" + communicator.service;
+}
+
+result<void> check_names_in(const descriptor::server_plan& plan) {
+  for (const auto& communicator : plan.communicators) {
+    if (auto checked = check_file_name(configuration_name(communicator)); !checked) return checked;
+  }
+  for (const auto& database : plan.databases) {
+    if (auto checked = check_file_name(database.name); !checked) return checked;
+  }
+  return {};
+}
+
+result<void> make_data_directories(const directory& server_dir, const descriptor::server_plan& plan,
+                                   const std::optional<account>& owner) {
+  std::vector<std::string> names{"data", "dbs", "distrib"};
+  for (const auto& communicator : plan.communicators) {
+    if (!communicator.service.empty()) names.push_back("data_" + communicator.service);
+  }
+  for (const std::string& name : names) {
+    if (auto created = server_dir.make_child(name, owner); !created) return created;
+  }
+  return {};
+}
+
+result<void> write_configurations(const directory& server_dir, const descriptor::server_plan& plan,
+                                  const std::optional<account>& owner) {
+  const auto config_dir = server_dir.open_or_make_child("config", owner);
+  if (!config_dir) return fail(config_dir.error());
+  auto stale_names = config_dir->names();
+  if (!stale_names) return fail(stale_names.error());
+  for (const auto& communicator : plan.communicators) {
+    const std::string name = configuration_name(communicator);
+    const std::string text = grid_node::configuration_text(communicator, plan.ice_version);
+    if (auto written = config_dir->write(name, text, owner); !written) return written;
+    std::erase(*stale_names, name);
+  }
+  for (const std::string& name : *stale_names) {
+    if (name.starts_with("config_")) ::unlinkat(config_dir->fd(), name.c_str(), 0);
+  }
+  return {};
+}
+
+result<void> install_database(const directory& server_dir, const descriptor::database_plan& database,
+                              const std::optional<account>& owner) {
+  const auto dbs_dir = server_dir.open_child("dbs");
+  if (!dbs_dir) return fail(dbs_dir.error());
+  if (database.properties.empty()) return dbs_dir->make_child(database.name, owner);
+  const auto database_dir = dbs_dir->open_or_make_child(database.name, owner);
+  if (!database_dir) return fail(database_dir.error());
+  return database_dir->write("DB_CONFIG", grid_node::configuration_text(database), owner);
+}
+
+/// Returns the directory's owner, who should also own its new files. Returns nothing unless this process runs as root.
+std::optional<account> inherited_owner(const directory& server_dir) {
+  struct stat status {};
+  if (::geteuid() != 0 || ::fstat(server_dir.fd(), &status) != 0) return std::nullopt;
+  return account{/*name=*/"", status.st_uid, status.st_gid};
+}
+
+}  // namespace
+
+result<void> server_files::install(const descriptor::server_plan& plan, const std::optional<account>& owner) const {
+  if (auto checked = check_names_in(plan); !checked) return checked;
+  const auto server_dir = servers_.open_or_make_child(plan.id, owner);
+  if (!server_dir) return fail(server_dir.error());
+  if (owner) {
+    if (auto chowned = chown_tree(*server_dir, *owner); !chowned) return chowned;
+  }
+  const std::optional<account> files_owner = owner ? owner : inherited_owner(*server_dir);
+  if (auto created = make_data_directories(*server_dir, plan, files_owner); !created) return created;
+  for (const auto& database : plan.databases) {
+    if (auto installed = install_database(*server_dir, database, files_owner); !installed) return installed;
+  }
+  return write_configurations(*server_dir, plan, files_owner);
+}
+
+result<void> server_files::prepare_start(const descriptor::server_plan& plan,
+                                         const std::optional<account>& owner) const {
+  const auto server_dir = servers_.open_child(plan.id);
+  if (!server_dir || ::faccessat(server_dir->fd(), "config/config", F_OK, 0) != 0) return install(plan, owner);
+  return owner ? chown_tree(*server_dir, *owner) : result<void>{};
+}
+
+std::string server_files::configuration_path(const std::string& server) const {
+  return servers_.path_of(server) + "/config/config";
+}
+
+result<void> server_files::erase(const std::string& server, const std::string& service) const {
+  if (service.empty()) return move_to_trash(servers_, server);
+  const std::string name = "data_" + service;
+  if (auto checked = check_file_name(name); !checked) return checked;
+  const auto server_dir = servers_.open_child(server);
+  if (server_dir) return move_to_trash(*server_dir, name);
+  return server_dir.error().code == errc::not_found ? result<void>{} : fail(server_dir.error());
+}
+
+result<void> server_files::move_to_trash(const directory& parent, const std::string& name) const {
+  struct stat status {};
+  if (::fstatat(parent.fd(), name.c_str(), &status, AT_SYMLINK_NOFOLLOW) != 0) {
+    return errno == ENOENT ? result<void>{} : parent.failure("delete", name);
+  }
+  // Name the entry in the trash after its inode number, which no other entry there has.
+  if (::renameat(parent.fd(), name.c_str(), trash_.fd(), std::to_string(status.st_ino).c_str()) == 0) return {};
+  // The move fails if the trash is on another file system. Then delete in place. Unlike `empty_trash`, this deletion
+  // must not be cancelled when the node stops: at its next start, the node finishes only the deletions in the trash.
+  return remove_tree(parent, name, /*is_cancelled=*/std::atomic<bool>{false});
+}
+
+result<void> server_files::empty_trash() const {
+  const auto names = trash_.names();
+  if (!names) return fail(names.error());
+  result<void> outcome;
+  for (const std::string& name : *names) {
+    auto removed = remove_tree(trash_, name, is_cancelled_);
+    if (is_cancelled_) return {};
+    if (!removed) outcome = std::move(removed);
+  }
+  return outcome;
+}
+
+}  // namespace muster::os

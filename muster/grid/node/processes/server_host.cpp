@@ -1,0 +1,340 @@
+#include "muster/grid/node/processes/server_host.hpp"
+
+#include <unistd.h>
+
+#include <algorithm>
+#include <csignal>
+#include <map>
+#include <set>
+
+#include "muster/base/invariant.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+#include "muster/grid/node/processes/job_queues.hpp"
+#include "muster/grid/node/processes/node_directory.hpp"
+#include "muster/grid/node/processes/output_limiter.hpp"
+#include "muster/grid/node/processes/process_mark.hpp"
+#include "muster/grid/node/processes/process_records.hpp"
+#include "muster/grid/node/processes/process_table.hpp"
+#include "muster/grid/node/processes/server_files.hpp"
+#include "muster/grid/node/processes/server_launcher.hpp"
+#include "muster/grid/node/processes/signal_names.hpp"
+#include "muster/grid/node/processes/start_records.hpp"
+
+namespace muster::os {
+namespace {
+
+/// In `job_queues`, a *lane* is a group of jobs that share a limited number of threads. `lane_of` chooses the lane of
+/// each action. The jobs of the process lane read only /proc.
+constexpr const char* process_lane = "processes";
+
+std::string lane_of(const grid_node::install_server& action) { return "install as " + action.plan->user; }
+std::string lane_of(const grid_node::spawn_process& action) { return "spawn as " + action.plan->user; }
+std::string lane_of(const grid_node::erase_data&) { return "erase"; }
+std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
+std::string lane_of(const grid_node::store_drained&) { return "sync"; }
+std::string lane_of(const grid_node::signal_process&) { return process_lane; }
+std::string lane_of(const grid_node::note_registration&) { return process_lane; }
+
+tl::unexpected<error> property_error(std::string_view property, const std::filesystem::path& value,
+                                     const error& cause) {
+  return fail(cause.code, "{}={}: {}", property, value.string(), cause.message);
+}
+
+std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
+  const auto name = descriptor::properties_of(plan)("Ice.StdErr");
+  std::error_code missing;
+  const auto size = name.empty() ? 0 : file_size(std::filesystem::path{plan.working_directory} / name, missing);
+  return missing ? 0 : size;
+}
+
+}  // namespace
+
+/// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
+/// the events of each server in order.
+class server_host::parts {
+ public:
+  parts(node_directory node, const std::string& output, bool allows_root, callbacks handlers)
+      : node_{std::move(node)},
+        output_dir_{output},
+        allows_root_{allows_root},
+        handlers_{std::move(handlers)},
+        launcher_{output} {}
+  ~parts() { stop(); }
+
+  const std::filesystem::path& data_directory() const { return node_.path; }
+  const std::filesystem::path& output_directory() const { return output_dir_; }
+  const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
+  [[nodiscard]] bool is_drained() const { return node_.is_drained(); }
+
+  result<void> start(std::uint64_t output_bytes_max) {
+    if (output_bytes_max != 0 && !output_dir_.empty()) {
+      limiter_.emplace(output_dir_, node_.servers, output_bytes_max, handlers_.output_lost);
+    }
+    if (auto started = jobs_.start(); !started) return started;
+    auto watching = processes_.start([this](const std::string& server, process_table::time_point time) {
+      jobs_.post(server, process_lane, [this, id = server, time] { handle_end(id, time); });
+    });
+    if (!watching) return watching;
+    empty_trash();
+    return find_servers();
+  }
+
+  void stop() {
+    limiter_.reset();
+    files_.cancel_emptying();
+    processes_.stop();
+    jobs_.stop();
+  }
+
+  void perform(grid_node::host_action action) {
+    const std::string server = action.server;
+    std::string lane = std::visit([](const auto& content) { return lane_of(content); }, action.content);
+    jobs_.post(server, std::move(lane), [this, queued = std::move(action)] { handlers_.done(execute(queued)); });
+  }
+
+  void store(grid_node::adoption_record record) {
+    const std::string server = record.server;
+    if (!check_file_name(server)) return;
+    jobs_.post(server, /*lane=*/"records",
+               [this, queued = std::move(record)] { node_.store_adoption(queued.server, queued.content); });
+  }
+
+  void after_queued(const std::string& server, std::function<void()> work) {
+    jobs_.post(server, process_lane, std::move(work));
+  }
+
+ private:
+  result<void> find_servers() {
+    const auto installed = node_.servers.names();
+    if (!installed) return fail(installed.error());
+    const auto disabled = node_.disabled.names();
+    if (!disabled) return fail(disabled.error());
+    const auto recorded = node_.processes.names();
+    if (!recorded) return fail(recorded.error());
+
+    std::map<std::string, grid_node::found_server> by_id;
+    for (const std::string& id : *installed) {
+      if (node_.servers.open_child(id)) by_id.try_emplace(id);
+    }
+    for (const std::string& id : *disabled) by_id[id].is_enabled = false;
+    std::set<std::string> ids{recorded->begin(), recorded->end()};
+    for (const auto& [id, server] : by_id) ids.insert(id);
+    const auto running = list_processes();
+    for (const std::string& id : ids) {
+      auto family = find_survivors(id, running);
+      if (!family && family.error().code != errc::not_found) return fail(family.error());
+      // If the recorded process has ended, the family has only its leftovers.
+      if (const auto record = records_.read(id); family && record && record->process.pid == family->watched().pid()) {
+        by_id[id].adoption = node_.read_adoption(id);
+      } else {
+        node_.store_adoption(id, /*content=*/{});
+      }
+      if (!family) {
+        records_.remove(id);
+        continue;
+      }
+      by_id[id].pid = family->watched().pid();
+      by_id[id].deactivation_timeout_s = family->server().deactivation_timeout_s;
+      if (auto added = processes_.add(id, *std::move(family)); !added) return added;
+    }
+    for (const auto& [id, server] : by_id) {
+      found_servers_.emplace_back(server).id = id;
+      found_servers_.back().start = starts_.last_of(id);
+    }
+    return {};
+  }
+
+  /// The processes that an earlier node process has started for the server. Fails with `not_found` if none is left.
+  result<process_family> find_survivors(const std::string& server, const std::vector<listed_process>& running) {
+    const auto record = records_.read(server);
+    const process_family::description described{.mark = mark_for(node_.servers, server),
+                                                .deactivation_timeout_s = record ? record->deactivation_timeout_s : 0};
+    const auto is_recorded = [&](const listed_process& listed) { return record && listed.id() == record->process; };
+    const auto is_marked = [&](const listed_process& listed) {
+      return described.mark != 0 && listed.mark == described.mark && listed.pid != ::getpid() &&
+             ::kill(listed.pid, 0) == 0;
+    };
+    auto first = std::ranges::find_if(running, is_recorded);
+    if (first == running.end()) first = std::ranges::find_if(running, is_marked);
+    if (first == running.end()) return fail(errc::not_found, "the server '{}' has no process", server);
+    auto opened = process::open(first->id());
+    if (opened) return process_family{*std::move(opened), described, processes_.reaper(), is_recorded(*first)};
+    return opened.error().code == errc::not_found ? find_survivors(server, list_processes()) : fail(opened.error());
+  }
+
+  grid_node::action_done execute(const grid_node::host_action& action) {
+    const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content);
+    auto outcome = has_server ? check_file_name(action.server) : result<void>{};
+    if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
+    grid_node::action_done done{.server = action.server, .ticket = action.ticket};
+    if (!outcome) {
+      done.failure = outcome.error();
+    } else if (std::holds_alternative<grid_node::spawn_process>(action.content) ||
+               std::holds_alternative<grid_node::note_registration>(action.content)) {
+      if (const auto* family = processes_.find(action.server)) done.pid = family->watched().pid();
+      done.start = starts_.last_of(action.server);
+    }
+    return done;
+  }
+
+  result<void> run(const std::string& server, const grid_node::install_server& action) const {
+    MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
+    // Install the server even if its account is unusable, because an operator may still create the account before the
+    // server is started.
+    return files_.install(*action.plan, account_for(action.plan->user, allows_root_).value_or(std::nullopt));
+  }
+
+  result<void> run(const std::string& server, const grid_node::erase_data& action) {
+    if (auto erased = files_.erase(server, action.service); !erased) return erased;
+    empty_trash();
+    if (!action.service.empty()) return {};
+    starts_.store(server, /*facts=*/{});
+    // Erasing the whole server also removes the file that marks it as disabled.
+    return node_.store_enabled(server, /*is_enabled=*/true);
+  }
+
+  result<void> run(const std::string& server, const grid_node::store_enabled& action) const {
+    return node_.store_enabled(server, action.is_enabled);
+  }
+
+  result<void> run(const std::string& /*server*/, const grid_node::store_drained& action) const {
+    return node_.store_drained(action.is_drained);
+  }
+
+  result<void> run(const std::string& server, const grid_node::signal_process& action) {
+    const auto number = signal_number(action.signal);
+    if (!number) return fail(number.error());
+    auto* family = processes_.find(server);
+    return family != nullptr ? family->signal(*number, action.scope) : result<void>{};
+  }
+
+  result<void> run(const std::string& server, const grid_node::note_registration& action) {
+    auto* family = processes_.find(server);
+    if (family == nullptr) return {};
+    const pid_t old_pid = family->watched().pid();
+    family->note_registration(action);
+    if (family->watched().pid() != old_pid) follow(server, *family);
+    return {};
+  }
+
+  result<void> run(const std::string& server, const grid_node::spawn_process& action) {
+    const descriptor::server_plan& plan = *action.plan;
+    MUSTER_INVARIANT(plan.id == server, "an action carries the plan of its own server");
+    if (const auto* running = processes_.find(server)) {
+      return fail(errc::conflict, "the server's process {} is still running", running->watched().pid());
+    }
+    if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
+    const auto user = account_for(plan.user, allows_root_);
+    if (!user) return fail(user.error());
+    if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
+
+    const bool needs_port = descriptor::read_program_traits(descriptor::properties_of(plan)).has_chosen_port;
+    const auto port = needs_port ? starts_.choose_port(server) : result<std::uint16_t>{};
+    if (!port) return fail(port.error());
+    starts_.store(server, {*port, size_of_error_output(plan)});
+
+    const auto mark = mark_for(node_.servers, server);
+    const auto protection = processes_.reaper().protect_new_child();
+    const auto child =
+        launcher_.launch(needs_port ? with_port(plan, *port) : plan, *user, files_.configuration_path(server), mark);
+    if (!child) return fail(child.error());
+    auto outcome = process::open(child->pid).and_then([&](process running) {
+      const process_family::description described{mark, failure_hint(plan, *child), plan.deactivation_timeout_s,
+                                                  files_.configuration_path(server)};
+      return processes_.add(server, {std::move(running), described, processes_.reaper()});
+    });
+    if (outcome) {
+      records_.write(server, child->pid, plan.deactivation_timeout_s);
+    } else {
+      ::killpg(child->pid, SIGKILL);
+    }
+    return outcome;
+  }
+
+  std::string failure_hint(const descriptor::server_plan& plan, const spawned_process& child) const {
+    if (!descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice) return {};
+    const std::string configuration = files_.configuration_path(plan.id);
+    if (!child.can_read_configuration) return fmt::format(" (its user cannot read '{}')", configuration);
+    if (configuration.find_first_of(",\"'") == std::string::npos) return {};
+    return fmt::format(" (Ice reads --Ice.Config as a list, so avoid commas and quotes in '{}')", configuration);
+  }
+
+  /// Watches and records the process that the family has turned to.
+  void follow(const std::string& server, const process_family& family) {
+    // The old process's place in the kernel's list of watched files has just become free.
+    MUSTER_INVARIANT(processes_.watch(server).has_value(), "a family can always watch one process");
+    records_.write(server, family.watched().pid(), family.server().deactivation_timeout_s);
+  }
+
+  void handle_end(const std::string& server, process_table::time_point time) {
+    using enum process_family::progress;
+    auto* family = processes_.find(server);
+    if (family == nullptr || !family->watched().has_ended()) return;
+    const auto progress = family->handle_end(*processes_.processes_after(time));
+    const auto status = family->exit_status();
+    if (progress == all_ended) {
+      processes_.remove(server);
+      records_.remove(server);
+    } else {
+      follow(server, *family);
+    }
+    if (progress == replaced) return handlers_.replaced({server, family->watched().pid()});
+    if (progress == still_ending) return;
+    handlers_.ended({server, status.has_failed, status.cause, status.has_exited_with_0, progress == server_ended});
+  }
+
+  void empty_trash() {
+    // The other queues are named after server ids. Ids contain no slash, so this name cannot collide with them.
+    jobs_.post(/*queue=*/"/trash", /*lane=*/"trash", [this] {
+      const auto emptied = files_.empty_trash();
+      if (!emptied && handlers_.trash_failed) handlers_.trash_failed(emptied.error());
+    });
+  }
+
+  const node_directory node_;
+  const std::filesystem::path output_dir_;
+  const bool allows_root_;
+  const callbacks handlers_;
+  const server_launcher launcher_;
+  const process_records records_{node_.processes};
+  start_records starts_{node_.starts};
+  server_files files_{node_};
+  std::optional<output_limiter> limiter_;
+  std::vector<grid_node::found_server> found_servers_;
+  process_table processes_;
+  job_queues jobs_;
+};
+
+result<std::unique_ptr<server_host>> server_host::open(const options& settings, callbacks handlers) {
+  if (auto supported = process::check_support(); !supported) return fail(supported.error());
+  auto node = node_directory::open(settings.data_directory);
+  if (!node) return property_error("IceGrid.Node.Data", settings.data_directory, node.error());
+  std::string output;
+  if (!settings.output_directory.empty()) {
+    const auto logs = directory::open_or_make(settings.output_directory);
+    if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
+    output = logs->path();
+  }
+  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(handlers));
+  if (auto started = state->start(settings.output_bytes_max); !started) return fail(started.error());
+  return std::unique_ptr<server_host>{new server_host{std::move(state)}};
+}
+
+server_host::server_host(std::unique_ptr<parts> state) : parts_{std::move(state)} {}
+server_host::~server_host() = default;
+
+const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }
+const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
+const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
+bool server_host::is_drained() const { return parts_->is_drained(); }
+
+void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }
+
+void server_host::after_queued(const std::string& server, std::function<void()> work) {
+  parts_->after_queued(server, std::move(work));
+}
+
+void server_host::perform(grid_node::host_action action) { parts_->perform(std::move(action)); }
+void server_host::stop() { parts_->stop(); }
+
+}  // namespace muster::os

@@ -1,0 +1,99 @@
+#include "muster/grid/node/processes/server_launcher.hpp"
+
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <iterator>
+
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+#include "muster/grid/node/configuration.hpp"
+
+namespace muster::os {
+
+server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
+  // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
+  // file descriptor numbers.
+  ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
+  const rlimit raised{server_file_limit_.rlim_max, server_file_limit_.rlim_max};
+  node_file_limit_ = ::setrlimit(RLIMIT_NOFILE, &raised) == 0 ? raised.rlim_cur : server_file_limit_.rlim_cur;
+}
+
+result<void> server_launcher::check_open_file_limit(std::size_t running_servers) const {
+  // The node holds one file descriptor for each running server. To stop the server it needs a second one, for the
+  // connection to the server's `Ice::Process` object.
+  constexpr std::size_t files_per_server = 2;
+  constexpr std::size_t files_reserved = 64;
+  if ((running_servers + 1) * files_per_server + files_reserved <= node_file_limit_) return {};
+  return fail(errc::limit_exceeded,
+              "the node runs {} servers, and its limit of {} open files allows no more; raise the hard limit (ulimit "
+              "-Hn, LimitNOFILE)",
+              running_servers, node_file_limit_);
+}
+
+result<file_descriptor> server_launcher::open_output(const descriptor::server_plan& plan, std::string_view property,
+                                                     const std::optional<account>& user) const {
+  if (output_directory_.empty() || plan.communicators.empty()) return file_descriptor{};
+  const std::string_view path = grid_node::property_value(plan.communicators.front(), property);
+  const std::string name = plan.id + (path.ends_with(".err") ? ".err" : ".out");
+  if (path != fmt::format("{}/{}", output_directory_, name)) return file_descriptor{};
+
+  // An operator may have moved the directory away since a server was last started.
+  const auto logs = directory::open_or_make(output_directory_);
+  if (!logs) return fail(logs.error());
+  file_descriptor out = logs->open_file(name, O_WRONLY | O_CREAT | O_APPEND);
+  // ELOOP means that the file is a symbolic link, and ENXIO that it is a pipe. The server opens such a file itself. A
+  // full disk need not stop a server that does not use Ice.
+  if (!out && errno != ELOOP && errno != ENXIO && errno != ENOSPC && errno != EDQUOT) {
+    return logs->failure("open", name);
+  }
+  // The server also opens the file itself if it is not a regular file, or has several hard links. A hard link may lead
+  // to another user's file, whose owner must not be changed below.
+  struct stat status {};
+  if (!out || ::fstat(out.get(), &status) != 0 || !S_ISREG(status.st_mode) || status.st_nlink > 1) {
+    return file_descriptor{};
+  }
+  ::fcntl(out.get(), F_SETFL, O_APPEND);  // clears the O_NONBLOCK that `open_file` sets
+  // Inside the server, Ice opens the file again as the server's user, so that user must own the file.
+  if (user && status.st_uid != user->user && ::fchown(out.get(), user->user, user->group) != 0) {
+    return logs->failure("change the owner of", name);
+  }
+  return out;
+}
+
+result<spawned_process> server_launcher::launch(const descriptor::server_plan& plan, const std::optional<account>& user,
+                                                const std::string& configuration, std::uint64_t mark) const {
+  if (plan.executable.empty()) return fail(errc::invalid_argument, "the descriptor names no executable");
+  auto output = open_output(plan, "Ice.StdOut", user);
+  if (!output) return fail(output.error());
+  auto errors = open_output(plan, "Ice.StdErr", user);
+  if (!errors) return fail(errors.error());
+
+  std::vector<std::string> arguments{plan.executable};
+  const bool uses_ice = descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+  if (uses_ice) {
+    std::ranges::remove_copy(plan.options, std::back_inserter(arguments), "");
+    arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
+  } else {
+    arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+  }
+  const environment variables = environment_.with_changes(
+      plan.environment, uses_ice ? environment::values::expanded : environment::values::literal);
+  return spawn({
+      .paths = variables.paths_for(plan.executable),
+      .arguments = std::move(arguments),
+      .variables = variables.entries(),
+      .working_directory = plan.working_directory,
+      .user = user,
+      .groups = user ? groups_of(*user) : std::vector<gid_t>{},
+      .standard_output = *std::move(output),
+      .standard_error = *std::move(errors),
+      .open_files = server_file_limit_,
+      .mark = mark,
+      .configuration = configuration,
+  });
+}
+
+}  // namespace muster::os

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <sys/resource.h>
+
+#include <cstddef>
+#include <optional>
+#include <string>
+
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
+#include "muster/grid/node/processes/directory.hpp"
+#include "muster/grid/node/processes/environment.hpp"
+#include "muster/grid/node/processes/spawn.hpp"
+
+namespace muster::os {
+
+/// Starts a server's process from its `server_plan`, and sets up its arguments, environment, Unix groups and output
+/// files. Any thread may call the launcher.
+class server_launcher {
+ public:
+  /// Prepares this process for having many children: raises its limit of open files.
+  /// `output_directory` is absolute or empty.
+  explicit server_launcher(std::string output_directory);
+
+  /// Fails if one more server would leave the node too few open files for its own work.
+  [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
+
+  /// `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
+  [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
+                                               const std::string& configuration, std::uint64_t mark) const;
+
+ private:
+  /// Opens the file that `property` (Ice.StdOut or Ice.StdErr) names. The server inherits the open file, so even
+  /// output from before Ice starts goes there, such as the dynamic loader's errors.
+  /// The function opens only `<server id>.out` and `<server id>.err` in the output directory. For any other file it
+  /// returns an empty `file_descriptor`, and the server opens the file with its own rights.
+  [[nodiscard]] result<file_descriptor> open_output(const descriptor::server_plan& plan, std::string_view property,
+                                                    const std::optional<account>& user) const;
+
+  const std::string output_directory_;
+  const environment environment_{environment::inherited()};
+  rlimit server_file_limit_{};
+  rlim_t node_file_limit_{};
+};
+
+}  // namespace muster::os

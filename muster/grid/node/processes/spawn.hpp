@@ -1,0 +1,44 @@
+#pragma once
+
+#include <sys/resource.h>
+#include <sys/types.h>
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/node/processes/account.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+
+/// Describes a new process completely, so that the child has nothing to look up or allocate.
+struct spawn_request {
+  std::vector<std::string> paths{};      ///< paths to try for the program, in order; each contains a `/`
+  std::vector<std::string> arguments{};  ///< beginning with the program's name
+  std::vector<std::string> variables{};  ///< `NAME=value`
+  std::string working_directory{};       ///< if empty, it is inherited from this process
+  std::optional<account> user{};
+  std::vector<gid_t> groups{};        ///< the supplementary groups; used only if `user` is set
+  file_descriptor standard_output{};  ///< if not open, it is inherited from this process
+  file_descriptor standard_error{};   ///< if not open, it is inherited from this process
+  rlimit open_files{};                ///< the child's RLIMIT_NOFILE
+  /// See process_mark.hpp; 0 for none. The child inherits the node daemon's lock on the data directory, and holds it
+  /// until it has its mark. So even if the daemon is killed during `spawn`, the next daemon finds the child.
+  std::uint64_t mark{};
+  std::string configuration{};  ///< path of the configuration file; the child tests whether it can read the file
+};
+
+struct spawned_process {
+  pid_t pid{};
+  bool can_read_configuration{true};  ///< see `spawn_request::configuration`
+};
+
+/// Starts a process and returns when its exec has succeeded. The process has a process group of its own, default signal
+/// handling, /dev/null as its input and no open file but the standard streams. The caller must reap it. On failure, the
+/// error is `unavailable` and names the step that failed, and no process is left. Any thread may call `spawn`.
+[[nodiscard]] result<spawned_process> spawn(const spawn_request& request);
+
+}  // namespace muster::os

@@ -1,0 +1,86 @@
+#include "muster/grid/node/processes/start_records.hpp"
+
+#include <fcntl.h>
+#include <netinet/in.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <set>
+#include <sstream>
+
+namespace muster::os {
+namespace {
+
+/// These lie below the ports of outgoing connections, and below the node ports of Kubernetes.
+constexpr std::size_t first_chosen_port = 20'000;
+constexpr std::size_t chosen_ports = 10'000;
+
+template <typename Address>
+bool can_bind(int family, const Address& address) {
+  const file_descriptor socket{::socket(family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  if (!socket) return errno == EAFNOSUPPORT;
+  // The connections of an ended process block its port for a minute, unless both sockets have this option. So the test
+  // fails exactly for those programs that could not bind the port again.
+  const int on = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno != EADDRINUSE;
+}
+
+bool is_free_port(std::uint16_t port) {
+  sockaddr_in version_4{};
+  version_4.sin_family = AF_INET;
+  version_4.sin_port = htons(port);
+  sockaddr_in6 version_6{};
+  version_6.sin6_family = AF_INET6;
+  version_6.sin6_port = htons(port);
+  return can_bind(AF_INET, version_4) && can_bind(AF_INET6, version_6);
+}
+
+}  // namespace
+
+start_records::start_records(const directory& record_dir) : record_dir_{record_dir} {
+  for (const auto& server : record_dir.names().value_or(std::vector<std::string>{})) {
+    std::istringstream text{record_dir.read(server, /*bytes_max=*/64)};
+    if (grid_node::start_facts facts; text >> facts.port >> facts.error_offset) by_server_[server] = facts;
+  }
+}
+
+grid_node::start_facts start_records::last_of(const std::string& server) const {
+  const std::lock_guard lock{mutex_};
+  const auto found = by_server_.find(server);
+  return found != by_server_.end() ? found->second : grid_node::start_facts{};
+}
+
+result<std::uint16_t> start_records::choose_port(const std::string& server) {
+  const std::lock_guard lock{mutex_};
+  auto& own = by_server_[server].port;
+  if (own != 0 && is_free_port(own)) return own;
+  std::set<std::uint16_t> taken;
+  for (const auto& [id, facts] : by_server_) taken.insert(facts.port);
+  // The path is part of the hash, so that two nodes on one machine begin at different ports.
+  const auto start = std::hash<std::string>{}(record_dir_.path_of(server)) % chosen_ports;
+  for (std::size_t step = 0; step < chosen_ports; ++step) {
+    const auto port = static_cast<std::uint16_t>(first_chosen_port + (start + step) % chosen_ports);
+    if (!taken.contains(port) && is_free_port(port)) return own = port;
+  }
+  return fail(errc::unavailable, "no port from {} to {} is free", first_chosen_port,
+              first_chosen_port + chosen_ports - 1);
+}
+
+void start_records::store(const std::string& server, const grid_node::start_facts& facts) {
+  if (facts == grid_node::start_facts{}) {
+    ::unlinkat(record_dir_.fd(), server.c_str(), 0);
+    const std::lock_guard lock{mutex_};
+    by_server_.erase(server);
+    return;
+  }
+  const auto text = fmt::format("{} {}\n", facts.port, facts.error_offset);
+  const auto record = record_dir_.open_file(server, O_WRONLY | O_CREAT);
+  // The line break ends the record, so the rest of a longer one may stay. That way a full disk loses nothing.
+  if (record) std::ignore = ::write(record.get(), text.data(), text.size());
+  const std::lock_guard lock{mutex_};
+  by_server_[server] = facts;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,121 @@
+#include "muster/grid/node/protocol/message_codec.hpp"
+
+#include <bit>
+#include <cmath>
+#include <limits>
+#include <utility>
+
+#include "muster/base/record_codec.hpp"
+
+namespace muster::node_protocol {
+namespace {
+
+class message_writer : public record_writer<message_writer> {
+ public:
+  using record_writer::put;
+
+  void put(duration value) { put(value.count()); }
+  void put(const uuid& id) { out_.id(id); }
+  void put(const catalog::encoded_proxy& proxy) { out_.blob(proxy.content()); }
+  void put(const load_averages& load) {
+    for (const float average : load) put(std::bit_cast<std::uint32_t>(average));
+  }
+  void put(const server_condition& /*sent at the end of its report*/) {}
+  void put(const chosen_port& /*sent at the end of its report*/) {}
+  void put(const report& message) {
+    put(message.servers);
+    if (!message.node) return;
+    put(*message.node);
+    for (const auto& server : message.servers) put<server_condition>(server.condition);
+    if (!message.runs_programs) return;
+    put(*message.runs_programs);
+    for (const auto& server : message.servers) put(server.port.number);
+  }
+};
+
+class message_reader : public record_reader<message_reader> {
+ public:
+  using record_reader::get;
+  using record_reader::record_reader;
+
+  // The second argument of `get_enum` is the highest valid enumerator.
+  void get(errc& code) { code = get_enum(in_, errc::unsupported); }
+  void get(server_state& state) { state = get_enum(in_, server_state::destroyed); }
+  void get(descriptor::activation_mode& mode) { mode = get_enum(in_, descriptor::activation_mode::session); }
+  void get(server_fault& fault) { fault = get_enum(in_, server_fault::keeps_crashing); }
+  void get(call_mode& mode) { mode = get_enum(in_, call_mode::idempotent); }
+  void get(file_kind& kind) { kind = get_enum(in_, file_kind::log); }
+  void get(duration& value) {
+    duration::rep count = 0;
+    get(count);
+    value = duration{count};
+    // Limit the duration: the receiver adds several such durations to an instant, and the sum must not overflow.
+    require(count >= 0 && value <= std::chrono::seconds{std::numeric_limits<std::int32_t>::max()});
+  }
+  void get(uuid& id) { id = in_.id(); }
+  void get(catalog::encoded_proxy& proxy) {
+    auto decoded = catalog::encoded_proxy::read(in_.blob());
+    require(decoded.has_value());
+    if (decoded) proxy = *std::move(decoded);
+  }
+  void get(load_averages& load) {
+    for (float& average : load) {
+      std::uint32_t bits = 0;
+      get(bits);
+      average = std::bit_cast<float>(bits);
+      require(std::isfinite(average));  // Replicas sort nodes by their load, and a NaN would break the sort.
+    }
+  }
+  void get(server_condition& /*sent at the end of its report*/) {}
+  void get(chosen_port& /*sent at the end of its report*/) {}
+  void get(report& message) {
+    get(message.servers);
+    if (in_.at_end()) return;
+    get(message.node.emplace());
+    for (auto& server : message.servers) get<server_condition>(server.condition);
+    if (in_.at_end()) return;
+    get(message.runs_programs.emplace());
+    for (auto& server : message.servers) get(server.port.number);
+  }
+};
+
+template <typename Message>
+bytes write_message(const Message& message) {
+  message_writer out;
+  out.put(message);
+  return std::move(out).take();
+}
+
+template <typename Message>
+result<Message> read_message(byte_view input) {
+  message_reader in{input};
+  Message message;
+  in.get(message);
+  if (auto finished = in.finish("a message between a node and a replica"); !finished) {
+    return fail(std::move(finished).error());
+  }
+  return message;
+}
+
+}  // namespace
+
+bytes encode(const to_replica& message) { return write_message(message); }
+bytes encode(const to_node& message) { return write_message(message); }
+
+result<to_replica> decode_to_replica(byte_view input) { return read_message<to_replica>(input); }
+result<to_node> decode_to_node(byte_view input) { return read_message<to_node>(input); }
+
+bytes encode_inspection(const inspection& message) { return write_message(message); }
+result<inspection> decode_inspection(byte_view input) { return read_message<inspection>(input); }
+
+bytes encode_running_server(const running_server& server) { return write_message(server); }
+
+result<running_server> decode_running_server(byte_view input) {
+  auto server = read_message<running_server>(input);
+  if (server && server->format != running_server{}.format) {
+    return fail(errc::incompatible, "the record has a later format");
+  }
+  return server;
+}
+
+}  // namespace muster::node_protocol

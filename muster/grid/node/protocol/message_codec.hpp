@@ -1,0 +1,26 @@
+#pragma once
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
+#include "muster/grid/node/protocol/running_server.hpp"
+
+namespace muster::node_protocol {
+
+/// The format is in docs/internals/protocols/nodes.md.
+[[nodiscard]] bytes encode(const to_replica& message);
+[[nodiscard]] bytes encode(const to_node& message);
+
+/// Both decoders accept untrusted input, and fail with `corrupt` if it is malformed.
+[[nodiscard]] result<to_replica> decode_to_replica(byte_view input);
+[[nodiscard]] result<to_node> decode_to_node(byte_view input);
+
+/// An `inspection` asks to read a file or to call an admin facet. A master sends a bare inspection to a slave, using
+/// these two functions. An inspection for a node is wrapped in a `to_node` message instead.
+[[nodiscard]] bytes encode_inspection(const inspection& message);
+[[nodiscard]] result<inspection> decode_inspection(byte_view input);
+
+[[nodiscard]] bytes encode_running_server(const running_server& server);
+[[nodiscard]] result<running_server> decode_running_server(byte_view input);
+
+}  // namespace muster::node_protocol

@@ -1,0 +1,140 @@
+#include "muster/grid/node/protocol/message_codec.hpp"
+
+#include <gtest/gtest.h>
+
+#include <limits>
+
+#include "tests/support/golden.hpp"
+
+namespace muster::node_protocol {
+namespace {
+
+using namespace std::chrono_literals;
+
+const auto proxy = catalog::encoded_proxy::indirect({"name", "category"}, "adapter");
+const uuid id{{1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16}};
+const position sample_position{.database = id, .term = 2, .serial = 300};
+
+// The values in the sample messages are arbitrary, but must match the bytes in tests/golden/nodes-1.hex.
+std::map<std::string, to_replica> messages_to_replica() {
+  return {{"hello", hello{1, 2, id, {"n", "os", "host", "release", "version", "machine", "/data", 8, 2}, {1, 2, 0.5}}},
+          {"report", report{{{"s",
+                              server_state::active,
+                              /*pid=*/4711,
+                              /*is_enabled=*/true,
+                              /*starts_on_demand=*/false,
+                              10s,
+                              20s,
+                              {{"a", proxy}}}}}},
+          {"pong", pong{{1, 2, 0.5}}},
+          {"subscription", subscription{/*is_wanted=*/true}},
+          {"applied", applied{/*number=*/3, {"failure"}}},
+          {"facet_reply", make_reply(5, inspection_result{facet_reply{/*is_ok=*/true, {200}}})},
+          {"file_chunk", make_reply(6, inspection_result{file_chunk{"t", {{1}, 2, {3}}, /*is_at_end=*/true}})},
+          {"reply", reply{4, error{errc::timed_out, "late"}}}};
+}
+
+std::map<std::string, to_node> messages_to_node() {
+  const replica_status status{/*is_master=*/true, sample_position, {{"Master", proxy}}};
+  const descriptor::server_plan plan{.id = "s",
+                                     .application = "app",
+                                     .executable = "exe",
+                                     .options = {"-o"},
+                                     .environment = {"A=b"},
+                                     .working_directory = "/pwd",
+                                     .user = "user",
+                                     .activation = descriptor::activation_mode::always,
+                                     .activation_timeout_s = 10,
+                                     .deactivation_timeout_s = 20,
+                                     .ice_version = 30603,
+                                     .registers_process = true,
+                                     .adapters = {{"a", "A", "group", /*has_server_lifetime=*/false}},
+                                     .communicators = {{"service", {{"P", "v"}}}},
+                                     .databases = {{"db", {{"Q", "w"}}}},
+                                     .logs = {"log"},
+                                     .allocation = 9};
+  return {{"refusal", refusal{{errc::already_exists, "taken"}}},
+          {"welcome", welcome{/*version=*/1, "Master", 30s, status}},
+          {"replica_status", status},
+          {"ping", ping{sample_position}},
+          {"assignment",
+           assignment{3, sample_position, /*is_complete=*/true, {plan}, {"dropped"}, {{"removed", "service"}}}},
+          {"activate_adapter", request{1, activate_adapter{"s", "a"}}},
+          {"start_server", request{2, start_server{"s"}}},
+          {"stop_server", request{3, stop_server{"s"}}},
+          {"signal_server", request{4, signal_server{"s", "SIGHUP"}}},
+          {"enable_server", request{5, enable_server{"s", /*is_enabled=*/false}}},
+          {"register_adapter", request{6, register_adapter{"s", "a", proxy}}},
+          {"register_process", request{7, register_process{"s", proxy}}},
+          {"facet_call", request{10, inspect{"s", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}}}},
+          {"file_read", request{11, inspect{"s", file_read{file_kind::log, "l", file_position{{1}, 2, {3}}, 4, 5}}}},
+          {"ping_node", request{8, ping_node{}}},
+          {"shut_down_node", request{9, shut_down_node{}}}};
+}
+
+template <typename Message>
+void expect_golden_bytes(const std::string& golden_file, const std::map<std::string, Message>& messages,
+                         result<Message> (*decode)(byte_view)) {
+  auto file = tests::golden(golden_file);
+  for (const auto& [kind, message] : messages) {
+    const auto encoded = encode(message);
+    EXPECT_TRUE(encoded == file[kind]) << "[" << kind << "] " << tests::as_hex(encoded);
+    EXPECT_EQ(encode(decode(encoded).value()), encoded) << kind;
+    for (std::size_t size = 0; size != encoded.size(); ++size) {
+      EXPECT_FALSE(decode(byte_view{encoded}.first(size))) << kind << " cut to " << size;
+    }
+  }
+}
+
+TEST(wire, each_message_has_the_bytes_of_version_1_and_is_refused_if_truncated) {
+  expect_golden_bytes("nodes-1", messages_to_replica(), decode_to_replica);
+  expect_golden_bytes("nodes-1", messages_to_node(), decode_to_node);
+}
+
+TEST(wire, version_2_adds_the_removal_notice) {
+  expect_golden_bytes<to_node>("nodes-2", {{"removal_notice", removal_notice{{"s"}}}}, decode_to_node);
+}
+
+TEST(wire, version_3_adds_the_update_notice) {
+  expect_golden_bytes<to_node>("nodes-3", {{"update_notice", update_notice{{"s"}, {"t"}}}}, decode_to_node);
+}
+
+TEST(wire, version_4_adds_draining_and_appends_conditions_to_a_report) {
+  expect_golden_bytes<to_node>("nodes-4",
+                               {{"drain_node", request{1, drain_node{true, 2ns}}},
+                                {"withdraw_server", request{1, withdraw_server{"s", 2ns}}},
+                                {"prove_server", request{1, prove_server{"s"}}}},
+                               decode_to_node);
+  expect_golden_bytes<to_replica>("nodes-4", {{"reload_notice", reload_notice{}}}, decode_to_replica);
+  const server_condition condition{1, 2, server_fault::keeps_crashing, {3, "c", "o"}, "i", "k"};
+  const report sent{{{.id = "s", .condition = condition}}, node_condition{{"v", "d", "c"}, /*is_drained=*/true}};
+  EXPECT_EQ(encode(sent), tests::golden("nodes-4")["report"]);
+  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
+  EXPECT_EQ(received.servers, sent.servers);
+  EXPECT_EQ(received.node, sent.node);
+}
+
+TEST(wire, version_5_appends_ports_to_a_report) {
+  const report sent{{{.id = "s", .port = {300}}}, node_condition{}, /*runs_programs=*/true};
+  EXPECT_EQ(encode(sent), tests::golden("nodes-5")["report"]);
+  const auto received = std::get<report>(decode_to_replica(encode(sent)).value());
+  EXPECT_EQ(received.servers, sent.servers);
+  EXPECT_EQ(received.runs_programs, true);
+}
+
+TEST(a_running_server, is_stored_in_format_1) {
+  const running_server server{1, {.id = "s"}, {.id = "t"}, {{"f", {{"P", "v"}}}}, 2, {}, {{"a", {}}}, 3, 4, "c", true};
+  const auto stored = tests::golden("nodes-4")["running_server"];
+  EXPECT_EQ(encode_running_server(server), stored);
+  EXPECT_EQ(encode_running_server(decode_running_server(stored).value()), stored);
+  EXPECT_FALSE(decode_running_server(encode_running_server({.format = 2})));
+}
+
+TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {
+  EXPECT_FALSE(decode_to_replica(encode(pong{{std::numeric_limits<float>::quiet_NaN(), 0, 0}})));
+  EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = -1s})));
+  EXPECT_FALSE(decode_to_node(encode(welcome{.session_timeout = duration::max()})));
+}
+
+}  // namespace
+}  // namespace muster::node_protocol

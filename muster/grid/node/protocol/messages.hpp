@@ -1,0 +1,316 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/error.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/base/strong.hpp"
+#include "muster/base/uuid.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
+#include "muster/grid/catalog/encoded_proxy.hpp"
+#include "muster/grid/node/protocol/condition.hpp"
+#include "muster/grid/node/protocol/inspection.hpp"
+
+/// The messages between a node and a replica; see docs/internals/protocols/nodes.md. The order of the struct members
+/// and variant alternatives in this file defines the wire format.
+namespace muster::node_protocol {
+
+inline constexpr std::uint32_t version_oldest = 1;
+inline constexpr std::uint32_t version_newest = 5;
+/// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
+/// answers assignments in any order.
+inline constexpr std::uint32_t version_with_restarts = 3;
+/// From this version on, reports carry conditions, and a node can be drained and reloaded.
+inline constexpr std::uint32_t version_with_conditions = 4;
+/// From this version on, a session also carries `agent_data`, and reports carry chosen ports.
+inline constexpr std::uint32_t version_with_agents = 5;
+
+/// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
+/// messages in order until it closes. Each side numbers its own links and never uses a number again.
+using link_id = strong<struct link_tag, std::uint64_t>;
+
+/// How up to date a replica's copy of the database is. A term is a numbered period with one master, and `serial`
+/// numbers the changes.
+struct position {
+  uuid database{};
+  std::uint64_t term{0};
+  std::uint64_t serial{0};
+
+  friend bool operator==(const position&, const position&) = default;
+};
+
+struct replica_address {
+  std::string name{};
+  catalog::encoded_proxy internal{};  ///< carries the replica's internal endpoints; the rest of the proxy is unused
+
+  friend bool operator==(const replica_address&, const replica_address&) = default;
+};
+
+/// In the order of `IceGrid::ServerState`.
+enum class server_state : std::uint8_t {
+  inactive,
+  activating,
+  activation_timed_out,
+  active,
+  deactivating,
+  destroying,
+  destroyed,
+};
+
+inline constexpr auto server_state_names = std::to_array<std::string_view>(
+    {"inactive", "activating", "activation-timed-out", "active", "deactivating", "destroying", "destroyed"});
+[[nodiscard]] constexpr std::string_view to_string(server_state state) {
+  return server_state_names.at(static_cast<std::size_t>(state));
+}
+
+struct active_adapter {
+  std::string id{};
+  catalog::encoded_proxy proxy{};
+
+  friend bool operator==(const active_adapter&, const active_adapter&) = default;
+};
+
+struct server_status {
+  std::string id{};
+  server_state state{server_state::inactive};  ///< `destroyed`: the node has forgotten the server
+  std::int32_t pid{0};
+  bool is_enabled{true};
+  bool starts_on_demand{false};            ///< the server's activation mode lets a locate request start it
+  duration activation_timeout{};           ///< the descriptor's timeout, or else the node's default
+  duration deactivation_timeout{};         ///< the descriptor's timeout, or else the node's default
+  std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
+  server_condition condition{};            ///< see `report::node`
+  chosen_port port{};                      ///< see `report::runs_programs`
+
+  friend bool operator==(const server_status&, const server_status&) = default;
+};
+
+/// The load averages of 1, 5 and 15 minutes, not divided by the number of processors.
+using load_averages = std::array<float, 3>;
+
+// --- From a node to a replica ---
+
+/// The first message on a link. The replica answers with `welcome` or `refusal`.
+struct hello {
+  std::uint32_t oldest_version{version_oldest};
+  std::uint32_t newest_version{version_newest};
+  uuid incarnation{};  ///< a random id that the node picks at each start
+  descriptor::node_facts facts{};
+  load_averages load{};
+};
+
+/// The servers whose status has changed. The first report of a session lists all servers. After that first report, the
+/// replica treats the node as active.
+struct report {
+  std::vector<server_status> servers{};
+  /// Only with `version_with_conditions`. If it is set, the message ends with it and each server's `condition`.
+  std::optional<node_condition> node{};
+  /// Only with `version_with_agents`. If it is set, it follows the conditions, and each server's `port` follows it.
+  std::optional<bool> runs_programs{};
+};
+
+/// The answer to `ping`.
+struct pong {
+  load_averages load{};
+};
+
+/// Asks the replica which servers the node should run. The replica answers with a complete `assignment`, and then sends
+/// a further `assignment` for each change.
+struct subscription {
+  bool is_wanted{true};  ///< false cancels the subscription
+};
+
+/// The node has carried out an assignment: it has stopped the servers that had to stop, and has written the files of
+/// new and changed servers. Before version 3 this also confirms all earlier assignments.
+struct applied {
+  std::uint64_t number{0};              ///< `assignment::number`
+  std::vector<std::string> failures{};  ///< a message for each server that could not be installed or updated
+};
+
+/// The answer to a `request`. If the request has changed a server's status, the node sends a `report` before the reply.
+struct reply {
+  std::uint64_t request{0};        ///< `request::id`
+  std::optional<error> failure{};  ///< `not_found`: no such server or adapter; see each command for other codes
+  inspection_result content{};     ///< the result of `inspect`
+};
+
+[[nodiscard]] inline reply make_reply(std::uint64_t request_id, const result<inspection_result>& outcome) {
+  return outcome ? reply{request_id, std::nullopt, *outcome} : reply{request_id, outcome.error()};
+}
+
+/// The node's process is being replaced, and its servers keep running. The replica closes the link, and holds requests
+/// for the node until it is back. Needs `version_with_conditions`.
+struct reload_notice {};
+
+/// A message between an agent and a replica, in either direction; see `muster/grid/services/agents`. A replica sends
+/// one only to a node that has sent one.
+struct agent_data {
+  bytes content{};
+};
+
+using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data>;
+
+// --- From a replica to a node ---
+
+/// Rejects a `hello`. The replica then closes the link.
+struct refusal {
+  /// `already_exists` means that another live node has the same name. `unavailable` means that the node should try
+  /// again. Other codes include `incompatible` and `permission_denied`.
+  error reason{};
+};
+
+/// A replica sends this when its role, its term or the set of active replicas changes. The node does not answer.
+struct replica_status {
+  bool is_master{false};
+  position log_position{};
+  std::vector<replica_address> replicas{};  ///< the active replicas
+};
+
+struct welcome {
+  std::uint32_t version{version_newest};
+  std::string replica{};
+  duration session_timeout{};  ///< each side closes the link after a silence of this length; zero: never
+  replica_status status{};
+};
+
+/// Sent at least three times per session timeout, and at least every 5 s.
+struct ping {
+  position log_position{};
+};
+
+/// A server, or one service of it, that an administrator has removed from the node.
+struct removal {
+  std::string server{};
+  std::string service{};  ///< empty: the whole server
+};
+
+/// The servers that the node should have.
+struct assignment {
+  std::uint64_t number{0};  ///< counts up within a session
+  position log_position{};
+  bool is_complete{false};                         ///< true: any server missing from `servers` counts as `dropped`
+  std::vector<descriptor::server_plan> servers{};  ///< the new and changed servers
+  std::vector<std::string> dropped{};              ///< the node stops and forgets these, but keeps their data
+  /// The node deletes the data of these servers and services. Only a master fills this list, and only from changes that
+  /// it has committed itself.
+  std::vector<removal> removed{};
+};
+
+/// Announces that an administrator is removing these servers. The next assignment lists them as `dropped`. A node
+/// normally warns that it keeps the data of a dropped server; this notice suppresses that warning. Usually a later
+/// assignment lists the servers as `removed`, and the node deletes their data. If the master decides that the data must
+/// stay, it lists them as `dropped` a second time, without a notice, so that the node does warn.
+struct removal_notice {
+  static constexpr std::uint32_t since_version = 2;
+
+  std::vector<std::string> servers{};
+};
+
+/// Says how to carry out the next assignment.
+struct update_notice {
+  static constexpr std::uint32_t since_version = version_with_restarts;
+
+  std::vector<std::string> live{};  ///< these keep running if only their properties change, and get the new values
+  /// The node checks these even if their plans have not changed, and reports all that does not match the plan. It
+  /// repeats a failed installation or delivery. Unless a server is also `live`, the node restarts a process that was
+  /// started with other properties.
+  std::vector<std::string> reviewed{};
+};
+
+/// Starts the server if its activation mode allows that. Answered when the adapter has registered. Fails with
+/// `unavailable` or `timed_out`.
+struct activate_adapter {
+  std::string server{};
+  std::string adapter{};
+};
+
+/// Answered when the server is active. Fails with `conflict` if it is already active, with `unavailable` if it cannot
+/// start, or with `timed_out`.
+struct start_server {
+  std::string server{};
+};
+
+/// Answered when the process has ended. Fails with `conflict` if the server does not run.
+struct stop_server {
+  std::string server{};
+};
+
+/// Fails with `invalid_argument` if no signal has this name or number.
+struct signal_server {
+  std::string server{};
+  std::string signal{};
+};
+
+/// Answered when the node has stored the setting.
+struct enable_server {
+  std::string server{};
+  bool is_enabled{true};
+};
+
+/// A null proxy removes the registration. Fails with `already_exists` if the server is active and has registered the
+/// adapter with other endpoints. IceGrid.Node.AllowEndpointsOverride turns that check off.
+struct register_adapter {
+  std::string server{};  ///< if empty, the node looks for a running server that has this adapter
+  std::string adapter{};
+  catalog::encoded_proxy proxy{};
+};
+
+/// Gives the node the server's `Ice::Process` proxy.
+struct register_process {
+  std::string server{};
+  catalog::encoded_proxy proxy{};
+};
+
+/// The node immediately sends a `pong` with its current load, and then the `reply`.
+struct ping_node {};
+
+/// Answered immediately, without waiting for the node's servers to stop.
+struct shut_down_node {};
+
+/// Reads a file or calls an admin facet; the reply has an `inspection_result`. This command never starts a server.
+struct inspect {
+  std::string server{};  ///< empty: the node itself
+  inspection content{};
+};
+
+/// A *drained* node reports all its servers as disabled, and stops them `delay` later. Answered when the node has
+/// stored the setting. Needs `version_with_conditions`.
+struct drain_node {
+  bool is_drained{true};
+  duration delay{};
+};
+
+/// A *withdrawn* server is the last resort of its groups. Answered `delay` later, or at once if the server does not
+/// run. The withdrawal ends with a successful `prove_server`, or else by itself. Needs `version_with_conditions`.
+struct withdraw_server {
+  std::string server{};
+  duration delay{};
+};
+
+/// Starts the server unless it is disabled, and withdraws it until it has been active for a second and passes its
+/// check. Answered then, or with `unavailable` at its first failure. Needs `version_with_conditions`.
+struct prove_server {
+  std::string server{};
+};
+
+using command =
+    std::variant<activate_adapter, start_server, stop_server, signal_server, enable_server, register_adapter,
+                 register_process, ping_node, shut_down_node, inspect, drain_node, withdraw_server, prove_server>;
+
+/// The node answers each request with one `reply`.
+struct request {
+  std::uint64_t id{0};
+  command content{};
+};
+
+using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
+                             agent_data>;
+
+}  // namespace muster::node_protocol

@@ -1,0 +1,27 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "muster/grid/node/protocol/messages.hpp"
+
+namespace muster::node_protocol {
+
+/// What a node leaves on disk for its successor, which adopts the server's process. The order of the members defines
+/// the format.
+struct running_server {
+  std::uint32_t format{1};
+  descriptor::server_plan started_plan{};
+  descriptor::server_plan running_plan{};                    ///< the one whose properties were last sent
+  std::vector<descriptor::communicator_plan> undelivered{};  ///< unconfirmed properties; `service` names the facet
+  std::uint64_t assigned_properties{0};                      ///< their hash, before the node has added its own
+  catalog::encoded_proxy process{};
+  std::vector<active_adapter> adapters{};
+  std::int64_t started_at_ms{0};
+  std::uint32_t starts{0};
+  std::string check_failure{};
+  bool is_activating{false};
+};
+
+}  // namespace muster::node_protocol

@@ -1,1 +1,0 @@
-muster_folder(THREADS TOGETHER COLD DEPENDS grid/ice/admin os LIBRARIES ${CMAKE_DL_LIBS})

@@ -1,1 +1,0 @@
-muster_folder(THREADS TOGETHER COLD DEPENDS os grid/node)

@@ -1,0 +1,138 @@
+#include "muster/grid/registry/probes/check_runner.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+#include "muster/base/url.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
+#include "muster/grid/daemon/http/grpc_health.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::probes {
+namespace {
+
+using descriptor::check_protocol;
+
+bool is_grpc(const descriptor::health_check& target) {
+  return target.protocol == check_protocol::grpc || target.protocol == check_protocol::grpcs;
+}
+
+void aim_at(const descriptor::health_check& target, os::port_check& request) {
+  request.host = target.host;
+  request.port = target.port;
+  request.path = target.path;
+  request.has_tls = target.protocol == check_protocol::https || target.protocol == check_protocol::grpcs;
+  if (is_grpc(target)) os::ask_for_grpc_health(target.path, request);
+}
+
+/// One probe on its way through redirects, and through the other endpoints of an adapter.
+struct probe_run {
+  os::port_checker& checker;
+  services::probe wanted;
+  address_guard guard;
+  std::function<void(services::probe_outcome)> done;
+  os::port_check request;
+  int redirects_left{10};
+
+  void call(const descriptor::health_check& target) {
+    aim_at(target, request);
+    if (guard) {
+      request.may_call = [guard = guard, port = target.port](const std::string& text) -> result<void> {
+        const auto address = config::parse_ip_address(text);
+        return address ? guard(*address, port) : fail(errc::invalid_argument, "'{}' is no IP address", text);
+      };
+    }
+    checker.ask(request, [next = *this, start = os::now()](const result<os::port_answer>& answer) mutable {
+      answer ? next.judge(*answer, os::now() - start) : next.give_up(answer.error().message);
+    });
+  }
+
+  void give_up(const std::string& failure) {
+    wanted.targets.erase(wanted.targets.begin());
+    wanted.targets.empty() ? done({.output = failure}) : call(wanted.targets.front());
+  }
+
+  void judge(const os::port_answer& answer, duration elapsed) {
+    using enum catalog::health;
+    const auto& target = wanted.targets.front();
+    if (target.protocol == check_protocol::tcp) {
+      return done({passing, fmt::format("TCP connect {}: Success", authority()), /*was_heard=*/true});
+    }
+    if (is_grpc(target)) {
+      const auto serves = os::read_grpc_health(answer);
+      return done({serves ? passing : critical,
+                   fmt::format("gRPC check {}{}{}: {}", authority(), target.path.empty() ? "" : "/", target.path,
+                               serves ? "success" : serves.error().message),
+                   /*was_heard=*/true});
+    }
+    if (follow_redirect(answer, elapsed)) return;
+    auto status = answer.status / 100 == 2 ? passing : critical;
+    if (answer.status == 429) status = warning;
+    done({status,
+          fmt::format("HTTP {} {}: {} Output: {}", request.method.empty() ? "GET" : request.method, url(),
+                      answer.status, answer.body),
+          /*was_heard=*/true});
+  }
+
+  /// Returns false if the answer is the last one.
+  bool follow_redirect(const os::port_answer& answer, duration elapsed) {
+    if (answer.status / 100 != 3 || answer.location.empty()) return false;
+    if (!wanted.check.follows_redirects || redirects_left-- == 0) return false;
+    auto location = resolve_location({request.has_tls, authority(), request.path, ""}, answer.location);
+    std::vector<std::string> login;
+    descriptor::move_login_to_header(location, login);
+    // A location such as `tcp:80` is a valid target, but no URL.
+    const auto target = split_url(location) ? descriptor::parse_check_target(location) : std::nullopt;
+    if (!target) return false;
+    if (target->host != request.host) request.headers = std::move(login);  // the check's own may hold secrets
+    if (answer.status <= 303 && request.method != "HEAD") request.method = request.body = "";
+    request.timeout -= std::min<duration>(request.timeout, std::chrono::ceil<std::chrono::milliseconds>(elapsed));
+    call(*target);
+    return true;
+  }
+
+  [[nodiscard]] std::string authority() const { return catalog::authority_of(request.host, request.port); }
+
+  /// Without the query, which may hold a secret.
+  [[nodiscard]] std::string url() const {
+    return fmt::format("{}://{}{}", request.has_tls ? "https" : "http", authority(),
+                       request.path.substr(0, request.path.find('?')));
+  }
+};
+
+}  // namespace
+
+void check_runner::run(const services::probe& wanted, address_guard guard,
+                       std::function<void(services::probe_outcome)> done) {
+  const auto& check = wanted.check;
+  os::port_check request;
+  request.timeout = std::chrono::milliseconds{check.timeout_ms};
+  request.verifies_tls = check.verifies_tls;
+  request.method = check.method;
+  request.headers = check.headers;
+  request.body = check.body;
+  request.wanted_body_bytes = catalog::check_output_bytes_max;
+  probe_run{checker(), wanted, std::move(guard), std::move(done), std::move(request)}.call(wanted.targets.front());
+}
+
+void check_runner::run(const descriptor::health_check& check, std::function<void(const result<void>&)> done) {
+  os::port_check request;
+  request.timeout = check.timeout;
+  aim_at(check, request);
+  if (!is_grpc(check)) return checker().run(std::move(request), std::move(done));
+  auto judge = [authority = catalog::authority_of(check.host, check.port),
+                done = std::move(done)](const result<os::port_answer>& answer) {
+    if (!answer) return done(fail(answer.error()));
+    const auto serves = os::read_grpc_health(*answer);
+    done(serves ? serves : fail(errc::unavailable, "{}: {}", authority, serves.error().message));
+  };
+  checker().ask(std::move(request), std::move(judge));
+}
+
+os::port_checker& check_runner::checker() {
+  std::call_once(started_, [this] { checker_.emplace(); });
+  return *checker_;
+}
+
+}  // namespace muster::probes

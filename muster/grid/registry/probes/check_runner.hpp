@@ -1,0 +1,38 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <mutex>
+#include <optional>
+#include "muster/base/result.hpp"
+#include "muster/config/ip_network.hpp"
+#include "muster/grid/daemon/http/port_checker.hpp"
+#include "muster/grid/services/probe.hpp"
+
+namespace muster::probes {
+
+/// Decides whether a check may connect to an address. It runs on the checker's thread before each connection, also
+/// after a redirect. If it refuses all addresses of a host, the check's output is `HOST:PORT: ` and its message. An
+/// empty guard allows every address.
+using address_guard = std::function<result<void>(const config::ip_address& address, std::uint16_t port)>;
+
+/// Runs checks of TCP, HTTP and gRPC for replicas, agents and nodes, and judges the answers. Any thread may call it.
+///
+/// Its thread starts with the first check, and calls each `done` once. The destructor drops the running checks without
+/// calling their `done`, and waits for no name server.
+class check_runner {
+ public:
+  /// Runs a registered service's check, with Consul's rule: 2xx passes, 429 is a warning, and redirects are followed.
+  void run(const services::probe& wanted, address_guard guard, std::function<void(services::probe_outcome)> done);
+
+  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified.
+  void run(const descriptor::health_check& check, std::function<void(const result<void>&)> done);
+
+ private:
+  os::port_checker& checker();
+
+  std::once_flag started_;
+  std::optional<os::port_checker> checker_;
+};
+
+}  // namespace muster::probes

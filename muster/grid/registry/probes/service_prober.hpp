@@ -1,0 +1,23 @@
+#pragma once
+
+#include <functional>
+#include <memory>
+#include "muster/grid/registry/instance_registry.hpp"
+#include "muster/grid/registry/probes/check_runner.hpp"
+
+namespace muster::probes {
+
+/// Runs the master's checks at the addresses that `services::may_call` allows.
+class service_prober final : public registry::prober {
+ public:
+  explicit service_prober(const config::service_settings& settings) : settings_{settings} {}
+
+  std::shared_ptr<const services::machine> own_machine() override;
+  void run(const services::probe& wanted, std::function<void(services::probe_outcome)> done) override;
+
+ private:
+  const config::service_settings& settings_;
+  check_runner runner_;
+};
+
+}  // namespace muster::probes

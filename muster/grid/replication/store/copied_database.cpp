@@ -1,0 +1,46 @@
+#include "muster/grid/replication/store/copied_database.hpp"
+
+#include <utility>
+
+#include "muster/grid/replication/durable_meta.hpp"
+
+namespace muster::os {
+namespace {
+
+class meta_reader final : public replication::load_visitor {
+ public:
+  result<void> meta(byte_view content) override {
+    content_ = {content.begin(), content.end()};
+    return {};
+  }
+  result<void> row(std::uint8_t, std::uint64_t, byte_view) override { return {}; }
+  result<void> log(replication::serial, byte_view) override { return {}; }
+
+  [[nodiscard]] const bytes& content() const noexcept { return content_; }
+
+ private:
+  bytes content_;
+};
+
+}  // namespace
+
+result<void> mark_for_new_term(os::lmdb_store& store) {
+  meta_reader reader;
+  if (auto loaded = store.load(reader); !loaded) return loaded;
+  if (reader.content().empty()) return {};
+  auto meta = replication::mark_restored(reader.content());
+  if (!meta) return fail(std::move(meta).error());
+  replication::commit commit;
+  commit.meta = *std::move(meta);
+  // From this commit on, the file counts as the original database: `store.is_copy()` is false.
+  return store.commit_and_adopt(std::move(commit));
+}
+
+bool starts_as_master(os::lmdb_store& store, const replication::options& configured) {
+  meta_reader reader;
+  if (!store.load(reader)) return false;
+  const auto meta = replication::decode_meta(reader.content()).value_or(replication::durable_meta{});
+  return role_at_start(configured, meta) == replication::role::master;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,17 @@
+#pragma once
+
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/store/lmdb_store.hpp"
+
+namespace muster::os {
+
+/// Marks a restored or copied database, so that the next master that starts on it begins a new term (as in Raft). The
+/// original database may have received more changes after the copy was made, and other replicas may have them. In
+/// the old term, the master would reuse those changes' serial numbers.
+[[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store);
+
+/// False if the database cannot be read, which its loading then reports.
+[[nodiscard]] bool starts_as_master(os::lmdb_store& store, const replication::options& configured);
+
+}  // namespace muster::os

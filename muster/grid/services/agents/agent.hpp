@@ -1,0 +1,100 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/grid/services/agents/knowledge.hpp"
+#include "muster/grid/services/agents/local_services.hpp"
+#include "muster/grid/services/agents/mirror.hpp"
+#include "muster/grid/services/agents/source_choice.hpp"
+
+namespace muster::agents {
+
+/// The core of an agent. It keeps what was registered on its machine, reports that to every replica, and mirrors the
+/// services that its callers read from one replica. Sans-IO, and owned by one strand. The driver passes inputs to
+/// `handle_*`, and calls `poll_ready` after them and at `next_deadline`.
+class agent {
+ public:
+  struct options {
+    catalog::host host{};  ///< without checks
+    config::service_settings services{};
+    std::uint64_t seed{0};
+    bool follows_small_grids{true};  ///< as a whole, so that it knows all of them when the replicas are gone
+  };
+
+  /// The driver performs the effects in the order of the members.
+  struct ready {
+    std::vector<outgoing> messages;
+    std::shared_ptr<const agents::knowledge> knowledge;  ///< null if it has not changed
+    std::vector<stored_change> to_store;                 ///< see `local_services::ready`
+    std::vector<services::probe> probes;
+    std::vector<std::pair<ticket, result<void>>> answers;
+    std::vector<std::pair<std::uint64_t, result<http_answer>>> http_answers;  ///< by `http_call::id`
+    std::vector<link_id> links_to_close;  ///< their sessions are of no use, and new ones may do better
+    std::vector<event> events;
+  };
+
+  agent(const options& settings, const stored_services& found, std::int64_t wall_clock_ms, instant now);
+
+  void handle_session(const session_event& happened, instant now);
+  /// See `local_services`. Also fails like `services::claims::check`. While the source answers promptly, an edit is
+  /// answered only when that replica shows it.
+  void handle_edit(ticket caller, catalog::service_edit edit, std::int64_t wall_clock_ms, instant now);
+  [[nodiscard]] result<void> handle_definitions(std::vector<catalog::service_edit> edits, std::int64_t wall_clock_ms,
+                                                instant now);
+  void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
+  void handle_stored(const result<void>& outcome, instant now) { local_.handle_stored(outcome, now); }
+  /// A caller reads the topic. Repeat the call more often than `mirror::topic_life`.
+  void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
+  /// Passes the request to the source. The id must be new, and not 0. It gets events, and one last answer unless it is
+  /// cancelled. That fails with `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
+  void handle_call(http_call call);
+  void handle_cancel(std::uint64_t id);
+  /// Passes the request to the source, if there is one.
+  void handle_wake(const services::wake_request& wanted);
+  /// Tells the replicas that the agent stops.
+  void handle_stop();
+
+  [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  /// Edits that have succeeded, and that the source does not show yet.
+  struct unconfirmed {
+    instant deadline{};
+    std::vector<ticket> callers{};
+  };
+
+  void receive(link_id link, to_agent message, instant now);
+  void follow_source(instant now);
+  void report();
+  void answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now);
+  void fail_lost_calls(instant now);
+  void publish(instant now);
+  void send(std::vector<link_id> links, const from_agent& message);
+
+  bool follows_small_grids_;
+  bool is_stopping_{false};
+  local_services local_;
+  source_choice replicas_;
+  mirror mirror_;
+  std::optional<link_id> subscribed_;
+  std::shared_ptr<const grid_facts> facts_;
+  catalog::hosted reported_;  ///< to all replicas that have a session
+  std::uint64_t marks_sent_{0};
+  std::uint64_t marks_returned_{0};
+  std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
+  std::map<std::uint64_t, link_id> calls_;
+  std::multimap<instant, link_id> closes_at_;  ///< the sessions that were rejected, or are unreadable
+  std::string logged_rejection_;
+  instant start_ends_at_;
+  instant next_sweep_;
+  std::shared_ptr<const knowledge> published_;
+  ready ready_;
+};
+
+}  // namespace muster::agents

@@ -1,0 +1,146 @@
+#include "muster/grid/services/agents/directory.hpp"
+
+#include <algorithm>
+#include <memory>
+#include "muster/grid/catalog/registration_rules.hpp"
+
+namespace muster::agents {
+namespace {
+
+/// An agent without a session tries again at least once a second.
+constexpr duration arrival_gap_max = std::chrono::seconds{2};
+constexpr duration arrival_wait_max = std::chrono::seconds{15};
+
+}  // namespace
+
+result<void> directory::handle_report(const std::string& agent, machine_report report, instant now) {
+  restore(agent, now);
+  const bool is_new = !agents_.contains(agent);
+  if ((is_new || report.is_whole) && !(report.is_whole && report.host)) {
+    return fail(errc::invalid_argument, "the agent's first report is not whole");
+  }
+  if (is_new && agents_.size() >= agents_max) {
+    return fail(errc::limit_exceeded, "a replica knows at most {} agents", agents_max);
+  }
+  if (report.host) {
+    report.host->name = agent;  // its session has proved this name
+    report.host->role = std::max(report.host->role, catalog::host_role::agent);
+    if (auto valid = check_rules(*report.host); !valid) return valid;
+  }
+  auto& known = agents_[agent];
+  if (report.is_whole && !is_new) {
+    known.has_session = true;
+    known.is_leaving = false;
+    set_silent(agent, known, /*is_silent=*/false, now);
+    set_deadline(agent, known, instant_never);
+  }
+  auto shown = is_new ? catalog::hosted{} : *shown_.get(agent);
+  if (report.host && (is_new || *report.host != known.host)) {
+    known.host = *std::move(report.host);
+    shown.host = with_presence(known.host, !known.is_silent);
+  }
+  show_instances(agent, std::move(report), shown);
+  shown_.put(agent, std::move(shown));
+  if (is_new && awaits_agents()) quiet_at_ = std::clamp(now + arrival_gap_max, quiet_at_, wait_ends_at_);
+  return {};
+}
+
+void directory::show_instances(const std::string& agent, machine_report report, catalog::hosted& shown) {
+  if (report.is_whole) shown.instances = {};
+  for (const auto& id : report.removed) shown.instances.erase(id);
+  for (auto& record : report.changed) {
+    auto valid = check_rules(record);
+    shown.instances.erase(record.instance.id);
+    if (valid && shown.instances.size() >= catalog::agent_instances_max) {
+      valid = fail(errc::limit_exceeded, "the agent has too many instances");
+    }
+    if (valid) {
+      const auto content = std::make_shared<const catalog::registration>(std::move(record));
+      shown.instances.put(content->instance.id, {content});
+    } else {
+      events_.push_back(
+          event{severity::warning, "instance_ignored"}.with("node", agent).with("message", valid.error().message));
+    }
+  }
+}
+
+void directory::restore(const std::string& agent, instant now) {
+  auto hidden = hidden_.extract(agent);
+  if (hidden.empty()) return;
+  auto& [known, shown] = hidden.mapped();
+  if (known.is_silent) ++silent_count_;
+  shown_.put(agent, std::move(shown));
+  // It goes again unless it also answers its pings.
+  set_deadline(agent, agents_.emplace(agent, std::move(known)).first->second, now + grace);
+}
+
+void directory::handle_farewell(const std::string& agent) {
+  if (const auto found = agents_.find(agent); found != agents_.end()) found->second.is_leaving = true;
+}
+
+void directory::handle_silence(const std::string& agent, bool is_silent, instant now) {
+  if (!is_silent) restore(agent, now);
+  const auto found = agents_.find(agent);
+  if (found == agents_.end()) return;
+  auto& known = found->second;
+  // An agent that has said farewell has not failed, even if the end of its session gets lost.
+  if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
+  set_silent(agent, known, is_silent, now);
+  if (!is_silent) set_deadline(agent, known, instant_never);
+}
+
+void directory::handle_closed(const std::string& agent, instant now) {
+  hidden_.erase(agent);
+  const auto found = agents_.find(agent);
+  if (found == agents_.end()) return;
+  auto& known = found->second;
+  known.has_session = false;
+  if (!known.is_silent || known.is_leaving) begin_grace(agent, known, now);
+}
+
+void directory::begin_grace(const std::string& agent, entry& known, instant now) {
+  set_deadline(agent, known, std::min(known.deadline, now + grace));
+}
+
+void directory::handle_tick(instant now) {
+  if (now >= quiet_at_) quiet_at_ = instant_never;
+  while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
+    const auto agent = deadlines_.begin()->second;
+    auto& known = agents_.at(agent);
+    known.is_silent || known.is_leaving ? remove(agent) : set_silent(agent, known, /*is_silent=*/true, now);
+  }
+}
+
+void directory::await_agents(instant from) {
+  quiet_at_ = from + arrival_gap_max;
+  wait_ends_at_ = from + arrival_wait_max;
+}
+
+instant directory::next_deadline() const noexcept {
+  return std::min(quiet_at_, deadlines_.empty() ? instant_never : deadlines_.begin()->first);
+}
+
+void directory::set_silent(const std::string& agent, entry& known, bool is_silent, instant now) {
+  if (std::exchange(known.is_silent, is_silent) == is_silent) return;
+  is_silent ? ++silent_count_ : --silent_count_;
+  set_deadline(agent, known, is_silent ? now + remove_after_ : instant_never);
+  shown_.put(agent, {with_presence(known.host, !is_silent), shown_.get(agent)->instances});
+  events_.push_back((is_silent ? event{severity::warning, "agent_failed"} : event{severity::info, "agent_returned"})
+                        .with("node", agent));
+}
+
+void directory::set_deadline(const std::string& agent, entry& known, instant deadline) {
+  deadlines_.erase({std::exchange(known.deadline, deadline), agent});
+  if (deadline != instant_never) deadlines_.emplace(deadline, agent);
+}
+
+void directory::remove(const std::string& agent) {
+  const auto known = std::move(agents_.extract(agent).mapped());
+  deadlines_.erase({known.deadline, agent});
+  if (known.is_silent) --silent_count_;
+  if (known.has_session) hidden_.try_emplace(agent, known, *shown_.get(agent));
+  shown_.erase(agent);
+  events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
+}
+
+}  // namespace muster::agents

@@ -1,0 +1,75 @@
+#pragma once
+
+#include <chrono>
+#include <cstddef>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/event.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/grid/catalog/service_tables.hpp"
+#include "muster/grid/services/agents/messages.hpp"
+
+namespace muster::agents {
+
+/// What the agents have reported to one replica. Nothing of it is stored or replicated: each agent tells each replica
+/// itself. Sans-IO, and owned by one strand.
+class directory {
+ public:
+  /// After its session has closed, an agent has this long to come back before anything changes.
+  static constexpr duration grace = std::chrono::seconds{5};
+  static constexpr std::size_t agents_max = 20'000;
+
+  /// A silent agent is forgotten after `remove_after`.
+  explicit directory(duration remove_after) : remove_after_{remove_after} {}
+
+  /// An invalid instance is left out, with a warning. Fails if the whole report must be refused.
+  [[nodiscard]] result<void> handle_report(const std::string& agent, machine_report report, instant now);
+  void handle_farewell(const std::string& agent);
+  void handle_silence(const std::string& agent, bool is_silent, instant now);
+  void handle_closed(const std::string& agent, instant now);
+  void handle_tick(instant now);
+
+  /// Begins the wait for the agents that were alive before this replica's start. All of them look for it by `from`.
+  void await_agents(instant from);
+  /// True until no further agent has arrived for a while. An answer would make proxies drop healthy instances.
+  [[nodiscard]] bool awaits_agents() const noexcept { return quiet_at_ != instant_never; }
+
+  /// By the agents' names.
+  [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
+  [[nodiscard]] std::size_t agents_heard() const noexcept { return agents_.size() - silent_count_; }
+  [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct entry {
+    catalog::host host{};  ///< as reported
+    bool has_session{true};
+    bool is_silent{false};
+    bool is_leaving{false};
+    instant deadline{instant_never};  ///< of the grace, or of the removal of a silent agent
+  };
+
+  /// Shows the agent again if it was removed while its session lasted.
+  void restore(const std::string& agent, instant now);
+  void begin_grace(const std::string& agent, entry& known, instant now);
+  void show_instances(const std::string& agent, machine_report report, catalog::hosted& shown);
+  void set_silent(const std::string& agent, entry& known, bool is_silent, instant now);
+  void set_deadline(const std::string& agent, entry& known, instant deadline);
+  void remove(const std::string& agent);
+
+  duration remove_after_;
+  std::map<std::string, entry> agents_;
+  /// Removed for their silence, while their sessions last. If one is heard again, it reports only what has changed.
+  std::map<std::string, std::pair<entry, catalog::hosted>> hidden_;
+  std::set<std::pair<instant, std::string>> deadlines_;
+  std::size_t silent_count_{0};
+  catalog::named_map<catalog::hosted> shown_;
+  instant quiet_at_{instant_never};
+  instant wait_ends_at_{};
+  std::vector<event> events_;
+};
+
+}  // namespace muster::agents

@@ -1,0 +1,74 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <variant>
+#include <vector>
+#include "muster/grid/daemon/settings/service_settings.hpp"
+#include "muster/grid/services/agents/directory.hpp"
+#include "muster/grid/services/agents/feed.hpp"
+
+namespace muster::agents {
+
+/// A replica's side of the protocol with agents: it collects their reports in a `directory`, and serves their `feed`.
+/// Sans-IO, and owned by one strand.
+///
+/// In each turn the driver passes the inputs, calls `handle_tick`, builds its view from `reports`, and then calls
+/// `poll_ready` with that view.
+class hub {
+ public:
+  /// The agent has sent an HTTP request, or has lost interest in it. A `http_cancel` with the id 0 stands for all
+  /// requests of the link.
+  struct tunnel_event {
+    link_id link;
+    std::variant<http_call, http_cancel> content;
+  };
+  struct ready {
+    std::vector<event> events;
+    std::vector<outgoing> messages;
+    std::vector<tunnel_event> tunnel;
+    std::vector<services::wake_request> wakes;
+  };
+
+  explicit hub(const config::service_settings& settings)
+      : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after} {}
+
+  /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid. Until
+  /// `old_sessions_end` they may not have noticed that the replica's machine has lost power.
+  void handle_serving(bool is_new_grid, instant now, instant old_sessions_end = {});
+  void handle_session(const session_event& happened, instant now);
+  /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
+  void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
+  void handle_tick(instant now) { directory_.handle_tick(now); }
+
+  [[nodiscard]] const directory& reports() const noexcept { return directory_; }
+  [[nodiscard]] ready poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct session {
+    link_id link;
+    bool has_reported{false};
+    bool is_rejected{false};
+  };
+
+  [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
+  void end_session(const std::string& agent, const session& ended, instant now);
+  void send_census(const census& current, instant now);
+
+  bool accepts_agents_;
+  directory directory_;
+  feed feed_;
+  std::map<std::string, session> sessions_;  ///< by the agents' names
+  std::vector<link_id> newcomers_;           ///< these have got no census yet
+  census census_;                            ///< the last one that all have got
+  instant next_census_{};
+  bool is_census_due_{false};
+  std::vector<std::pair<link_id, http_answer>> answers_;
+  ready ready_;
+};
+
+}  // namespace muster::agents

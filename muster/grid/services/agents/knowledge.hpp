@@ -1,0 +1,46 @@
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+#include "muster/base/instant.hpp"
+#include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/services/picture.hpp"
+
+namespace muster::agents {
+
+/// Whether an agent can answer a read. From best to worst.
+enum class coverage : std::uint8_t {
+  known,
+  awaited,  ///< a replica will tell soon
+  unknown,  ///< no replica is there to tell
+};
+
+/// What an agent knows at one moment. It is immutable, so any thread may read it.
+struct knowledge {
+  services::picture picture{};
+  catalog::named_map<bool> topics{};          ///< those of which the picture has all instances
+  std::shared_ptr<const grid_facts> facts{};  ///< null until a replica has sent them, and the outlines
+  bool has_source{false};                     ///< otherwise the picture is stale
+  bool is_starting{true};                     ///< the agent has had no time yet to find a replica
+  bool follows_everything{false};             ///< and will go on, whether or not anybody wants it
+  instant last_contact{};                     ///< with a source; up to date only without one
+
+  [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr); }
+  /// Without a replica, the agent's own instances of a service are better than no answer.
+  [[nodiscard]] coverage of_topic(std::string_view topic) const {
+    if (topics.get(everything) != nullptr || topics.get(topic) != nullptr) return coverage::known;
+    if (topic == everything || topic == all_hosts) return coverage_if(false);
+    const auto& view = picture.services;
+    const auto found = coverage_if(facts != nullptr && view.outlines.get(topic) == nullptr);
+    return found == coverage::unknown && view.by_name.get(topic) != nullptr ? coverage::known : found;
+  }
+
+ private:
+  [[nodiscard]] coverage coverage_if(bool is_known) const noexcept {
+    if (is_known) return coverage::known;
+    return has_source || is_starting ? coverage::awaited : coverage::unknown;
+  }
+};
+
+}  // namespace muster::agents

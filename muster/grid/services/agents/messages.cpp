@@ -1,0 +1,59 @@
+#include "muster/grid/services/agents/messages.hpp"
+
+#include <utility>
+#include "muster/base/record_codec.hpp"
+
+namespace muster::agents {
+namespace {
+
+struct agent_writer : record_writer<agent_writer> {};
+
+struct agent_reader : record_reader<agent_reader> {
+  using record_reader::get;
+  using record_reader::record_reader;
+
+  // The second argument of `get_enum` is the highest valid enumerator.
+  void get(catalog::health& status) { status = get_enum(in_, catalog::health::critical); }
+  void get(catalog::check_kind& kind) { kind = get_enum(in_, catalog::check_kind::external); }
+  void get(catalog::host_role& role) { role = get_enum(in_, catalog::host_role::server); }
+  void get(services::source& source) { source = get_enum(in_, services::source::replicas); }
+  void get(topic_update& update) {
+    get<topic_update>(update);
+    for (const auto& one : update.changed) require(!one.owner || *one.owner < update.owners.size());
+  }
+};
+
+template <typename Message>
+bytes write_message(const Message& message) {
+  agent_writer out;
+  out.put(message);
+  return std::move(out).take();
+}
+
+template <typename Message>
+result<Message> read_message(byte_view input) {
+  agent_reader in{input};
+  Message message;
+  in.get(message);
+  if (auto finished = in.finish("a message between an agent and a replica"); !finished) return fail(finished.error());
+  return message;
+}
+
+}  // namespace
+
+bytes encode(const from_agent& message) { return write_message(message); }
+bytes encode(const to_agent& message) { return write_message(message); }
+
+result<from_agent> decode_from_agent(byte_view input) { return read_message<from_agent>(input); }
+result<to_agent> decode_to_agent(byte_view input) { return read_message<to_agent>(input); }
+
+std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard) {
+  const catalog::service_check presence{
+      {.id = std::string{presence_check_id}, .name = "Serf Health Status", .kind = catalog::check_kind::external},
+      {is_heard ? catalog::health::passing : catalog::health::critical,
+       is_heard ? "Agent alive and reachable" : "Agent not live or unreachable", /*is_initial=*/false}};
+  host.checks.insert(host.checks.begin(), presence);
+  return std::make_shared<const catalog::host>(std::move(host));
+}
+
+}  // namespace muster::agents

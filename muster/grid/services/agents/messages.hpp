@@ -1,0 +1,169 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <variant>
+#include <vector>
+#include "muster/base/bytes.hpp"
+#include "muster/grid/catalog/registration.hpp"
+#include "muster/grid/catalog/tokens.hpp"
+#include "muster/grid/node/protocol/session_event.hpp"
+#include "muster/grid/services/wake.hpp"
+
+/// The messages between an agent and a replica, which travel as `node_protocol::agent_data`; see
+/// docs/internals/protocols/agents.md. The order of the members and alternatives here is the wire format.
+namespace muster::agents {
+
+using node_protocol::link_id;
+using node_protocol::session_event;
+
+/// A *topic* is what an agent follows: the name of a service in lower case, or this for all services and hosts.
+inline constexpr std::string_view everything{};
+/// The topic of the hosts without their instances. No service has this name.
+inline constexpr std::string_view all_hosts{"\n"};
+inline constexpr std::size_t topics_max = 16'384;
+inline constexpr std::size_t topic_bytes_max = 1024;
+
+// --- From an agent to every replica ---
+
+/// The first report of a session is whole, and the later ones carry changes.
+struct machine_report {
+  bool is_whole{false};
+  std::optional<catalog::host> host{};  ///< if it has changed
+  std::vector<catalog::registration> changed{};
+  std::vector<std::string> removed{};
+};
+
+/// The agent stops. Unless it is back soon, its instances go instead of turning critical.
+struct farewell {};
+
+// --- From an agent to its *source*, the one replica from which it reads ---
+
+/// The replica answers with the outlines, the facts and each topic, and then sends their changes.
+struct subscribe {
+  std::vector<std::string> topics{};
+};
+struct unsubscribe {};
+struct change_topics {
+  std::vector<std::string> dropped{};
+  std::vector<std::string> added{};
+};
+
+/// The replica returns it once its view shows the earlier reports, and it has sent what they have changed.
+struct sync_mark {
+  std::uint64_t number{0};
+};
+
+/// An HTTP request that only a replica can answer.
+struct http_call {
+  std::uint64_t id{0};
+  std::string method{};
+  std::string target{};
+  std::string body{};
+  std::string authorization{};
+  std::string address{};
+  std::string granted{};  ///< the right that the agent gives this caller without a token
+};
+/// The client of a stream has gone.
+struct http_cancel {
+  std::uint64_t id{0};
+};
+
+using from_agent = std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call,
+                                http_cancel, services::wake_request>;
+
+// --- From a replica to every agent ---
+
+/// The replica ignores this agent for the rest of the session.
+struct rejection {
+  std::string reason{};
+};
+
+/// What agents choose their source by.
+struct census {
+  std::uint64_t agents_heard{0};
+  bool knows_services{false};
+  bool knows_master{false};
+  bool is_small{false};  ///< the grid is so small that each agent may follow `everything`
+
+  friend bool operator==(const census&, const census&) = default;
+};
+
+// --- From a source to its agents ---
+
+struct grid_facts {
+  bool knows_master{false};
+  std::string leader{};
+  std::vector<std::string> peers{};
+  std::vector<catalog::access_token> tokens{};
+  std::vector<std::string> arbiter_endpoints{};  ///< URLs
+
+  friend bool operator==(const grid_facts&, const grid_facts&) = default;
+};
+
+struct outline_update {
+  bool is_whole{false};
+  std::vector<services::outline> changed{};
+  std::vector<std::string> removed{};
+};
+
+struct shown_instance {
+  std::string key{};  ///< in its service
+  services::source source{};
+  catalog::registration record{};
+  services::verdict verdict{};
+  std::string node{};
+  std::string server{};
+  std::optional<std::uint32_t> owner{};  ///< its host, as a position in `topic_update::owners`
+};
+
+struct removed_instance {
+  std::string service{};
+  std::string key{};
+};
+
+struct topic_update {
+  std::string topic{};
+  bool is_whole{false};
+  std::vector<catalog::host> owners{};
+  std::vector<shown_instance> changed{};
+  std::vector<removed_instance> removed{};
+  // Only for `everything` and `all_hosts`:
+  std::vector<catalog::host> changed_hosts{};
+  std::vector<std::string> removed_hosts{};
+};
+
+struct http_header {
+  std::string name{};
+  std::string value{};
+};
+struct http_answer {
+  std::uint64_t id{0};
+  bool is_event{false};  ///< `body` is one event of a stream, which goes on
+  std::uint16_t status{200};
+  std::string content_type{};
+  std::string body{};
+  std::vector<http_header> headers{};
+};
+
+using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer>;
+
+/// One encoded message for one or more links.
+struct outgoing {
+  std::vector<link_id> links;
+  bytes content;
+};
+
+[[nodiscard]] bytes encode(const from_agent& message);
+[[nodiscard]] bytes encode(const to_agent& message);
+/// Both decoders accept untrusted input, and fail with `corrupt` if it is malformed.
+[[nodiscard]] result<from_agent> decode_from_agent(byte_view input);
+[[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
+
+/// The host with the check `serfHealth`, by which Consul's clients know whether an agent is alive.
+[[nodiscard]] std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard);
+inline constexpr std::string_view presence_check_id = "serfHealth";
+
+}  // namespace muster::agents

@@ -1,0 +1,97 @@
+#include "muster/grid/services/agents/source_choice.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include "muster/base/prng.hpp"
+
+namespace muster::agents {
+namespace {
+
+/// A replica pings once a second. If it is cut off, it calls all agents silent after three seconds. An agent must have
+/// stopped believing it by then.
+constexpr duration source_silence_max = std::chrono::milliseconds{2800};
+/// A replica that is heard again may have been cut off, and then it takes the other agents for dead. They return within
+/// a second or two, and each rise of its census prolongs the probation.
+constexpr duration probation = std::chrono::seconds{2};
+constexpr duration probation_max = std::chrono::seconds{5};
+/// The replicas notice an agent's failure at slightly different times. That must not make all agents move.
+constexpr duration switch_delay = std::chrono::seconds{3};
+
+}  // namespace
+
+void source_choice::handle_opened(link_id link, const std::string& replica_name, instant now) {
+  replicas_[link] = {replica_name == own_name_, prng{seed_ ^ link.value()}(), now};
+  begin_probation(link, now);
+}
+
+void source_choice::handle_traffic(link_id link, instant now) {
+  if (now >= std::exchange(replicas_.at(link).last_heard, now) + source_silence_max) begin_probation(link, now);
+}
+
+void source_choice::begin_probation(link_id link, instant now) {
+  if (!has_had_source_) return;  // any answer is better than none
+  auto& one = replicas_.at(link);
+  one.returned_at = now;
+  one.trusted_from = now + probation;
+  if (source_ == link) source_.reset();
+}
+
+void source_choice::handle_census(link_id link, const census& counted, instant now) {
+  auto& one = replicas_.at(link);
+  if (!counted.knows_services) {
+    one.trusted_from = {};  // it has just started, and waits for the agents itself
+  } else if (now < one.trusted_from && counted.agents_heard > one.counted.agents_heard) {
+    one.trusted_from = std::min(now + probation, one.returned_at + probation_max);
+  }
+  one.counted = counted;
+}
+
+void source_choice::handle_closed(link_id link) {
+  replicas_.erase(link);
+  if (source_ == link) source_.reset();
+}
+
+bool source_choice::advance(instant now) {
+  const auto can_serve = [now](const replica& one) {
+    return one.is_readable && one.counted.knows_services && now >= one.trusted_from &&
+           now < one.last_heard + source_silence_max;
+  };
+  const auto best = std::ranges::max_element(replicas_, {}, [&](const auto& entry) {
+    return std::tuple{can_serve(entry.second), entry.second.merit(), entry.second.lot};
+  });
+  const bool has_choice = best != replicas_.end() && can_serve(best->second);
+  const bool may_stay = source_ && can_serve(replicas_.at(*source_));
+  const bool is_outdone = has_choice && may_stay && best->second.merit() > replicas_.at(*source_).merit();
+  switch_at_ = is_outdone ? std::min(switch_at_, now + switch_delay) : instant_never;
+  const bool switches = has_choice && (!may_stay || now >= switch_at_);
+  if (switches) {
+    source_ = best->first;
+    has_had_source_ = true;
+    switch_at_ = instant_never;
+  }
+  is_source_heard_ = has_choice;
+  next_trust_at_ = instant_never;
+  for (const auto& [link, one] : replicas_) {
+    if (now < one.trusted_from) next_trust_at_ = std::min(next_trust_at_, one.trusted_from);
+  }
+  if (source_ && replicas_.at(*source_).is_readable) last_contact_ = replicas_.at(*source_).last_heard;
+  return switches;
+}
+
+bool source_choice::is_heard(link_id link, instant now) const {
+  return has(link) && replicas_.at(link).is_readable && now < replicas_.at(link).last_heard + source_silence_max;
+}
+
+std::vector<link_id> source_choice::links() const {
+  std::vector<link_id> out;
+  out.reserve(replicas_.size());
+  for (const auto& [link, one] : replicas_) out.push_back(link);
+  return out;
+}
+
+instant source_choice::next_deadline() const noexcept {
+  return std::min({next_trust_at_, switch_at_, is_source_heard_ ? last_contact_ + source_silence_max : instant_never});
+}
+
+}  // namespace muster::agents

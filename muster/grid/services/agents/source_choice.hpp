@@ -1,0 +1,68 @@
+#pragma once
+
+#include <map>
+#include <optional>
+#include <string>
+#include <tuple>
+#include <vector>
+#include "muster/base/instant.hpp"
+#include "muster/grid/services/agents/messages.hpp"
+
+namespace muster::agents {
+
+/// Chooses an agent's *source* among the replicas with which it has sessions. Any replica will do, but one that hears
+/// more agents is on the better side of a partition. Sans-IO, and owned by one strand.
+class source_choice {
+ public:
+  /// Among equals the agent prefers the replica named `own_name`. `seed` spreads the agents over the others.
+  source_choice(std::string own_name, std::uint64_t seed, instant now)
+      : own_name_{std::move(own_name)}, seed_{seed}, last_contact_{now} {}
+
+  void handle_opened(link_id link, const std::string& replica_name, instant now);
+  void handle_traffic(link_id link, instant now);
+  void handle_census(link_id link, const census& counted, instant now);
+  /// The agent has failed to decode a message, so it cannot read from this replica any more.
+  void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
+  void handle_closed(link_id link);
+  /// Returns whether the source has changed.
+  bool advance(instant now);
+
+  [[nodiscard]] bool has(link_id link) const { return replicas_.contains(link); }
+  /// False for an unreadable replica.
+  [[nodiscard]] bool is_heard(link_id link, instant now) const;
+  [[nodiscard]] std::vector<link_id> links() const;
+  /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
+  [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
+  /// As of the last `advance`.
+  [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
+  [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
+  [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+ private:
+  struct replica {
+    bool is_own{false};
+    std::uint64_t lot{0};
+    instant last_heard{};
+    census counted{};
+    bool is_readable{true};
+    instant returned_at{};
+    instant trusted_from{};  ///< the end of its probation
+
+    [[nodiscard]] auto merit() const { return std::tuple{counted.agents_heard, counted.knows_master, is_own}; }
+  };
+
+  void begin_probation(link_id link, instant now);
+
+  std::string own_name_;
+  std::uint64_t seed_;
+  std::map<link_id, replica> replicas_;
+  std::optional<link_id> source_;
+  bool is_source_heard_{false};
+  bool has_had_source_{false};
+  instant next_trust_at_{instant_never};
+  instant last_contact_;
+  instant switch_at_{instant_never};  ///< set while another replica is better
+};
+
+}  // namespace muster::agents

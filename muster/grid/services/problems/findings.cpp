@@ -1,0 +1,158 @@
+#include "muster/grid/services/problems/findings.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "muster/base/trim.hpp"
+#include "muster/grid/catalog/descriptor/plan.hpp"
+
+namespace muster::problems {
+namespace {
+
+using locator::node_presence;
+using node_protocol::server_fault;
+
+constexpr std::string_view output_lead = "; its error output ends with: ";
+
+void add_warnings(findings& out, std::string_view daemon, const node_protocol::daemon_condition& condition) {
+  const auto add = [&](kind found, const std::string& warning) {
+    if (!warning.empty()) out.push_back({found, fmt::format("on {}, {}", daemon, warning)});
+  };
+  add(kind::disk_filling, condition.disk_warning);
+  add(kind::certificate_expiring, condition.certificate_warning);
+}
+
+std::string cause_with_output(const node_protocol::server_failure& failure) {
+  std::string lines;
+  for (const char c : trim_back(failure.output, "\r\n")) {
+    if (c != '\r') lines += c == '\n' ? " | " : std::string(1, c);
+  }
+  return lines.empty() ? failure.cause : fmt::format("{}{}{}", failure.cause, output_lead, lines);
+}
+
+}  // namespace
+
+findings examine_replica(const replica_view& replica) {
+  findings out;
+  const auto add = [&](kind found, std::string_view text) {
+    out.push_back({found, fmt::format("replica '{}' {}", replica.name, text)});
+  };
+  if (replica.lacks_master) add(kind::no_master, "reaches no master, so nothing can be changed");
+  if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
+  if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
+  if (replica.presence == replica_presence::missing) {
+    add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");
+  }
+  if (replica.pauses_removal) {
+    add(kind::removal_paused,
+        "removes no critical instance for now, because most have fallen silent at once; check the network");
+  }
+  add_warnings(out, fmt::format("replica '{}'", replica.name), replica.condition);
+  return out;
+}
+
+findings examine_application(const catalog::application& application, const std::vector<replica_view>& replicas) {
+  findings out;
+  if (const auto& faults = application.owned->problems; !faults.empty()) {
+    out.push_back(
+        {kind::application_invalid, fmt::format("application '{}' is invalid: {}", application.id(), faults.front())});
+  }
+  const auto drives = [&](const replica_view& replica) {
+    return std::ranges::count(replica.driven_rollouts, application.row_key) != 0;
+  };
+  if (application.rollout &&
+      (std::ranges::none_of(replicas, drives) || std::ranges::any_of(replicas, &replica_view::lacks_master))) {
+    out.push_back(
+        {kind::rollout_interrupted,
+         fmt::format("the rollout of application '{}' is interrupted, and {}; use `muster app resume` or `undo`",
+                     application.id(), progress_text(*application.rollout))});
+  }
+  return out;
+}
+
+findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid) {
+  findings out;
+  const auto* activity = grid.activity.nodes.find(name);
+  if (activity != nullptr && activity->presence == node_presence::silent) {
+    out.push_back({kind::node_down, fmt::format("node '{}' does not answer", name)});
+  } else if (activity == nullptr && is_needed && grid.seen_nodes.find(name) != nullptr) {
+    out.push_back({kind::node_down, fmt::format("node '{}' is down: its connection has ended", name)});
+  } else if (activity == nullptr && is_needed) {
+    out.push_back({kind::node_never_connected,
+                   fmt::format("node '{}' has servers, but has not connected since this replica started", name)});
+  }
+  if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
+    add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
+  }
+  return out;
+}
+
+findings examine_server(const deployment::reported_server& server) {
+  const auto& condition = server.status.condition;
+  findings out;
+  const auto add = [&](kind found, std::string_view verb, const std::string& cause) {
+    out.push_back({found, fmt::format("server '{}' on node '{}' {}: {}", server.id(), server.node, verb, cause)});
+  };
+  if (!condition.install_failure.empty()) {
+    add(kind::installation_failed, "cannot be installed", condition.install_failure);
+  }
+  if (!condition.check_failure.empty()) add(kind::server_check_failed, "fails its check", condition.check_failure);
+  if (condition.fault == server_fault::fails_to_start) {
+    add(kind::server_start_failed, "fails to start", cause_with_output(condition.last_failure));
+  } else if (condition.fault == server_fault::keeps_crashing) {
+    add(kind::server_crashing, "keeps crashing", cause_with_output(condition.last_failure));
+  }
+  return out;
+}
+
+std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
+                             const deployment::grid_state& grid) {
+  const auto* deployed = stored.find_server(adapter.server);
+  if (deployed == nullptr || !deployed->entry.problem.empty()) return "is invalid";
+  const auto* node = grid.activity.nodes.find(adapter.node);
+  if (node == nullptr || node->presence == node_presence::silent) return "is on a node that is down";
+  const auto* server = grid.servers.find(adapter.server);
+  if (server == nullptr) return {};  // its node is about to report it
+  const auto& status = server->status;
+  if (!status.is_enabled) return "is disabled, or its node is drained";
+  if (!status.condition.check_failure.empty()) return "fails its check";
+  if (grid.activity.adapters.find(adapter.id) != nullptr) return {};
+  if (!status.condition.install_failure.empty()) return "is not installed";
+  if (status.condition.fault != server_fault::none) return "has failed";
+  if (status.state == node_protocol::server_state::active) return "runs without this adapter";
+  const bool will_start = status.starts_on_demand || status.state == node_protocol::server_state::activating ||
+                          descriptor::has_session_activation(deployed->entry);
+  return will_start ? "" : "is stopped";
+}
+
+findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
+                       const deployment::grid_state& grid) {
+  const descriptor::adapter_entry* first = nullptr;
+  for (const auto& member : group.deployed_members) {
+    if (obstacle_of(member.entry, stored, grid).empty()) return {};
+    if (first == nullptr || member.entry.id < first->id) first = &member.entry;
+  }
+  if (!group.members.empty()) return {};
+  const auto cause = first == nullptr ? "it is empty"
+                                      : fmt::format("server '{}' {}", first->server, obstacle_of(*first, stored, grid));
+  return {{kind::group_unavailable, fmt::format("group '{}' has no member that can serve: {}", group.id(), cause)}};
+}
+
+findings examine_service(const services::service& service) {
+  if (service.count(catalog::health::passing) + service.idle + service.may_fail != 0) return {};
+  const auto& example = service.instances.begin()->value;
+  return {{kind::service_unavailable, fmt::format("service '{}' has no passing instance ('{}': {})", service.name,
+                                                  example.id(), example.verdict.reason)}};
+}
+
+std::string_view without_secrets(std::string_view message) {
+  message = message.substr(0, message.find(output_lead));
+  for (const std::string_view lead : {" is invalid:", " be installed:"}) {
+    const auto found = message.find(lead);
+    if (found != std::string_view::npos) message = message.substr(0, found + lead.size() - 1);
+  }
+  return message;
+}
+
+}  // namespace muster::problems

@@ -1,0 +1,46 @@
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "muster/grid/deployment/grid_state.hpp"
+#include "muster/grid/services/problems/problem.hpp"
+#include "muster/grid/services/view.hpp"
+
+/// What is wrong with one subject.
+namespace muster::problems {
+
+using findings = std::vector<finding>;
+
+enum class replica_presence : std::uint8_t { active, behind, missing };
+
+struct replica_view {
+  std::string name;
+  replica_presence presence{replica_presence::active};
+  node_protocol::daemon_condition condition{};
+  std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
+  bool pauses_removal{false};
+  // A replica knows these only of itself.
+  bool lacks_master{false};
+  std::string trouble{};
+};
+
+[[nodiscard]] findings examine_replica(const replica_view& replica);
+[[nodiscard]] findings examine_application(const catalog::application& application,
+                                           const std::vector<replica_view>& replicas);
+/// A node `is_needed` if servers are deployed on it. Any other may be absent.
+[[nodiscard]] findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid);
+[[nodiscard]] findings examine_server(const deployment::reported_server& server);
+[[nodiscard]] findings examine_service(const services::service& service);
+[[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,
+                                     const deployment::grid_state& grid);
+
+/// Why clients of the adapter's group would not be served by it, as in "is disabled". Empty if it serves, or will as
+/// soon as it is wanted.
+[[nodiscard]] std::string_view obstacle_of(const descriptor::adapter_entry& adapter, const catalog::state& stored,
+                                           const deployment::grid_state& grid);
+
+/// A failure's message without a server's error output, and without a cause that may quote a descriptor's values.
+[[nodiscard]] std::string_view without_secrets(std::string_view message);
+
+}  // namespace muster::problems

@@ -1,0 +1,116 @@
+#include "muster/grid/services/problems/problem_tracker.hpp"
+
+#include <algorithm>
+
+#include <fmt/format.h>
+
+#include "muster/grid/deployment/observation/map_difference.hpp"
+
+namespace muster::problems {
+
+using observation::for_each_changed;
+
+std::vector<event> problem_tracker::update(observed_state next, std::int64_t wall_clock_ms) {
+  now_ms_ = wall_clock_ms;
+  const auto previous = std::exchange(state_, std::move(next));
+  const auto& grid = state_.grid;
+  names nodes;
+  names groups;
+  const auto add_groups = [&](const groups_by_name& index, std::string_view name) {
+    if (const auto found = index.find(name); found != index.end()) {
+      groups.insert(found->second.begin(), found->second.end());
+    }
+  };
+  update_replicas(previous);
+  if (!previous.stored.applications().is_same_as(state_.stored.applications())) {
+    update_applications(previous, nodes, groups);
+  }
+  for (const auto& name : rolling_) {
+    set_findings("application", name, examine_application(*state_.stored.find_application(name), state_.replicas));
+  }
+  for_each_changed(previous.grid.activity.nodes, grid.activity.nodes,
+                   [&](auto name, const auto*) { nodes.emplace(name); });
+  for (const auto& name : nodes) {
+    set_findings("node", name, examine_node(name, groups_of_node_.contains(name), grid));
+    add_groups(groups_of_node_, name);
+  }
+  for_each_changed(previous.grid.servers, grid.servers, [&](auto id, const auto* server) {
+    set_findings("server", id, server != nullptr ? examine_server(*server) : findings{});
+    add_groups(groups_of_server_, id);
+  });
+  for (const auto& id : groups) {
+    const auto* group = state_.stored.find_replica_group(id);
+    set_findings("group", id, group != nullptr ? examine_group(*group, state_.stored, grid) : findings{});
+  }
+  observation::for_each_difference(
+      previous.services.by_name, state_.services.by_name, [&](const auto* before, const auto* after) {
+        if (before != nullptr && (after == nullptr || before->value.name != after->value.name)) {
+          this->set_findings("service", before->value.name, {});
+        }
+        if (after == nullptr) return;
+        this->set_findings("service", after->value.name,
+                           after->value.is_built_in() ? findings{} : examine_service(after->value));
+      });
+  return std::exchange(events_, {});
+}
+
+void problem_tracker::update_replicas(const observed_state& previous) {
+  for (const auto& replica : previous.replicas) {
+    if (std::ranges::count(state_.replicas, replica.name, &replica_view::name) == 0) {
+      set_findings("replica", replica.name, {});
+    }
+  }
+  for (const auto& replica : state_.replicas) set_findings("replica", replica.name, examine_replica(replica));
+}
+
+void problem_tracker::update_applications(const observed_state& previous, names& nodes, names& groups) {
+  const auto& stored = state_.stored;
+  for_each_changed(previous.stored.applications(), stored.applications(), [&](auto name, const auto* application) {
+    set_findings("application", name,
+                 application != nullptr ? examine_application(*application, state_.replicas) : findings{});
+    rolling_.erase(std::string{name});
+    if (application != nullptr && application->rollout) rolling_.emplace(name);
+  });
+  for_each_changed(previous.stored.replica_groups(), stored.replica_groups(),
+                   [&](auto id, const auto*) { groups.emplace(id); });
+  for (const auto& [name, unused] : std::exchange(groups_of_node_, {})) nodes.insert(name);
+  groups_of_server_.clear();
+  for (const auto& server : stored.servers()) {
+    if (groups_of_node_.try_emplace(server.entry.node).second) nodes.insert(server.entry.node);
+  }
+  for (const auto& adapter : stored.deployed_adapters()) {
+    const auto& entry = adapter.entry;
+    if (entry.replica_group.empty()) continue;
+    groups_of_server_[entry.server].insert(entry.replica_group);
+    groups_of_node_[entry.node].insert(entry.replica_group);
+  }
+}
+
+void problem_tracker::set_findings(std::string_view subject_type, std::string_view subject, const findings& found) {
+  if (found.empty() && problems_.empty()) return;
+  auto key = fmt::format("?{}/{}", subject_type, subject);
+  for (std::size_t number = 0; number < kind_names.size(); ++number) {
+    key[0] = static_cast<char>('a' + number);
+    const auto* known = problems_.find(key);
+    const auto current = std::ranges::find(found, static_cast<kind>(number), &finding::kind);
+    if (current == found.end()) {
+      if (known == nullptr) continue;
+      log(severity::info, "problem_ended", *known);
+      problems_.erase(key);
+    } else if (known == nullptr || known->message != current->message) {
+      const catalog::ref<problem> record{
+          new problem{key, *current, subject_type, subject, known != nullptr ? known->since_ms : now_ms_}};
+      if (known == nullptr) log(severity::warning, "problem_found", *record);
+      problems_.set(record);
+    }
+  }
+}
+
+void problem_tracker::log(severity level, std::string_view name, const problem& changed) {
+  if (changed.kind <= kind::application_invalid) return;  // replication and applications have events of their own
+  auto& entry =
+      events_.emplace_back(level, name).with("kind", to_string(changed.kind)).with("subject", changed.subject);
+  if (level == severity::warning) entry.with("message", changed.message);
+}
+
+}  // namespace muster::problems

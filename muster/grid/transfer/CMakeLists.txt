@@ -1,1 +1,0 @@
-muster_folder(TOGETHER COLD DEPENDS grid/catalog LIBRARIES Boost::json)
