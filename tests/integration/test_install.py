@@ -163,6 +163,46 @@ class InstallTest(unittest.TestCase):
         for program in ("./with_cmake", "./with_pkg_config"):
             self.assertIn("the arbiter etcd needs endpoints", run(program))
 
+    def test_each_pkg_config_module_links_with_the_command_of_the_manual(self):
+        [command] = re.findall(r"`(g\+\+ .*pkg-config.*)`", read(SOURCES, "docs/actors/guide-start.md"))
+        [modules] = glob.glob(os.path.join(self.prefix, "**/pkgconfig"), recursive=True)
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-pkg-config-"))
+        with open(os.path.join(folder, "greeter.cpp"), "w", encoding="utf-8") as file:
+            file.write("#include <muster/base/base64.hpp>\nint main() { return muster::to_base64(\"a\") != \"YQ==\"; }")
+        self.assertEqual(len(os.listdir(modules)), 4)
+        for module in (name.removesuffix(".pc") for name in os.listdir(modules)):
+            # All objects of the module are linked, so that it must name each library that one of them needs.
+            whole = f"-Wl,--whole-archive $(pkg-config --libs {module} | grep -oE -- '-(L\\S+|lmuster\\w+)' | sort -u)"
+            line = command.replace("muster-actors", module).replace("-o ", f"{whole} -Wl,--no-whole-archive -o ")
+            result = subprocess.run(f"{line} && ./greeter", shell=True, cwd=folder, capture_output=True, text=True,
+                                    env={**os.environ, "PKG_CONFIG_PATH": modules}, timeout=600, check=False)
+            self.assertEqual(result.returncode, 0, f"{line}\n{result.stderr[:4000]}")
+
+    def test_a_new_internal_header_is_installed_only_if_an_installed_one_includes_it(self):
+        installed = {os.path.relpath(path, os.path.dirname(self.headers))
+                     for path in glob.glob(os.path.join(self.headers, "**/*.hpp"), recursive=True)}
+        included = {name for header in installed
+                    for name in re.findall(r'#include "(muster/.*)"', read(self.prefix, "include", header))}
+        named = set(re.findall(r"muster/\S+\.hpp", read(SOURCES, "docs/Doxyfile")))
+        self.assertEqual(installed, included | named | set(read(SOURCES, "tests/released/0.3.0/headers.txt").split()))
+
+    def test_a_message_may_have_a_nested_type_reply_with_a_c_array(self):
+        self.compile("""#include <muster/muster.hpp>
+            template <std::size_t Size>
+            struct ping {
+              static constexpr std::string_view message_name = "ping";
+              struct reply { int code; char text[Size]; std::string more; };
+              int number;
+            };
+            template <typename Ping>
+            void use(muster::node& node) {
+              const muster::cluster_key<Ping> key{"ping"};
+              const auto actor = node.system().template spawn<Ping>("ping", [](const Ping&) {});
+              node.receptionist().tell(muster::receptionist::register_{key, actor});
+            }
+            void f(muster::node& node) { use<ping<1>>(node); use<ping<16>>(node); use<ping<4096>>(node); }
+        """)
+
     def test_muster_hpp_includes_the_standard_and_fmt_headers_that_programs_rely_on(self):
         self.compile("#include <muster/muster.hpp>\n"
                      "std::jthread thread; std::promise<int> promise; std::condition_variable condition;\n"
