@@ -12,13 +12,14 @@ from pathlib import Path
 
 from sides import Figures, Side, consul_words, free_ports, running, wait_until
 
+DNS = "DNS SRV answers of the agent, 1/s"
 READS = "health/service through the agent, 1/s"
 SEEN_AT_SERVER = "registration seen at the server, ms"
 SEEN_AT_AGENT = "registration seen at the agent, ms"
 IDLE_MEMORY = "idle agent's memory, MiB"
 FLEET_PROCESSOR = "processor while nothing changes, %"
-TARGETS = {READS: ">= 10", SEEN_AT_SERVER: "<= 0.25", SEEN_AT_AGENT: "<= 0.25", IDLE_MEMORY: "<= 0.33",
-           FLEET_PROCESSOR: "< 20"}
+TARGETS = {READS: ">= 15", DNS: ">= 10", SEEN_AT_SERVER: "<= 0.25", SEEN_AT_AGENT: "<= 0.25",
+           IDLE_MEMORY: "<= 0.33", FLEET_PROCESSOR: "< 20"}
 
 IDLE_S = 5
 REGISTRATIONS = 40
@@ -85,7 +86,7 @@ def measure_pair(program: str) -> Figures:
         server.register(2000)
         wait_until(lambda: all(len(agent.get(f"health/service/s{number}")) == 10 for number in range(200)),
                    "the agent shows all instances")
-        return {READS: agent.reads(), **figures}
+        return {READS: agent.reads(), DNS: agent.dns_answers(), **figures}
 
 
 def measure_fleet(program: str, fleet_program: str) -> Figures:
