@@ -1,5 +1,5 @@
 # Builds each whole program in the README and in the first guide as bin/sample-<page>-<number>.
-# tests/integration/samples.py runs them.
+# samples.py and test_tutorial.py in tests/integration run them.
 add_custom_target(muster_samples)
 foreach(page README docs/actors/guide-start)
   set(path ${PROJECT_SOURCE_DIR}/${page}.md)

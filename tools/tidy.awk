@@ -7,17 +7,25 @@ function add_words(list, set, i, n, part) {
 }
 
 # The folder below muster/ that contains a path: "grid/ice/admin" for muster/grid/ice/admin/a.hpp.
-function library_of(path) {
+function folder_of(path) {
     sub(/^muster\//, "", path)
     sub(/\/[^\/]*$/, "", path)
     return path
 }
 
-# The name under which the lists below know a library: "ice" for ice/base and for grid/ice/admin.
+# The library that a folder belongs to, which is the nearest one with a CMakeLists.txt: "grid/ice" for grid/ice/admin.
+function library_of(path) {
+    while (!((path, path) in arrows) && sub(/\/[^\/]*$/, "", path)) {}
+    return path
+}
+
+# The name under which the lists below know a folder: "os" for those with input and output, "ice" for those with Ice's
+# connections, and otherwise the last part of its path.
 function kind_of(path) {
-    sub(/^grid\//, "", path)
-    sub(/\/.*/, "", path)
-    return path ~ /^(curl|arbiter|net|store|processes|daemon|http|front_end|audit|probes|agent_runtime)$/ ? "os" : path
+    if (path in input_and_output) return "os"
+    if (path ~ /^(grid\/)?ice(\/|$)/ && path != "grid/ice/plugins") return "ice"
+    sub(/.*\//, "", path)
+    return path
 }
 
 BEGIN {
@@ -29,13 +37,15 @@ BEGIN {
     # Programs and tests may include everything.
     add_words("apps bench fuzz tests examples", program_folders)
 
-    # Folders that may use the operating system or Ice's run time. "os" includes curl, arbiter, net, and the grid's
-    # store, processes, daemon, http, front_end, audit, probes and agent_runtime.
+    add_words("os curl arbiter net grid/replication/store grid/daemon grid/daemon/http grid/node/processes", input_and_output)
+    add_words("grid/registry/probes grid/front_end grid/front_end/dns/server grid/agent", input_and_output)
+
+    # Folders that may use the operating system or Ice's run time.
     add_words("os plugins apps bench fuzz tests examples", system_folders)
     add_words("os ice runtime metrics plugins apps bench fuzz tests", lock_folders)
     add_words("ice plugins apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    add_words("descriptor catalog transfer locator session deployment observation services registry api sim ice plugins apps bench fuzz tests message", slice_folders)
+    add_words("descriptor xml catalog transfer locator session deployment observation services registry api sim ice plugins apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
 
@@ -68,8 +78,9 @@ FNR == 1 {
     assertion = ""
     exemption = ""
     n = split(file, part, "/")
-    library = part[1] == "muster" ? library_of(file) : part[1]
-    folder = kind_of(library)
+    place = part[1] == "muster" ? folder_of(file) : part[1]
+    library = library_of(place)
+    folder = kind_of(place)
     # Programs include this header to get the whole actor library.
     if (file == "muster/muster.hpp") folder = library = "runtime"
     if (file ~ /^examples\/grid\//) folder = "tests" # the examples of the grid are plain Ice programs
@@ -120,9 +131,14 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
         if (!(folder in program_folders) && folder != "runtime")
             report(FNR, "muster/muster.hpp is for programs: the library includes what it needs.")
     } else if (part[1] == "muster" && n >= 3) {
-        target_library = library_of(target)
-        if (!(folder in program_folders) && !((library, target_library) in arrows))
-            report(FNR, "the folder " library " may not include muster/" target_library ": its CMakeLists.txt has no such dependency.")
+        target_place = folder_of(target)
+        if (folder in program_folders) {
+            # A program may include everything.
+        } else if (!((library, library_of(target_place)) in arrows)) {
+            report(FNR, "the folder " place " may not include muster/" target_place ": its CMakeLists.txt has no such dependency.")
+        } else if (kind_of(target_place) ~ /^(os|ice)$/ && folder !~ /^(os|ice|plugins|runtime)$/) {
+            report(FNR, "the folder " place " may not include muster/" target_place ": a core does no input or output.")
+        }
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {
         if (part[1] != folder && !(folder in program_folders) && !(is_test && part[1] == "tests"))
             report(FNR, "the folder " folder " may not include " part[1] "/: the library must not depend on its programs and tests.")

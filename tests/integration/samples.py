@@ -1,4 +1,4 @@
-"""The programs in the README and in the first guide print what the pages say, and behave as a `muster::node` should.
+"""The programs in the first guide print what the page says, and behave as a `muster::node` should.
 
 cmake/samples.cmake builds them. This file imports nothing of the grid, because a build of the library runs it too.
 """
@@ -15,7 +15,7 @@ SOURCES = Path(__file__).resolve().parents[2]
 PATIENCE_S = 60
 
 
-def sample(page="README", number=1):
+def sample(page="guide-start", number=1):
     return os.path.join(os.environ["MUSTER_CLIENTS"], f"sample-{page}-{number}")
 
 
@@ -49,8 +49,7 @@ class SamplesTest(unittest.TestCase):
                     process.terminate()
                 self.assertEqual(process.wait(PATIENCE_S), 0)
 
-    def test_the_readmes_program_runs_without_arguments_until_sigint_or_sigterm(self):
-        self.assertEqual((SOURCES / "README.md").read_text("utf-8").count("```cpp"), 1)
+    def test_the_first_program_runs_without_arguments_until_sigint_or_sigterm(self):
         for number in (signal.SIGINT, signal.SIGTERM):
             process, _ = self.start_greeter()
             process.send_signal(number)
@@ -60,7 +59,7 @@ class SamplesTest(unittest.TestCase):
     def test_help_names_the_options(self):
         result = run(sample(), "--name", "anna", "--help")
         self.assertEqual(result.returncode, 0)
-        self.assertRegex(result.stdout, r"(?s)^Usage: sample-README-1 .*--name.*--listen.*--seed")
+        self.assertRegex(result.stdout, r"(?s)^Usage: sample-guide-start-1 .*--name.*--listen.*--seed")
 
     def test_wrong_usage_gets_one_line(self):
         for words, status, complaint in ((["--sead", "a:1"], 2, "--sead: no such option"),
@@ -71,7 +70,7 @@ class SamplesTest(unittest.TestCase):
             with self.subTest(words=words):
                 result = run(sample(), *words)
                 self.assertEqual((result.returncode, result.stdout), (status, ""))
-                self.assertRegex(result.stderr, f"^sample-README-1: error: .*{complaint}.*\n$")
+                self.assertRegex(result.stderr, f"^sample-guide-start-1: error: .*{complaint}.*\n$")
 
     def test_a_port_in_use_gets_one_line(self):
         _, address = self.start_greeter()

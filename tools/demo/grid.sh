@@ -80,6 +80,7 @@ start_program() { # start_program NAME VERB
   # Each program gets its own session, so Ctrl-C reaches only this script, which stops them in order.
   setsid "$muster" "$2" --Ice.Config="$data/$1/$2.conf" >>"${log_of[$1]}" 2>&1 </dev/null &
   pid_of[$1]=$!
+  echo $! >"$data/$1/pid"
 }
 
 run_registry() { # run_registry REPLICAS PORT
