@@ -18,6 +18,7 @@
 #include "muster/base/url.hpp"
 #include "muster/config/ip_network.hpp"
 #include "muster/config/number_text.hpp"
+#include "muster/grid/registry/release.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 
 namespace muster::apps {
@@ -30,9 +31,14 @@ constexpr std::chrono::seconds agent_change_timeout{300};
 /// A rollout takes as long as its servers need.
 constexpr std::chrono::seconds agent_rollout_timeout = std::chrono::hours{24};
 
+bool waits_for_servers(const api::request& asked) {
+  return asked.method == "POST" &&
+         (asked.target.starts_with("/api/v1/applications/") || asked.target.find("wait=true") != std::string::npos);
+}
+
 std::chrono::seconds timeout_of(const api::request& asked) {
   if (asked.method == "GET") return agent_read_timeout;
-  return asked.target.starts_with("/api/v1/applications/sync") ? agent_rollout_timeout : agent_change_timeout;
+  return waits_for_servers(asked) ? agent_rollout_timeout : agent_change_timeout;
 }
 
 std::string environment_value(const char* name) {
@@ -117,7 +123,12 @@ result<api::response> agent_client::greet() {
   peer_ = {.replica = member_of_answer(*answer, "replica"),
            .master = member_of_answer(*answer, "master"),
            .locator = member_of_answer(*answer, "locator"),
-           .authority_file = local_port ? member_of_answer(*answer, "ca_file") : ""};
+           .authority_file = local_port ? member_of_answer(*answer, "ca_file") : "",
+           .is_admin = member_of_answer(*answer, "right") == "admin"};
+  const auto is_recent = [&](std::string_view field) {
+    return registry::is_at_least(member_of_answer(*answer, field), "0.4");
+  };
+  peer_.takes_changes = is_recent("version") && (peer_.master.empty() || is_recent("master_version"));
   return answer;
 }
 
@@ -129,9 +140,11 @@ result<api::response> agent_client::call(const api::request& asked) const {
                              .tls = {.ca_file = authority_file_}};
   if (!token_.empty()) request.headers["Authorization"] = "Bearer " + token_;
   if (!login_.empty()) request.headers["Authorization"] = "Basic " + login_;
+  if (waits_for_servers(asked)) request.interruption = silence_.get_token();
   auto answer = arbiter::call_url(request);
   if (!answer) {
     const auto& [code, reason] = answer.error();
+    if (code == errc::outcome_unknown) std::stop_source{silence_}.request_stop();
     if (code == errc::invalid_argument) return fail(code, "cannot call the agent at {}: {}", url_, reason);
     if (code != errc::unavailable) return fail(code, "the agent at {} has not answered: {}", url_, reason);
     if (reason.find("certificate") != std::string::npos) {
@@ -167,6 +180,11 @@ result<config::property_map> agent_client::complete_for_ice(config::property_map
                 "this command calls a replica over TLS; set MUSTER_CACERT to the grid's ca.pem");
   }
   return properties;
+}
+
+const agent_client* grid_address::agent_for_changes() const {
+  if (!agent || !agent->peer().is_admin || !agent->peer().takes_changes) return nullptr;
+  return config::value_of(properties, "IceGridAdmin.Replica").empty() ? &*agent : nullptr;
 }
 
 bool is_configured_for_ice(const property_arguments& arguments, const config::property_map& properties) {

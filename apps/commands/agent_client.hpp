@@ -1,6 +1,7 @@
 #pragma once
 
 #include <optional>
+#include <stop_token>
 #include <string>
 #include <string_view>
 
@@ -18,12 +19,15 @@ class agent_client {
     std::string master;  ///< empty if there is none
     std::string locator;
     std::string authority_file;
+    bool is_admin{false};
+    bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 
   /// Finds the address and the credentials (docs/grid/guide-commands.md), and asks who answers there.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties);
 
-  /// Blocks, within a timeout.
+  /// Blocks, within a timeout. A change that waits for servers has none worth the name, so another thread should
+  /// meanwhile read: if the agent does not answer that, the change fails too.
   [[nodiscard]] result<api::response> call(const api::request& asked) const;
   [[nodiscard]] const greeting& peer() const noexcept { return peer_; }
   /// Adds the locator, the login and the authority for a session over Ice. What `properties` has already stays.
@@ -39,6 +43,7 @@ class agent_client {
   std::string token_;
   std::string login_;  ///< in Base64; it wins over the token
   greeting peer_;
+  std::stop_source silence_;
 };
 
 /// Where a command finds the grid.
@@ -46,6 +51,9 @@ struct grid_address {
   config::property_map properties;
   std::optional<agent_client> agent;  ///< absent if Ice's configuration leads the way
 
+  /// The agent, if applications can be changed through it. Otherwise that takes Ice: the user has named a locator or a
+  /// replica, the grid is older than 0.4.0, or the user has no rights at the agent but may have some at the registry.
+  [[nodiscard]] const agent_client* agent_for_changes() const;
   [[nodiscard]] result<config::property_map> for_ice() const {
     return agent ? agent->complete_for_ice(properties) : properties;
   }

@@ -26,7 +26,6 @@
 #include "muster/grid/ice/plugins/filter_threads.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/registry/allocations.hpp"
-#include "muster/grid/registry/probes/own_machine.hpp"
 #include "muster/grid/registry/replication_options.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -324,7 +323,7 @@ void registry_process::open_administration() {
                                                  .wall_clock_ms = os::wall_clock_ms,
                                                  .make_uuid = [] { return Ice::generateUUID(); },
                                                  .read_templates = read_default_templates});
-  http_door_.emplace(std::bind_front(&registry_process::backend_on, this), probes::own_machine,
+  http_door_.emplace(std::bind_front(&registry_process::backend_on, this),
                      std::bind_front(&ice::replica_transport::forward_route, peers_.get()), log_);
   peers_->offer_routes(std::bind_front(&front_end::http_door::take_forwarded, &*http_door_));
   service_->agents().offer_routes(std::bind_front(&front_end::http_door::take_from_tunnel, &*http_door_));

@@ -279,6 +279,31 @@ paths:
       summary: Take an unfinished rollout back
       x-right: admin
       responses: {"200": {$ref: "#/components/responses/Applications"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/descriptors:
+    get:
+      operationId: listDescriptors
+      summary: For `muster app`, all applications in Muster's own encoding, the oldest first
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Descriptors"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/templates:
+    get:
+      operationId: getDefaultTemplates
+      summary: For `muster app`, the default templates in Muster's own encoding
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Templates"}, default: {$ref: "#/components/responses/Error"}}
+  /api/v1/changes:
+    post:
+      operationId: applyChange
+      summary: For `muster app` and `muster db diverged`, make one change that is given in Muster's own encoding
+      x-right: admin
+      parameters:
+        - $ref: "#/components/parameters/restart"
+        - $ref: "#/components/parameters/wait"
+        - $ref: "#/components/parameters/rolling"
+        - $ref: "#/components/parameters/delay"
+        - $ref: "#/components/parameters/force"
+      requestBody: {required: true, content: {text/plain: {schema: {type: string, contentEncoding: base64}}}}
+      responses: {"200": {$ref: "#/components/responses/Applied"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/groups:
     get:
       operationId: listGroups
@@ -587,6 +612,15 @@ components:
     Caller:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Caller"}}}
+    Descriptors:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Descriptors"}}}
+    Templates:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Templates"}}}
+    Applied:
+      description: One object
+      content: {application/json: {schema: {$ref: "#/components/schemas/Applied"}}}
     Counters:
       description: One object
       content: {application/json: {schema: {$ref: "#/components/schemas/Counters"}}}
@@ -835,9 +869,27 @@ components:
         instance: {type: string}
         replica: {type: string}
         master: {type: [string, "null"]}
+        version: {type: string, description: "Of this replica"}
+        master_version: {type: [string, "null"]}
         locator: {type: [string, "null"], description: "The proxy for Ice.Default.Locator"}
         token_file: {type: [string, "null"], description: "For callers on loopback, Muster.Registry.FirstTokenFile"}
         ca_file: {type: [string, "null"], description: "For callers on loopback, IceSSL.CAs"}
+    Descriptors:
+      type: object
+      required: [applications, seen_nodes]
+      properties:
+        applications: {type: array, items: {type: string, contentEncoding: base64}}
+        seen_nodes: {type: array, items: {type: string}}
+    Templates:
+      type: object
+      required: [descriptor]
+      properties:
+        descriptor: {type: string, contentEncoding: base64}
+    Applied:
+      type: object
+      required: [replaced]
+      properties:
+        replaced: {type: [string, "null"], description: The proxy that the change has replaced or removed}
     Token:
       type: object
       required: [name, right]

@@ -248,6 +248,7 @@ result<http_response> call_url(const http_call& call) {
   if (!server) return malformed;
   const auto client = make_curl_client({*std::move(server), call.tls, "the", call.response_bytes_max});
   if (!client) return fail(client.error());
+  const std::stop_callback on_interruption{call.interruption, [&] { (*client)->interrupt(); }};
   return (*client)->send({call.method, std::string{url->target}, call.body, call.headers}, os::now() + call.timeout);
 }
 

@@ -4,6 +4,7 @@
 #include <cstddef>
 #include <map>
 #include <memory>
+#include <stop_token>
 #include <string>
 
 #include "muster/arbiter/settings.hpp"
@@ -54,6 +55,7 @@ struct http_call {
   duration timeout{std::chrono::seconds{10}};
   http_tls_files tls{};
   std::size_t response_bytes_max{256 * 1024 * 1024};
+  std::stop_token interruption{};  ///< makes the call fail at once
 };
 
 /// Makes one request on a connection of its own, and blocks until the whole answer is there. It uses no proxy and

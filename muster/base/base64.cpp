@@ -32,4 +32,11 @@ std::optional<std::string> from_base64(std::string_view text) {
   return out;
 }
 
+std::string bytes_to_base64(byte_view plain) { return to_base64(std::string{plain.begin(), plain.end()}); }
+
+bytes bytes_from_base64(std::string_view text) {
+  const auto plain = from_base64(text).value_or("");
+  return {plain.begin(), plain.end()};
+}
+
 }  // namespace muster

@@ -39,7 +39,7 @@ class ApiTest(OperatorTest):
         wait_until(lambda: api.get("/problems"), "the empty group is a problem")
         for target in ("", "/status", "/events", "/sessions", "/replicas", "/nodes", "/nodes/node1", "/servers",
                        "/servers/a", "/servers/a/logs", "/applications", "/applications/app", "/groups",
-                       "/groups/group", "/adapters", "/objects"):
+                       "/groups/group", "/adapters", "/objects", "/descriptors"):
             self.assertTrue(api.get(target), target)
         api.post("/services/web/register?port=80&ttl=1h&tag=a&meta=k=v")
         api.post("/instances/web/maintenance?reason=why")
@@ -61,7 +61,7 @@ class ApiTest(OperatorTest):
         # Other tests call these.
         self.assertEqual({OPERATIONS[key]["operationId"] for key in OPERATIONS.keys() - api.answered},
                          {"followGrid", "resumeRollout", "undoRollout", "listMembers", "listKeys", "listSingletons",
-                          "pauseTakeover", "resumeTakeover"})
+                          "pauseTakeover", "resumeTakeover", "getDefaultTemplates", "applyChange"})
 
     def test_a_request_carries_its_includes_and_the_replica_opens_no_file(self):
         main = '<icegrid><include file="%s"/></icegrid>'

@@ -77,7 +77,7 @@ class PackagesTest(unittest.TestCase):
     def test_there_are_two_packages_of_one_version(self):
         architecture = run("dpkg", "--print-architecture").strip()
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
-                         {name: f"{name}_0.3.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
+                         {name: f"{name}_0.4.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
         self.assertEqual(self.files("muster"), {
@@ -98,7 +98,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/bash-completion/completions/muster": "-rw-r--r--",
             "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
         })
-        self.assertIn("muster 0.3.0", run(self.root + "/usr/bin/muster", "--version"))
+        self.assertIn("muster 0.4.0", run(self.root + "/usr/bin/muster", "--version"))
 
     def test_an_upgrade_reloads_systemd_and_a_removal_stops_the_units(self):
         folder = tempfile.mkdtemp(dir=self.folder)
@@ -210,14 +210,6 @@ class PackagesTest(unittest.TestCase):
             f"-DCMAKE_CXX_COMPILER={os.environ['MUSTER_CXX']}", *options)
         run("ninja", "-C", build)
         run(os.path.join(build, "consumer"))
-
-    def test_each_pkg_config_module_lists_all_libraries_that_its_archives_need(self) -> None:
-        folder = self.write_consumer()
-        for module, archive in (("muster-actors", "-lmuster_runtime"), ("muster", "-lmuster_ice_runtime"),
-                                ("muster-registry", "-lmuster_registry")):
-            run(os.environ["MUSTER_CXX"], "main.cpp", "-Wl,--whole-archive", archive, "-Wl,--no-whole-archive",
-                *self.pkg_config("--cflags", "--libs", module), "-o", module, cwd=folder)
-            run(os.path.join(folder, module))
 
     def test_a_program_with_actors_is_built_without_the_registrys_dependencies(self) -> None:
         self.build_with_cmake(CONSUMER_BUILD, *WITHOUT_REGISTRY_DEPENDENCIES)

@@ -132,6 +132,12 @@ class PromotionTest(unittest.TestCase):
         wait_until(lambda: object_names(self.old) == ["acknowledged", "after", "tail"], "the slave has the change")
 
     def test_a_tail_with_changes_of_every_kind_can_be_applied_again(self):
+        self.check_tail_of_every_kind(f"--Ice.Default.Locator={self.grid.locator_of(self.new)}")
+
+    def test_a_tail_can_be_applied_over_http(self):
+        self.check_tail_of_every_kind("--agent", f"127.0.0.1:{self.new.http_port}", "--IceGridAdmin.Password=any")
+
+    def check_tail_of_every_kind(self, *options):
         for name in ("moved", "removed"):
             add(self.old, name)
         old_content = {}
@@ -159,11 +165,10 @@ class PromotionTest(unittest.TestCase):
         self.old.replica_name = "slave9"
         self.old.start(**{"Ice.Default.Locator": self.grid.locator_of(self.new)})
         tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
-        result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply",
-                                 f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"],
+        result = subprocess.run([MUSTER, "db", "diverged", tail, "--apply", *options],
                                 capture_output=True, text=True, timeout=60, check=False)
         self.assertEqual((result.returncode, result.stderr), (0, ""), result.stdout)
-        self.assertRegex(result.stdout, r"(?m)^ +\d+  done, in place of moved .*tcp -h",
+        self.assertRegex(result.stdout, r"(?m)^ +\d+  done, in place of moved\b.*tcp -h",
                          "the output shows the proxy that the object `moved` had before its update")
         for replica in (self.new, self.old):
             self.assertEqual(content(replica), old_content)

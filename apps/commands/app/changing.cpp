@@ -22,7 +22,6 @@
 #include "muster/grid/front_end/api/application_change.hpp"
 #include "muster/grid/front_end/api/application_json.hpp"
 #include "muster/grid/front_end/api/json_text.hpp"
-#include "muster/grid/front_end/api/texts.hpp"
 
 namespace muster::apps::app {
 namespace {
@@ -71,10 +70,10 @@ result<void> check_existence(const config::app_command_line& line, const planned
 
 /// Applies the rule of `Admin::syncApplicationWithoutRestart`: no server may need a restart, and a server may be
 /// removed only if it is known to be inactive.
-result<void> check_nothing_stops(const planned_change& change, const ice::admin_client& client) {
+result<void> check_nothing_stops(const planned_change& change, const grid_connection& grid) {
   std::vector<std::string> would_stop = change.servers.restarted;
   for (const std::string& id : change.servers.removed) {
-    if (client.server_state(id) != IceGrid::ServerState::Inactive) would_stop.push_back(id);
+    if (!grid.is_inactive(id)) would_stop.push_back(id);
   }
   if (!would_stop.empty()) {
     return fail(errc::conflict, "--no-restart refuses the change, because it would stop {}",
@@ -95,14 +94,14 @@ void report_refusal(const planned_change& change, const error& cause, report& ou
 
 /// Tries the changes on a local copy of the registry's applications, and reports each change that fails.
 void check_on_copy(const config::app_command_line& line, const std::vector<planned_change>& changes,
-                   catalog::state catalog_copy, const ice::admin_client& client, report& out) {
+                   catalog::state catalog_copy, const grid_connection& grid, report& out) {
   // `apply` takes a serial number, which becomes the database key of a new application. The n applications in
   // `catalog_copy` have the keys 1 to n, so continue from n + 1.
   std::uint64_t last_serial = catalog_copy.applications().size();
   for (const planned_change& change : changes) {
     std::vector<catalog::row> unused_rows;
     auto accepted = check_existence(line, change);
-    if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, client);
+    if (accepted && line.refuses_restarts) accepted = check_nothing_stops(change, grid);
     if (accepted && line.rolls && change.before) {
       accepted = catalog::check_can_roll(*change.before->owned, change.after->expanded);
     }
@@ -112,8 +111,8 @@ void check_on_copy(const config::app_command_line& line, const std::vector<plann
 }
 
 /// The copy may show a change that is not acknowledged, such as an earlier attempt at the same command.
-void report_if_unconfirmed(const ice::admin_client& client, report& out) {
-  const auto answer = client.call({"GET", "/api/v1/applications?consistent=true"});
+void report_if_unconfirmed(const grid_connection& grid, report& out) {
+  const auto answer = grid.call({"GET", "/api/v1/applications?consistent=true"});
   if (!answer || answer->status < 500) return;  // IceGrid and older releases cannot tell
   json::error_code damage;
   out.add_error({errc::unavailable,
@@ -121,41 +120,29 @@ void report_if_unconfirmed(const ice::admin_client& client, report& out) {
 }
 
 result<void> send_change(const config::app_command_line& line, const planned_change& change,
-                         const ice::admin_client& client) {
-  using restarts = ice::admin_client::restarts;
-  using running_rollout = ice::admin_client::running_rollout;
-  if (!change.after) return client.remove(change.name);
-  ice::admin_client::waiting wait;
-  if (line.waits) wait.emplace();
-  if (line.rolls) wait = line.delay.empty() ? api::restart_delay_default : line.delay;
-  const auto send = [&] {
-    if (!change.before) return client.add(*change.after->application, wait);
-    const auto rollout = line.is_forced ? running_rollout::ended : running_rollout::spared;
-    const auto policy = line.restarts ? restarts::allowed : restarts::avoided;
-    return client.sync(*change.after->application, line.refuses_restarts ? restarts::refused : policy, wait, rollout);
-  };
-  return wait ? with_progress(client, change.name, send) : send();
+                         const grid_connection& grid) {
+  const auto send = [&] { return grid.send(to_catalog_change(change), line); };
+  return line.waits || line.rolls ? with_progress(grid, change.name, send) : send();
 }
 
 /// The process ids of the running servers that the change does not restart by itself.
-std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const ice::admin_client& client) {
+std::map<std::string, int> remaining_pids(const descriptor::difference& servers, const grid_connection& grid) {
   std::map<std::string, int> pids;
   for (const auto* ids : {&servers.changed, &servers.untouched}) {
     for (const std::string& id : *ids) {
-      if (const int pid = client.server_pid(id).value_or(0); pid != 0) pids.emplace(id, pid);
+      if (const int pid = grid.pid_of(id); pid != 0) pids.emplace(id, pid);
     }
   }
   return pids;
 }
 
 /// With `--restart`, only the nodes know which servers run with older properties. A new process id shows a restart.
-result<void> carry_out(const config::app_command_line& line, planned_change& change, const ice::admin_client& client) {
+result<void> carry_out(const config::app_command_line& line, planned_change& change, const grid_connection& grid) {
   auto& servers = change.servers;
-  const auto pids = line.restarts || line.rolls ? remaining_pids(servers, client) : std::map<std::string, int>{};
-  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, client); !sent) return sent;
+  const auto pids = line.restarts || line.rolls ? remaining_pids(servers, grid) : std::map<std::string, int>{};
+  if (auto sent = line.is_dry_run ? result<void>{} : send_change(line, change, grid); !sent) return sent;
   for (const auto& [id, pid] : pids) {
-    const bool is_restarted =
-        line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : client.server_pid(id) != pid;
+    const bool is_restarted = line.is_dry_run ? std::ranges::count(servers.changed, id) != 0 : grid.pid_of(id) != pid;
     if (!is_restarted) continue;
     std::erase(servers.changed, id);
     std::erase(servers.untouched, id);
@@ -164,8 +151,8 @@ result<void> carry_out(const config::app_command_line& line, planned_change& cha
   return {};
 }
 
-void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin_client& client, report& out) {
-  const auto seen = client.seen_nodes();
+void warn_of_unseen_nodes(const std::vector<valid_file>& files, const grid_connection& grid, report& out) {
+  const auto seen = grid.seen_nodes();
   if (!seen) return;
   for (const valid_file& file : files) {
     std::set<std::string> unseen;
@@ -180,8 +167,8 @@ void warn_of_unseen_nodes(const std::vector<valid_file>& files, const ice::admin
 
 /// The master also refuses to overrun a running rollout, but by then an earlier file may be deployed.
 void check_rollouts(const config::app_command_line& line, const std::vector<planned_change>& changes,
-                    const ice::admin_client& client, report& out) {
-  const auto rollouts = unfinished_rollouts(client);
+                    const grid_connection& grid, report& out) {
+  const auto rollouts = unfinished_rollouts(grid);
   for (const planned_change& change : changes) {
     const auto* rollout = rollouts.if_contains(api::to_json_text(change.name));
     if (rollout == nullptr) continue;
@@ -235,18 +222,17 @@ void change_applications(const config::app_command_line& line, report& out) {
   if (out.has_errors()) return;
   const auto stored = access.copy_applications();
   if (!stored) return out.add_error(stored.error());
+  const auto& grid = **access.connect();
   for (valid_file& file : files) api::adopt_defaults_of_ice_38(*file.application, file.expanded, *stored);
   auto changes = plan_changes(line, files, *stored);
   if (!changes) return out.add_error(changes.error());
-  check_on_copy(line, *changes, *stored, *access.client(), out);
-  if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, *access.client(), out);
-  if (out.has_errors() && !line.is_dry_run) report_if_unconfirmed(*access.client(), out);
+  check_on_copy(line, *changes, *stored, grid, out);
+  if (!out.has_errors() && !line.rolls) check_rollouts(line, *changes, grid, out);
+  if (out.has_errors() && !line.is_dry_run) report_if_unconfirmed(grid, out);
   if (out.has_errors()) return;
-  warn_of_unseen_nodes(files, *access.client(), out);
+  warn_of_unseen_nodes(files, grid, out);
   for (planned_change& change : *changes) {
-    if (const auto done = carry_out(line, change, *access.client()); !done) {
-      return report_refusal(change, done.error(), out);
-    }
+    if (const auto done = carry_out(line, change, grid); !done) return report_refusal(change, done.error(), out);
     report_change(line, change, out);
   }
 }

@@ -1,8 +1,8 @@
 #pragma once
 
 #include "apps/commands/app/app_command_line.hpp"
+#include "apps/commands/app/grid_connection.hpp"
 #include "apps/commands/app/report.hpp"
-#include "apps/commands/registry_login.hpp"
 
 /// The subcommands of `muster app` (docs/grid/guide-app-command.md).
 namespace muster::apps::app {
@@ -18,7 +18,7 @@ void describe_applications(const config::app_command_line& line, report& out);
 void change_applications(const config::app_command_line& line, report& out);
 
 /// The unfinished rollouts by the names of their applications. IceGrid and release 0.1.0 have none.
-[[nodiscard]] boost::json::object unfinished_rollouts(const ice::admin_client& client);
+[[nodiscard]] boost::json::object unfinished_rollouts(const grid_connection& grid);
 
 /// Runs `resume` or `undo`.
 void continue_rollouts(const config::app_command_line& line, report& out);
@@ -27,7 +27,7 @@ void continue_rollouts(const config::app_command_line& line, report& out);
 /// `list` calls the route that lists the applications.
 [[nodiscard]] result<void> with_progress(const std::function<result<boost::json::value>()>& list,
                                          const std::string& name, const std::function<result<void>()>& change);
-[[nodiscard]] result<void> with_progress(const ice::admin_client& client, const std::string& name,
+[[nodiscard]] result<void> with_progress(const grid_connection& grid, const std::string& name,
                                          const std::function<result<void>()>& change);
 
 }  // namespace muster::apps::app

@@ -117,7 +117,7 @@ void list_applications(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_reading};
   const auto state = access.copy_applications();
   if (!state) return out.add_error(state.error());
-  auto rollouts = unfinished_rollouts(*access.client());
+  auto rollouts = unfinished_rollouts(**access.connect());
   std::map<std::string_view, const catalog::application*> by_name;
   std::size_t width = 0;
   for (const catalog::application& stored : state->applications()) {

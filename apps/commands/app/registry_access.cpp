@@ -5,16 +5,27 @@
 
 namespace muster::apps::app {
 
+result<grid_connection*> registry_access::connect() {
+  if (connection_) return connection_.get();
+  if (const auto* agent = login_.address() ? login_.address()->agent_for_changes() : nullptr) {
+    connection_ = connect_by_http(*agent, purpose_);
+  } else if (const auto& session = login_.client()) {
+    connection_ = connect_by_ice(*session);
+  } else {
+    return fail(session.error());
+  }
+  return connection_.get();
+}
+
 result<catalog::state> registry_access::copy_applications() {
-  if (!client()) return fail(client().error());
-  return client()->applications().and_then(transfer::build_catalog);
+  return connect().and_then(&grid_connection::applications).and_then(transfer::build_catalog);
 }
 
 descriptor::xml::options registry_access::reader_options() {
   auto options = descriptor::xml::options_from(line_.targets_and_variables);
   options.default_templates = [this]() -> result<IceGrid::ApplicationDescriptor> {
     if (!line_.default_templates.empty()) return read_default_templates(line_.default_templates);
-    auto defaults = client() ? client()->default_templates() : fail(client().error());
+    auto defaults = connect().and_then(&grid_connection::default_templates);
     if (!defaults) defaults.error().message += " (--default-templates FILE reads them from a file)";
     return defaults;
   };

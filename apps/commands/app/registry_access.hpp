@@ -1,8 +1,9 @@
 #pragma once
 
-#include <Ice/Initialize.h>
+#include <memory>
 
 #include "apps/commands/app/app_command_line.hpp"
+#include "apps/commands/app/grid_connection.hpp"
 #include "apps/commands/registry_login.hpp"
 #include "muster/grid/catalog/descriptor/xml/reader.hpp"
 #include "muster/grid/catalog/state.hpp"
@@ -15,9 +16,10 @@ class registry_access {
  public:
   /// `line` must outlive this object.
   registry_access(const config::app_command_line& line, ice::admin_client::purpose session_purpose)
-      : line_{line}, login_{line.properties, session_purpose} {}
+      : line_{line}, purpose_{session_purpose}, login_{line.properties, session_purpose} {}
 
-  [[nodiscard]] const result<ice::admin_client>& client() { return login_.client(); }
+  /// The pointer is never null, and lives as long as this object.
+  [[nodiscard]] result<grid_connection*> connect();
 
   /// Returns a catalog with all of the registry's applications, including invalid ones. The catalog has no dynamically
   /// registered objects and adapters.
@@ -30,7 +32,9 @@ class registry_access {
 
  private:
   const config::app_command_line& line_;
+  const ice::admin_client::purpose purpose_;
   registry_login login_;
+  std::unique_ptr<grid_connection> connection_;
 };
 
 }  // namespace muster::apps::app

@@ -25,9 +25,9 @@ std::string progress_of(const boost::json::array& applications, const std::strin
 
 }  // namespace
 
-result<void> with_progress(const ice::admin_client& client, const std::string& name,
+result<void> with_progress(const grid_connection& grid, const std::string& name,
                            const std::function<result<void>()>& change) {
-  return with_progress([&] { return operate::call_route(client, "GET", {"applications"}); }, name, change);
+  return with_progress([&] { return grid.call_route("GET", {"applications"}); }, name, change);
 }
 
 result<void> with_progress(const std::function<result<boost::json::value>()>& list, const std::string& name,
@@ -48,9 +48,9 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   return fail(outcome.error().code, "{}", operate::printable(outcome.error().message));  // it may quote a server
 }
 
-boost::json::object unfinished_rollouts(const ice::admin_client& client) {
+boost::json::object unfinished_rollouts(const grid_connection& grid) {
   boost::json::object rollouts;
-  const auto listed = operate::call_route(client, "GET", {"applications"});
+  const auto listed = grid.call_route("GET", {"applications"});
   if (!listed) return rollouts;
   for (const auto& application : listed->as_array()) {
     const auto& rollout = application.at("rollout");
@@ -61,13 +61,13 @@ boost::json::object unfinished_rollouts(const ice::admin_client& client) {
 
 void continue_rollouts(const config::app_command_line& line, report& out) {
   registry_access access{line, ice::admin_client::purpose::for_writing};
-  if (!access.client()) return out.add_error(access.client().error());
-  const auto& client = *access.client();
+  const auto connection = access.connect();
+  if (!connection) return out.add_error(connection.error());
+  const auto& grid = **connection;
   const bool undoes = line.verb == config::app_verb::undo;
   for (const auto& name : line.names) {
-    const auto done = with_progress(client, name, [&] {
-      return operate::call_route(client, "POST", {"applications", name, undoes ? "undo" : "resume"})
-          .map([](const auto&) {});
+    const auto done = with_progress(grid, name, [&] {
+      return grid.call_route("POST", {"applications", name, undoes ? "undo" : "resume"}).map([](const auto&) {});
     });
     if (!done) return out.add_error(done.error());
     const char* outcome = undoes ? "restored" : "updated";

@@ -4,7 +4,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "apps/commands/agent_client.hpp"
+#include "apps/commands/operate/api_client.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/catalog/change.hpp"
 #include "muster/grid/ice/admin/reapply.hpp"
@@ -52,6 +52,22 @@ void print(const os::database_report& report) {
   fmt::print("database    {}\nterm        {}\nlast change {}\nknown to be acknowledged up to {}\n", history.database,
              history.terms.current(), history.last, history.acknowledged);
   if (meta->last_role) fmt::print("last role   {}\n", replication::to_string(*meta->last_role));
+}
+
+/// See `ice::reapply`.
+result<std::size_t> apply_again(const grid_address& grid, std::span<const catalog::change> changes,
+                                const std::function<void(std::size_t, const result<std::string>&)>& report) {
+  const auto* agent = grid.agent_for_changes();
+  if (agent == nullptr) {
+    return grid.for_ice().and_then([&](const auto& properties) { return ice::reapply(changes, properties, report); });
+  }
+  std::size_t applied_count = 0;
+  for (std::size_t index = 0; index < changes.size(); ++index) {
+    const auto outcome = operate::send_change(*agent, changes[index]);
+    if (outcome) ++applied_count;
+    report(index, outcome);
+  }
+  return applied_count;
 }
 
 }  // namespace
@@ -122,9 +138,9 @@ int run(const config::show_diverged_tail& command) {
              tail->replica, tail->master_term);
   if (!command.should_apply) return 0;
 
-  const auto properties = find_grid("muster db diverged", command.properties).and_then(&grid_address::for_ice);
-  if (!properties) return fail_db_command("diverged", properties.error());
-  const auto applied = ice::reapply(changes, *properties, [&](std::size_t index, const result<std::string>& old_proxy) {
+  const auto grid = find_grid("muster db diverged", command.properties);
+  if (!grid) return fail_db_command("diverged", grid.error());
+  const auto applied = apply_again(*grid, changes, [&](std::size_t index, const result<std::string>& old_proxy) {
     const std::string success_text =
         old_proxy && !old_proxy->empty() ? fmt::format("done, in place of {}", *old_proxy) : "done";
     fmt::print("{:>8}  {}\n", serials[index], old_proxy ? success_text : old_proxy.error().message);

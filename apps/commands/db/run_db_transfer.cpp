@@ -3,7 +3,7 @@
 #include <Ice/Initialize.h>
 #include <fmt/ranges.h>
 
-#include "apps/commands/app/registry_access.hpp"
+#include "apps/commands/registry_login.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
@@ -108,13 +108,12 @@ result<transfer::registry_data> read_source(const config::import_database& comma
                   "--from-icegrid '{}': {}; expected the registry's locator, <instance>/Locator:tcp -h HOST -p PORT",
                   command.source, locator.error().message);
     }
-    config::app_command_line line;
-    line.properties = command.properties;
-    line.properties.emplace_back("Ice.Default.Locator", command.source);
-    app::registry_access access{line, ice::admin_client::purpose::for_reading};
-    if (!access.client()) return fail(access.client().error());
-    auto data = ice::read_registry(*access.client(), ice::make_proxy_text_codec(communicator));
-    if (data) warn_of_disabled_servers(*access.client());
+    auto properties = command.properties;
+    properties.emplace_back("Ice.Default.Locator", command.source);
+    registry_login login{std::move(properties), ice::admin_client::purpose::for_reading};
+    if (!login.client()) return fail(login.client().error());
+    auto data = ice::read_registry(*login.client(), ice::make_proxy_text_codec(communicator));
+    if (data) warn_of_disabled_servers(*login.client());
     return data;
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {

@@ -3,6 +3,7 @@
 #include <boost/json/parse.hpp>
 #include <boost/json/serialize.hpp>
 
+#include "muster/base/base64.hpp"
 #include "muster/grid/front_end/api/texts.hpp"
 
 namespace muster::apps::operate {
@@ -18,16 +19,18 @@ bool is_answered_at_agent(const grid_address& grid, ice::admin_client::purpose u
          (use == ice::admin_client::purpose::for_promoting && !peer.master.empty());
 }
 
-result<json::value> call_route_at(const auto& client, const std::string& method,
-                                  std::initializer_list<std::string_view> path, const pairs& parameters,
-                                  std::string content = {}) {
+}  // namespace
+
+result<json::value> call_route(const route_caller& call, const std::string& method,
+                               std::initializer_list<std::string_view> path, const pairs& parameters,
+                               std::string content) {
   std::string target = "/api/v1";
   for (const auto segment : path) target.append("/").append(api::percent_encode(segment));
   char separator = '?';
   for (const auto& [key, value] : parameters) {
     target += fmt::format("{}{}={}", std::exchange(separator, '&'), key, api::percent_encode(value));
   }
-  const auto answer = client.call({method, target, std::move(content)});
+  const auto answer = call({method, target, std::move(content)});
   if (!answer) return fail(answer.error());
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
@@ -35,8 +38,6 @@ result<json::value> call_route_at(const auto& client, const std::string& method,
   if (answer->status != 200) return fail(errc::conflict, "{}", field(body, "error"));
   return body;
 }
-
-}  // namespace
 
 api_client::api_client(const pairs& properties, ice::admin_client::purpose use) : login_{properties, use} {
   if (const auto& grid = login_.address(); grid && is_answered_at_agent(*grid, use)) {
@@ -48,14 +49,17 @@ api_client::api_client(const pairs& properties, ice::admin_client::purpose use) 
 
 result<json::value> api_client::call(const std::string& method, std::initializer_list<std::string_view> path,
                                      const pairs& parameters, std::string body) const {
-  if (agent_ != nullptr) return call_route_at(*agent_, method, path, parameters, std::move(body));
+  if (agent_ != nullptr) {
+    return call_route(std::bind_front(&agent_client::call, agent_), method, path, parameters, std::move(body));
+  }
   if (!*session_) return fail(session_->error());
-  return call_route_at(**session_, method, path, parameters, std::move(body));
+  return call_route(std::bind_front(&ice::admin_client::call, &**session_), method, path, parameters, std::move(body));
 }
 
-result<json::value> call_route(const ice::admin_client& client, const std::string& method,
-                               std::initializer_list<std::string_view> path, const pairs& parameters) {
-  return call_route_at(client, method, path, parameters);
+result<std::string> send_change(const agent_client& agent, const catalog::change& change, const pairs& parameters) {
+  return call_route(std::bind_front(&agent_client::call, &agent), "POST", {"changes"}, parameters,
+                    bytes_to_base64(catalog::encode(change)))
+      .map([](const json::value& answer) { return field(answer, "replaced"); });
 }
 
 std::string field(const json::value& object, std::string_view name) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <functional>
 #include <string>
 #include <string_view>
 
@@ -7,6 +8,7 @@
 
 #include "apps/commands/operate/operate_command_line.hpp"
 #include "apps/commands/registry_login.hpp"
+#include "muster/grid/catalog/change.hpp"
 
 namespace muster::apps::operate {
 
@@ -32,10 +34,16 @@ class api_client {
   const result<ice::admin_client>* session_{};  ///< null if there is `agent_`
 };
 
-/// Like `api_client::call`, on any session.
-[[nodiscard]] result<json::value> call_route(const ice::admin_client& client, const std::string& method,
-                                             std::initializer_list<std::string_view> path,
-                                             const pairs& parameters = {});
+using route_caller = std::function<result<api::response>(const api::request&)>;
+
+/// Like `api_client::call`, on any way to the routes.
+[[nodiscard]] result<json::value> call_route(const route_caller& call, const std::string& method,
+                                             std::initializer_list<std::string_view> path, const pairs& parameters = {},
+                                             std::string content = {});
+
+/// Sends a change to `/api/v1/changes`. Returns the proxy that it has replaced or removed, or an empty text.
+[[nodiscard]] result<std::string> send_change(const agent_client& agent, const catalog::change& change,
+                                              const pairs& parameters = {});
 
 /// An object's member as text. Empty if it is null or missing.
 [[nodiscard]] std::string field(const json::value& object, std::string_view name);

@@ -6,7 +6,7 @@
 #include "muster/base/ascii.hpp"
 #include "muster/grid/front_end/consul/routes.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
-#include "muster/grid/registry/probes/own_machine.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::agent_runtime {
 namespace {
@@ -29,39 +29,25 @@ std::vector<std::string> topics_of(const consul::query& asked) {
   return {};
 }
 
+api::admission_rules admission_rules_of(const config::agent_settings& settings) {
+  api::host_rules hosts{settings.http.host_names, settings.services.dns.domain, "Muster.Agent.Http.Hosts"};
+  hosts.names.insert(hosts.names.end(), {os::host_name(), settings.http.host, settings.address});
+  return {api::door_kind::agent, api::parse_right(settings.anonymous_right).value(), std::move(hosts)};
+}
+
 }  // namespace
 
-bool agent_backend::is_from_own_machine(const api::credentials& sender) {
-  if (sender.is_local || sender.is_proxied) return sender.is_local;
-  const auto address = config::parse_ip_address(sender.address);
-  return address && probes::own_machine()->has(*address);
+agent_backend::agent_backend(agent_driver& agent, const config::agent_settings& settings)
+    : agent_{agent}, address_{settings.address}, rules_{admission_rules_of(settings)} {}
+
+result<std::optional<api::principal>> agent_backend::find_token(std::string_view token) const {
+  const auto facts = agent_.current()->facts;
+  if (!facts) return fail(errc::unavailable, "this agent has reached no replica, so it knows no tokens");
+  return front_end::owner_of_token(facts->tokens, token);
 }
 
-std::optional<api::principal> agent_backend::owner_of(const api::credentials& sender) const {
-  const auto facts = sender.authorization.empty() ? nullptr : agent_.current()->facts;
-  const auto given = facts ? api::parse_authorization(sender.authorization) : std::nullopt;
-  return given ? front_end::owner_of_token(facts->tokens, given->secret) : std::nullopt;
-}
-
-api::gatekeeper::admission agent_backend::judge(const api::credentials& sender, api::right needed) const {
-  if (sender.granted >= needed) return api::principal{"anonymous", sender.granted};
-  const auto owner = owner_of(sender);
-  if (owner && owner->right >= needed) return *owner;
-  const auto refuse = [](errc code, std::string message, unsigned status = 0) {
-    return tl::unexpected{api::to_response({code, std::move(message)}, status)};
-  };
-  if (owner) {
-    return refuse(errc::permission_denied, fmt::format("this needs the right '{}', and the token of '{}' has '{}'",
-                                                       to_string(needed), owner->name, to_string(owner->right)));
-  }
-  if (sender.authorization.empty()) {
-    return refuse(errc::permission_denied,
-                  fmt::format("a caller on another machine needs a token with the right '{}'", to_string(needed)), 401);
-  }
-  if (!agent_.current()->facts) {
-    return refuse(errc::unavailable, "this agent has reached no replica, so it knows no tokens");
-  }
-  return refuse(errc::permission_denied, "the token is not accepted", 401);
+api::admission agent_backend::judge(const api::credentials& sender, api::right needed) const {
+  return api::judge(rules_, sender, needed, [this](std::string_view token) { return find_token(token); }).admission;
 }
 
 void agent_backend::admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) {
@@ -106,12 +92,12 @@ void agent_backend::reload(const api::responder& done) {
 
 void agent_backend::edit(const api::credentials& sender, const std::string& /*user*/, api::request asked,
                          const catalog::service_edit& wanted, const api::responder& done) {
-  if (!is_external(wanted)) return agent_.edit(wanted, is_from_own_machine(sender), consul::answer_with(done, wanted));
+  if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));
   // The replica would refuse a token that this agent has ignored, also in the query.
   auto admitted = sender;
-  if (const auto owner = owner_of(sender); !owner || owner->right < api::right::register_services) {
-    admitted.authorization.clear();
-  }
+  const auto given = api::parse_authorization(sender.authorization);
+  const auto owner = given ? find_token(given->secret).value_or(std::nullopt) : std::nullopt;
+  if (!owner || owner->right < api::right::register_services) admitted.authorization.clear();
   asked.target.erase(std::min(asked.target.find('?'), asked.target.size()));
   pass_on(admitted, std::move(asked), sink_of(done));
 }

@@ -11,14 +11,11 @@ namespace muster::agent_runtime {
 /// An agent behind Consul's interface. It answers by itself, except for what concerns the database.
 class agent_backend final : public front_end::consul_backend {
  public:
-  /// `address` stands for callers on loopback when their requests go to a replica.
-  agent_backend(agent_driver& agent, std::string address) : agent_{agent}, address_{std::move(address)} {}
+  agent_backend(agent_driver& agent, const config::agent_settings& settings);
 
   /// Any thread may call these three.
-  [[nodiscard]] static bool is_from_own_machine(const api::credentials& sender);
-  /// A sender has the higher of `credentials::granted` and its token's right. As in Consul without ACLs, an unknown
-  /// token is ignored where none is needed.
-  [[nodiscard]] api::gatekeeper::admission judge(const api::credentials& sender, api::right needed) const;
+  [[nodiscard]] const api::admission_rules& rules() const noexcept { return rules_; }
+  [[nodiscard]] api::admission judge(const api::credentials& sender, api::right needed) const;
   void pass_on(const api::credentials& sender, api::request asked, const agent_driver::call_sink& sink) const;
 
   void admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) override;
@@ -32,10 +29,11 @@ class agent_backend final : public front_end::consul_backend {
             const catalog::service_edit& wanted, const api::responder& done) override;
 
  private:
-  [[nodiscard]] std::optional<api::principal> owner_of(const api::credentials& sender) const;
+  [[nodiscard]] result<std::optional<api::principal>> find_token(std::string_view token) const;
 
   agent_driver& agent_;
-  const std::string address_;
+  const std::string address_;  ///< stands for callers on loopback when their requests go to a replica
+  const api::admission_rules rules_;
 };
 
 }  // namespace muster::agent_runtime

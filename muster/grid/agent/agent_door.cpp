@@ -2,16 +2,9 @@
 
 #include <utility>
 #include "muster/grid/front_end/exchanges.hpp"
-#include "muster/os/name_resolver.hpp"
 
 namespace muster::agent_runtime {
 namespace {
-
-api::host_rules host_rules_of(const config::agent_settings& settings) {
-  api::host_rules out{settings.http.host_names, settings.services.dns.domain, "Muster.Agent.Http.Hosts"};
-  out.names.insert(out.names.end(), {os::host_name(), settings.http.host, settings.address});
-  return out;
-}
 
 bool is_for_metrics(const os::http_request& request) {
   return request.method == "GET" && request.target.substr(0, request.target.find('?')) == "/metrics";
@@ -42,9 +35,7 @@ agent_door::agent_door(agent_driver& agent, const std::string& name, const confi
                        replica_door collocated)
     : agent_{agent},
       collocated_{std::move(collocated)},
-      anonymous_{api::parse_right(settings.anonymous_right).value()},
-      hosts_{host_rules_of(settings)},
-      backend_{agent, settings.address},
+      backend_{agent, settings},
       consul_{backend_, {name, settings.services.datacenter, settings.address, settings.http.port}, strand_} {
   strand_.at_turn_end([this] {
     is_awake_ = false;
@@ -58,28 +49,16 @@ void agent_door::wake() {
 
 void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls) {
   const auto& request = exchange->request();
-  const bool is_for_consul = request.target.starts_with(consul::path_prefix);
-  const auto refuse = [&](const error& cause) {
-    const auto done =
-        is_for_consul ? front_end::consul_door::responder_of(exchange) : front_end::json_responder_of(exchange);
-    done(api::to_response(cause));
-  };
+  const bool is_for_consul = front_end::is_for_consul(request.target);
+  const auto refuse = [&](const error& cause) { front_end::responder_of(exchange)(api::to_response(cause)); };
   if (!is_for_consul && !request.target.starts_with("/api/") && !(collocated_.metrics && is_for_metrics(request))) {
     return refuse({errc::not_found, "this agent serves /ui/, /health, /api/v1/ and /v1/"});
   }
-  const auto headers = front_end::browser_headers_of(request);
-  if (const auto checked = api::check_origin(headers, uses_tls); !checked) return refuse(checked.error());
-  auto host_check = api::check_host(headers.host, hosts_);
-  auto sender = front_end::credentials_of(request);
-  sender.granted = agent_backend::is_from_own_machine(sender) ? api::right::register_services : anonymous_;
-  if (!is_for_consul) {
-    const auto passed = front_end::pass_host_check(sender, host_check);
-    return passed ? take_api(exchange, sender) : refuse(passed.error());
-  }
+  auto sender = front_end::sender_of(request, backend_.rules(), uses_tls);
+  if (!sender) return refuse(sender.error());
+  if (!is_for_consul) return take_api(exchange, *sender);
   const auto posted =
-      strand_.try_post([this, exchange, sender = std::move(sender), host_check = std::move(host_check)] {
-        consul_.take(exchange, sender, host_check);
-      });
+      strand_.try_post([this, exchange, sender = *std::move(sender)] { consul_.take(exchange, sender); });
   if (!posted) refuse(posted.error());
 }
 
@@ -102,7 +81,7 @@ void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const 
                       const api::instance_request& wanted) {
   const auto done = front_end::json_responder_of(exchange);
   if (const auto user = backend_.judge(sender, api::right::register_services); !user) return done(user.error());
-  const bool is_own = agent_backend::is_from_own_machine(sender);
+  const bool is_own = sender.is_on_this_machine;
   api::carry_out(
       wanted, [&agent = agent_, is_own](const auto& one, const auto& next) { agent.edit(one, is_own, next); }, done);
 }

@@ -16,7 +16,7 @@ class agent_door {
  public:
   /// The replica in this process. Both functions are empty if there is none.
   struct replica_door {
-    /// The credentials have passed the checks of origin and host.
+    /// The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<os::http_response()> metrics{};
   };
@@ -40,8 +40,6 @@ class agent_door {
 
   agent_driver& agent_;
   const replica_door collocated_;
-  const api::right anonymous_;
-  const api::host_rules hosts_;
   std::atomic<bool> is_awake_{false};
   agent_backend backend_;
   os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <chrono>
-#include "muster/grid/front_end/exchanges.hpp"
 
 namespace muster::front_end {
 namespace {
@@ -38,8 +37,7 @@ api::responder consul_door::responder_of(const std::shared_ptr<os::http_exchange
   };
 }
 
-void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
-                       const result<void>& host_check) {
+void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender) {
   const auto& request = exchange->request();
   auto routed = consul::route({request.method, request.target}, self_.datacenter);
   if (!routed) return responder_of(exchange)(routed.error());
@@ -47,9 +45,6 @@ void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::
   if (needed == api::right::none) return serve(exchange, sender, /*user=*/{}, *routed);
   const auto token = routed->token.empty() ? request.header("x-consul-token") : routed->token;
   if (!token.empty()) sender.authorization = fmt::format("Bearer {}", token);
-  if (const auto passed = pass_host_check(sender, host_check); !passed) {
-    return responder_of(exchange)(api::to_response(passed.error()));
-  }
   backend_.admit(sender, needed,
                  [this, exchange, sender, known = *std::move(routed)](const api::gatekeeper::admission& user) {
                    user ? serve(exchange, sender, user->name, known) : responder_of(exchange)(user.error());

@@ -20,9 +20,7 @@ class consul_door {
 
   [[nodiscard]] static api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange);
 
-  /// `host_check` is the verdict of `api::check_host`, which counts only for a sender without a token.
-  void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
-            const result<void>& host_check);
+  void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
   /// Call it when the backend's state has changed. Returns when to call it again at the latest.
   [[nodiscard]] instant turn();
 

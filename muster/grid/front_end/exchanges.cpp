@@ -2,6 +2,8 @@
 
 #include <utility>
 #include "muster/grid/front_end/api/routes.hpp"
+#include "muster/grid/front_end/consul_door.hpp"
+#include "muster/grid/registry/probes/own_machine.hpp"
 
 namespace muster::front_end {
 
@@ -14,8 +16,15 @@ api::credentials credentials_of(const os::http_request& request) {
           is_proxied};
 }
 
-api::browser_headers browser_headers_of(const os::http_request& request) {
-  return {request.header("host"), request.header("origin"), request.header("sec-fetch-site")};
+result<api::credentials> sender_of(const os::http_request& request, const api::admission_rules& rules, bool uses_tls) {
+  auto sender = credentials_of(request);
+  sender.is_on_this_machine = sender.is_local;
+  if (!sender.is_local && !sender.is_proxied) {
+    const auto address = config::parse_ip_address(sender.address);
+    sender.is_on_this_machine = address && probes::own_machine()->has(*address);
+  }
+  return api::screen(rules, std::move(sender),
+                     {request.header("host"), request.header("origin"), request.header("sec-fetch-site")}, uses_tls);
 }
 
 api::responder json_responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
@@ -30,12 +39,10 @@ api::responder json_responder_of(const std::shared_ptr<os::http_exchange>& excha
   };
 }
 
-result<void> pass_host_check(api::credentials& sender, const result<void>& host_check) {
-  if (host_check) return {};
-  const auto given = api::parse_authorization(sender.authorization);
-  if (!given || given->user) return host_check;
-  sender.granted = api::right::none;
-  return {};
+bool is_for_consul(std::string_view target) { return target.starts_with(consul::path_prefix); }
+
+api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
+  return is_for_consul(exchange->request().target) ? consul_door::responder_of(exchange) : json_responder_of(exchange);
 }
 
 }  // namespace muster::front_end

@@ -4,28 +4,30 @@
 #include "muster/grid/front_end/exchanges.hpp"
 #include "muster/grid/front_end/grid_tokens.hpp"
 #include "muster/grid/front_end/tunnel_exchange.hpp"
+#include "muster/os/name_resolver.hpp"
 
 namespace muster::front_end {
 namespace {
 
 constexpr duration queue_time_max = std::chrono::seconds{10};
 
-bool is_for_consul(std::string_view target) { return target.starts_with(consul::path_prefix); }
-
-api::responder responder_of(const std::shared_ptr<os::http_exchange>& exchange) {
-  return is_for_consul(exchange->request().target) ? consul_door::responder_of(exchange) : json_responder_of(exchange);
+api::admission_rules admission_rules_of(const config::registry_settings& settings) {
+  api::admission_rules out{api::door_kind::replica, api::parse_right(settings.access.anonymous_right).value()};
+  if (const auto& http = settings.http) {
+    out.hosts = {http->host_names, settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
+    out.hosts.names.insert(out.hosts.names.end(), {os::host_name(), http->host});
+  }
+  return out;
 }
 
 }  // namespace
 
-http_door::http_door(const std::function<api::backend(executor&)>& backend_on, machine_source own_machine,
-                     api::forwarder to_master, event_log& log)
+http_door::http_door(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log)
     : replica_{with_token_support(backend_on(strand_))},
       to_master_{std::move(to_master)},
       log_{log},
-      own_machine_{std::move(own_machine)},
       tokens_{replica_.settings.access.token_file, log},
-      gatekeeper_{api::parse_right(replica_.settings.access.anonymous_right).value(),
+      gatekeeper_{admission_rules_of(replica_.settings),
                   {.strand = strand_,
                    .log = log,
                    .find_token =
@@ -34,10 +36,6 @@ http_door::http_door(const std::function<api::backend(executor&)>& backend_on, m
                          return owner_of(os::hash_of_token(token));
                        },
                    .verify = std::bind_front(&http_door::verify, this)}} {
-  if (const auto& http = replica_.settings.http) {
-    hosts_ = {http->host_names, replica_.settings.services.dns.domain, "Muster.Registry.Http.Hosts"};
-    hosts_.names.insert(hosts_.names.end(), {own_machine_()->name, http->host});
-  }
   strand_.at_turn_end([this] {
     is_awake_ = false;
     if (const auto now = strand_.now(); now >= tokens_expire_) {
@@ -77,19 +75,10 @@ void http_door::take(const std::shared_ptr<os::http_exchange>& exchange) {
   if (!is_for_consul(request.target) && !request.target.starts_with("/api/")) {
     return refuse({errc::not_found, "this replica serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
-  const auto headers = browser_headers_of(request);
-  const auto checked = api::check_origin(headers, replica_.settings.http->uses_tls);
-  if (!checked) return refuse(checked.error());
-  auto sender = credentials_of(request);
-  if (request.method != "GET" && !sender.is_proxied &&
-      !services::origin_of(sender.address, *own_machine_()).machine.empty()) {
-    sender.replica = replica_.settings.replica_name;
-  }
-  enter(exchange, std::move(sender), api::check_host(headers.host, hosts_));
-}
-
-void http_door::take_from_agent(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
-  enter(exchange, sender, /*host_check=*/{});
+  auto sender = sender_of(request, gatekeeper_.rules(), replica_.settings.http->uses_tls);
+  if (!sender) return refuse(sender.error());
+  if (request.method != "GET" && sender->is_on_this_machine) sender->replica = replica_.settings.replica_name;
+  take_screened(exchange, *sender);
 }
 
 void http_door::take_from_tunnel(registry::agent_call call) {
@@ -97,19 +86,17 @@ void http_door::take_from_tunnel(registry::agent_call call) {
   const auto exchange = exchange_of(std::move(call));
   auto sender = credentials_of(exchange->request());
   sender.granted = granted;
-  take_from_agent(exchange, sender);
+  take_screened(exchange, sender);
 }
 
-void http_door::enter(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
-                      const result<void>& host_check) {
+void http_door::take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
   const auto done = responder_of(exchange);
   if (!replica_.service.current()->is_serving) {
     return done(api::to_response({errc::unavailable, "this replica does not serve yet; /health says why"}));
   }
   if (is_for_consul(exchange->request().target)) {
-    return post([this, exchange, sender, host_check] { consul_.take(exchange, sender, host_check); }, done);
+    return post([this, exchange, sender] { consul_.take(exchange, sender); }, done);
   }
-  if (const auto passed = pass_host_check(sender, host_check); !passed) return done(api::to_response(passed.error()));
   post([this, exchange, sender] { admit(exchange, sender); }, done);
 }
 
@@ -133,16 +120,13 @@ void http_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const 
   const auto& request = exchange->request();
   const api::request asked{request.method, request.target, std::move(body)};
   const auto state = replica_.service.current();
-  const auto kind = api::needs_of(asked).kind;
-  const bool is_for_master =
-      kind == api::route_kind::change || (kind == api::route_kind::promotion && !state->master_name.empty());
+  const auto needs = api::needs_of(asked);
+  const bool is_for_master = needs.kind == api::route_kind::change ||
+                             (needs.kind == api::route_kind::promotion && !state->master_name.empty());
   if (is_for_master && state->role == replication::role::slave) {
-    return to_master_(sender, asked, [done = responder_of(exchange)](const api::response& answer) {
-      // This replica has the route.
-      const bool is_unknown = answer.status == 404 && answer.body.find("has no such route") != std::string::npos;
-      done(is_unknown ? api::to_response({errc::incompatible, "the master is too old for this request; upgrade it"})
-                      : answer);
-    });
+    const auto understood = state->check_master_runs(needs.since);
+    if (!understood) return responder_of(exchange)(api::to_response(understood.error()));
+    return to_master_(sender, asked, responder_of(exchange));
   }
   api::handle(replica_, requester_of(user.name, sender), user.right, asked, responder_of(exchange));
 }

@@ -30,16 +30,13 @@ struct password_verifier {
 /// HTTP cannot keep the command line waiting. Any thread may call it.
 class http_door {
  public:
-  using machine_source = std::function<std::shared_ptr<const services::machine>()>;
-
-  http_door(const std::function<api::backend(executor&)>& backend_on, machine_source own_machine,
-            api::forwarder to_master, event_log& log);
+  http_door(const std::function<api::backend(executor&)>& backend_on, api::forwarder to_master, event_log& log);
 
   /// Until this call, only tokens get in.
   void set_verifier(password_verifier verifier);
   void take(const std::shared_ptr<os::http_exchange>& exchange);
-  /// Takes a request that an agent has checked for its origin and host: the agent in this process, or another.
-  void take_from_agent(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  /// Takes a request that has passed `api::screen` at an agent: the one in this process, or another.
+  void take_screened(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void take_from_tunnel(registry::agent_call call);
   /// On a master: takes a request that a slave has passed on.
   void take_forwarded(const api::credentials& sender, const api::request& asked, const api::responder& done);
@@ -50,8 +47,6 @@ class http_door {
 
  private:
   void post(task work, const api::responder& done);
-  void enter(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender,
-             const result<void>& host_check);
   void admit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
              const api::principal& user, std::string body);
@@ -64,8 +59,6 @@ class http_door {
   const api::backend replica_;
   const api::forwarder to_master_;
   event_log& log_;
-  const machine_source own_machine_;
-  api::host_rules hosts_;
   std::atomic<bool> is_stopping_{false};
   token_file tokens_;
   first_token first_token_{replica_, strand_, log_};

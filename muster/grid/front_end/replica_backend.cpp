@@ -1,7 +1,6 @@
 #include "muster/grid/front_end/replica_backend.hpp"
 
 #include <chrono>
-#include <cstring>
 #include "muster/base/utf8.hpp"
 #include "muster/grid/catalog/service_codec.hpp"
 #include "muster/grid/front_end/consul/routes.hpp"
@@ -32,10 +31,11 @@ std::shared_ptr<const services::picture> replica_backend::current() {
 
 void replica_backend::confirm(const api::responder& done) {
   if (replica_.service.current()->role == replication::role::master) return confirm_as_master(done);
-  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of
-  // release 0.2.0, which knows no such request, is a confirmation too.
-  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done](const api::response& answer) {
-    done(answer.status == 400 || answer.status == 403 ? api::response{} : answer);
+  // A master takes requests only from active slaves, and these have all that it has acknowledged. So the refusal of an
+  // older master, which knows no such request, is a confirmation too.
+  const bool refusal_confirms = !replica_.service.current()->check_master_runs("0.3");
+  to_master_(/*sender=*/{}, {"GET", "/v1/status/leader"}, [done, refusal_confirms](const api::response& answer) {
+    done(refusal_confirms && answer.status <= 403 ? api::response{} : answer);
   });
 }
 
@@ -68,10 +68,8 @@ void replica_backend::take_forwarded(const registry::requester& caller, const ap
 void replica_backend::forward(const api::credentials& sender, const api::request& asked,
                               const catalog::service_edit& wanted, const api::responder& done) const {
   const auto current = replica_.service.current();
-  // Such a master would say that Muster does not support the request, which is no longer true.
-  if (const auto* master = current->replicas->find(current->master_name);
-      master != nullptr && needs_second_format(wanted) && ::strverscmp(master->condition.version.c_str(), "0.3") < 0) {
-    return done(consul::refusal_of({errc::incompatible, "the master is too old for this request; upgrade it"}));
+  if (const auto understood = current->check_master_runs(needs_second_format(wanted) ? "0.3" : "0.2"); !understood) {
+    return done(consul::refusal_of(understood.error()));
   }
   if (!services::is_renewal(current->view.state, wanted)) return to_master_(sender, asked, done);
   // A renewal succeeds even if the master is gone or silent: the next one grants a full TTL. But a master that lives

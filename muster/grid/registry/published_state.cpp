@@ -1,6 +1,14 @@
 #include "muster/grid/registry/published_state.hpp"
 
+#include "muster/grid/registry/release.hpp"
+
 namespace muster::registry {
+
+result<void> published_state::check_master_runs(std::string_view needed) const {
+  const auto* master = replicas->find(master_name);
+  if (master == nullptr || is_at_least(master->condition.version, needed)) return {};
+  return fail(errc::incompatible, "the master is too old for this request; upgrade it");
+}
 namespace {
 
 std::string client_address_of(const replica_endpoints* replica) {

@@ -70,6 +70,10 @@ struct published_state {
     return (accepts_changes || phase == replication::phase::active) && master != nullptr && !master->refuses_changes;
   }
 
+  /// Fails with `incompatible` if the master has announced a version before `needed`, such as "0.3". Succeeds if there
+  /// is no master.
+  [[nodiscard]] result<void> check_master_runs(std::string_view needed) const;
+
   /// As the argument of a client, `Master` means the current master.
   [[nodiscard]] std::string replica_meant_by(const std::string& name) const {
     return name == config::master_replica_name && !master_name.empty() ? master_name : name;

@@ -1,11 +1,11 @@
 #include "muster/grid/registry/service.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <utility>
 
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/new_descriptors.hpp"
+#include "muster/grid/registry/release.hpp"
 
 namespace muster::registry {
 namespace {
@@ -255,7 +255,7 @@ void service::propose_here(const catalog::change& change, change_done done) {
 result<void> service::check_all_run(const std::string& needed) const {
   if (needed.empty()) return {};
   for (const auto& replica : publisher_.replica_views()) {
-    if (replica.name == name_ || ::strverscmp(replica.condition.version.c_str(), needed.c_str()) >= 0) continue;
+    if (replica.name == name_ || is_at_least(replica.condition.version, needed)) continue;
     return fail(errc::incompatible,
                 "this change needs Muster {} on every replica; upgrade replica '{}', or stop it and use `muster "
                 "replicas forget`",

@@ -79,7 +79,9 @@ json::object summarise_application(const call& asked, const catalog::application
   return out;
 }
 
-result<registry::update_policy> read_policy(const call& asked) {
+}  // namespace
+
+result<registry::update_policy> policy_of(const call& asked) {
   const auto restarts = asked.flag("restart");
   const auto waits = asked.flag("wait");
   const auto rolls = asked.flag("rolling");
@@ -103,8 +105,6 @@ result<registry::update_policy> read_policy(const call& asked) {
   }
   return policy;
 }
-
-}  // namespace
 
 json::array applications_of(const call& asked) {
   std::map<std::string_view, const catalog::application*> sorted;
@@ -163,7 +163,7 @@ void diff_application(const call& asked) {
 }
 
 void sync_application(const call& asked) {
-  auto policy = read_policy(asked);
+  auto policy = policy_of(asked);
   const auto valid = policy ? read_valid_application(asked) : fail(policy.error());
   if (!valid) return asked.refuse(valid.error());
   const auto answer = [asked, summary = summarise_change(*valid)](const registry::admin_result<void>& outcome) {

@@ -79,6 +79,12 @@ void sync_application(const call& asked);
 void remove_application(const call& asked);
 void resume_rollout(const call& asked);
 void undo_rollout(const call& asked);
+/// Reads the parameters of a sync.
+[[nodiscard]] result<registry::update_policy> policy_of(const call& asked);
+// change_routes.cpp
+void list_descriptors(const call& asked);
+void get_default_templates(const call& asked);
+void apply_change(const call& asked);
 // catalog_routes.cpp
 void list_groups(const call& asked);
 void describe_group(const call& asked);

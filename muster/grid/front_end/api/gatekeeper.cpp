@@ -15,35 +15,18 @@ constexpr unsigned status_too_many_requests = 429;
 }  // namespace
 
 void gatekeeper::admit(const credentials& sender, right needed, admission_done done) {
-  const auto deny = [&](std::string message, unsigned status) {
-    done(tl::unexpected{to_response({errc::permission_denied, std::move(message)}, status)});
-  };
-  if (sender.authorization.empty()) {
-    const auto granted = std::max(anonymous_, std::min(sender.granted, right::register_services));
-    if (granted >= needed) return done(principal{"anonymous", granted});
-    return deny(fmt::format("this needs a login, or a token with the right '{}'", to_string(needed)),
-                status_unauthorized);
-  }
-  auto parsed = parse_authorization(sender.authorization);
-  if (!parsed) return deny("the header Authorization must have a Basic login or a Bearer token", status_unauthorized);
-  // A token is also accepted as the password of any user.
-  const auto owner = ports_.find_token(parsed->secret);
-  if (parsed->user && !owner) {
+  auto [outcome, unknown] = judge(rules_, sender, needed, ports_.find_token);
+  // A token cannot be guessed, so the failures of others behind the same address do not keep its owner out.
+  if (!unknown) return done(outcome);
+  if (unknown->user) {
     auto& attempts = source_at(sender.address).attempts;
-    attempts.push_back({*std::move(parsed), sender.is_local, std::move(done)});
+    attempts.push_back({*std::move(unknown), sender.is_local, std::move(done)});
     if (attempts.size() == 1) verify_next(sender.address);
     return;
   }
-  // A token cannot be guessed, so the failures of others behind the same address do not keep its owner out.
-  if (!owner) {
-    const auto key = sender.address + " with tokens";  // nor does a script with a revoked token keep logins out
-    const auto delay = delay_of(source_at(key));
-    return done(tl::unexpected{delay ? *delay : count_failure(key)});
-  }
-  if (owner->right >= needed) return done(*owner);
-  deny(fmt::format("this needs the right '{}', and the token of '{}' has '{}'", to_string(needed), owner->name,
-                   to_string(owner->right)),
-       /*status=*/0);
+  const auto key = sender.address + " with tokens";  // nor does a script with a revoked token keep logins out
+  const auto delay = delay_of(source_at(key));
+  done(tl::unexpected{delay ? *delay : count_failure(key)});
 }
 
 void gatekeeper::refuse_waiting() {

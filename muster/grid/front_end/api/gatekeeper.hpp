@@ -8,28 +8,29 @@
 
 #include "muster/base/event.hpp"
 #include "muster/base/executor.hpp"
-#include "muster/grid/front_end/api/access.hpp"
-#include "muster/grid/front_end/api/messages.hpp"
+#include "muster/grid/front_end/api/admission.hpp"
 
 namespace muster::api {
 
-/// Finds out who has sent an HTTP request, and slows down an address whose logins fail. Owned by one strand.
+/// Adds to `judge` what needs time or memory at a replica: it has logins verified, and slows down an address whose
+/// logins fail. Owned by one strand.
 class gatekeeper {
  public:
-  /// The error is the answer to send.
-  using admission = tl::expected<principal, response>;
+  using admission = api::admission;
   using admission_done = std::function<void(const admission&)>;
 
   struct ports {
     executor& strand;
     event_log& log;
-    std::function<std::optional<principal>(std::string_view token)> find_token;
+    token_finder find_token;
     /// Asks the verifier for administrators. It answers once, on any thread.
     std::function<void(const authorization& login, bool is_local, std::function<void(result<bool>)>)> verify;
   };
 
-  gatekeeper(right anonymous, ports dependencies) : anonymous_{anonymous}, ports_{std::move(dependencies)} {}
+  gatekeeper(admission_rules rules, ports dependencies) : rules_{std::move(rules)}, ports_{std::move(dependencies)} {}
 
+  /// Any thread may call this one.
+  [[nodiscard]] const admission_rules& rules() const noexcept { return rules_; }
   /// Calls `done` on the strand, with a sender that has the `needed` right, or with a refusal.
   void admit(const credentials& sender, right needed, admission_done done);
   /// Answers the logins that still wait for the verifier. Call it after the strand has stopped.
@@ -53,7 +54,7 @@ class gatekeeper {
   [[nodiscard]] std::optional<response> delay_of(const source& from) const;
   [[nodiscard]] response count_failure(const std::string& address);
 
-  right anonymous_;
+  const admission_rules rules_;
   ports ports_;
   std::map<std::string, source> sources_;
 };

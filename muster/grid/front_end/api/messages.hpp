@@ -1,6 +1,7 @@
 #pragma once
 
 #include <functional>
+#include <optional>
 #include <string>
 
 #include "muster/base/result.hpp"
@@ -33,8 +34,12 @@ struct credentials {
   std::string address{};        ///< without the port
   bool is_local{false};         ///< from loopback, and not through a proxy
   bool is_proxied{false};
-  right granted{right::none};  ///< by the agent that took the request; it counts only without `authorization`
-  std::string replica{};       ///< the slave that took the request, if the sender runs on its machine
+  right granted{right::none};      ///< by the agent that took the request; it counts only without `authorization`
+  std::string replica{};           ///< the slave that took the request, if the sender runs on its machine
+  bool is_on_this_machine{false};  ///< from loopback or another address of this machine, and not through a proxy
+  /// Why the header `Host` is refused, if it is. The sender then needs a bearer token, and has no right but that
+  /// token's.
+  std::optional<error> foreign_host{};
 };
 
 /// Carries a change from a slave to the master. It must not block.

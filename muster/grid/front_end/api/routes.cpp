@@ -21,6 +21,10 @@ constexpr route_needs for_readers{right::read};
 constexpr route_needs for_admins{right::admin};
 constexpr route_needs for_master{right::admin, route_kind::change};
 constexpr route_needs for_registrants{right::register_services, route_kind::change};
+constexpr route_needs for_tokens{right::admin, route_kind::change, "0.3"};
+
+/// Every route that reads takes `at=master`. A slave then passes the request on.
+constexpr std::string_view place_parameter = "at";
 
 void list_routes(const call& asked);
 void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "only HTTP carries the stream"}); }
@@ -36,8 +40,8 @@ constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1/events", for_readers, list_events, {"since", "cursor"}},
     {"GET", "/api/v1/sessions", for_readers, list_sessions},
     {"GET", "/api/v1/tokens", for_admins, list_tokens},
-    {"POST", "/api/v1/tokens/*", for_master, create_token, {"right", "hash"}},
-    {"DELETE", "/api/v1/tokens/*", for_master, remove_token},
+    {"POST", "/api/v1/tokens/*", for_tokens, create_token, {"right", "hash"}},
+    {"DELETE", "/api/v1/tokens/*", for_tokens, remove_token},
     {"GET", "/api/v1/replicas", for_readers, list_replicas},
     {"DELETE", "/api/v1/replicas/*", for_master, forget_replica},
     {"POST", "/api/v1/replicas/*/promote", {right::admin, route_kind::promotion}, promote_replica, {"force"}},
@@ -68,6 +72,13 @@ constexpr auto routes = std::to_array<route>({
     {"DELETE", "/api/v1/applications/*", for_master, remove_application},
     {"POST", "/api/v1/applications/*/resume", for_master, resume_rollout},
     {"POST", "/api/v1/applications/*/undo", for_master, undo_rollout},
+    {"GET", "/api/v1/descriptors", for_admins, list_descriptors},
+    {"GET", "/api/v1/templates", for_admins, get_default_templates},
+    {"POST",
+     "/api/v1/changes",
+     {right::admin, route_kind::change, "0.4"},
+     apply_change,
+     {"restart", "wait", "rolling", "delay", "force"}},
     {"GET", "/api/v1/groups", for_readers, list_groups, {"after", "limit"}},
     {"GET", "/api/v1/groups/*", for_readers, describe_group},
     {"GET", "/api/v1/adapters", for_readers, list_adapters, {"after", "limit"}},
@@ -125,6 +136,9 @@ result<const route*> find_route(std::string_view method, const parsed_target& ta
     if (row->method != method) continue;
     for (const auto& [key, value] : target.parameters) {
       if (std::ranges::count(row->parameters, key) != 0) continue;
+      if (key == place_parameter && value == "master" && method == "GET" && row->needs.kind == route_kind::local) {
+        continue;
+      }
       return fail(errc::invalid_argument, "{} has no parameter '{}'", row->path, key);
     }
     return row;
@@ -138,7 +152,14 @@ result<const route*> find_route(std::string_view method, const parsed_target& ta
 route_needs needs_of(const request& asked) {
   const auto target = parse_target(asked.target);
   const auto found = target ? find_route(asked.method, *target) : fail(target.error());
-  return found ? (*found)->needs : route_needs{};
+  if (!found) return {};
+  auto needs = (*found)->needs;
+  if (target->parameters.contains(place_parameter)) return {needs.right, route_kind::change, "0.4"};
+  if (target->parameters.contains("grpc") ||
+      ((*found)->handler == sync_application && target->parameters.contains("force"))) {
+    needs.since = "0.3";
+  }
+  return needs;
 }
 
 std::string allowed_methods(std::string_view target) {

@@ -53,6 +53,7 @@ enum class route_kind : std::uint8_t {
 struct route_needs {
   api::right right{right::read};
   route_kind kind{route_kind::local};
+  std::string_view since{"0.2"};  ///< the first release whose master understands the request; a literal
 };
 
 [[nodiscard]] inline registry::requester requester_of(const std::string& user, const credentials& sender) {

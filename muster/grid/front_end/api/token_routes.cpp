@@ -39,11 +39,14 @@ json::object summarise_token(const catalog::access_token& token) {
 void get_caller(const call& asked) {
   const auto& replica = asked.replica;
   const bool is_local = is_on_this_machine(asked.caller);
+  const auto* master = asked.state->replicas->find(asked.state->master_name);
   asked.answer(json::object{{"name", text(asked.caller.user)},
                             {"right", to_string(asked.granted)},
                             {"instance", text(replica.settings.instance_name)},
                             {"replica", text(replica.settings.replica_name)},
                             {"master", text_or_null(asked.state->master_name)},
+                            {"master_version", text_or_null(master != nullptr ? master->condition.version : "")},
+                            {"version", MUSTER_VERSION},
                             {"locator", text_or_null(locator_text_of(*asked.state))},
                             {"token_file", text_or_null(is_local ? replica.first_token_file : "")},
                             {"ca_file", text_or_null(is_local ? replica.authority_file : "")}});

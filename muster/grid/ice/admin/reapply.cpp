@@ -33,6 +33,9 @@ class change_applier {
       return fail(errc::unsupported,
                   "a change of services depends on its caller's address, so that caller must repeat it");
     }
+    if (std::holds_alternative<catalog::put_token>(change) || std::holds_alternative<catalog::remove_token>(change)) {
+      return fail(errc::unsupported, "IceGrid's interface has no tokens; apply this change with --agent");
+    }
     try {
       std::string old_proxy = replaced_proxy(change);
       std::visit(
@@ -52,9 +55,8 @@ class change_applier {
               // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
               [](const catalog::set_rollout&) {}, [](const catalog::remove_rollout&) {},
               // The new master finds out about health by itself.
-              [](const catalog::change_services&) {},
-              // IceGrid's interface has no tokens.
-              [](const catalog::put_token&) {}, [](const catalog::remove_token&) {}},
+              [](const catalog::change_services&) {}, [](const catalog::put_token&) {},
+              [](const catalog::remove_token&) {}},
           change);
       return old_proxy;
     } catch (const IceGrid::DeploymentException& exception) {

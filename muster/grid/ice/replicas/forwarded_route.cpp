@@ -10,6 +10,8 @@
 namespace muster::ice {
 namespace {
 
+constexpr std::size_t forwarded_answer_bytes_max = std::size_t{500} << 10U;
+
 /// What the operation's parameters lack. An older master ignores it.
 Ice::Context context_of(const api::credentials& sender) {
   Ice::Context out;
@@ -30,10 +32,7 @@ void replica_transport::forward_route(const api::credentials& sender, const api:
     done({static_cast<unsigned>(status), std::move(answer)});
   };
   const auto on_failure = [done](const std::exception_ptr& failure) {
-    const auto cause = to_error(failure);
-    done(api::to_response(cause.code == errc::incompatible
-                              ? error{cause.code, "the master is too old for this request; upgrade it"}
-                              : error{errc::outcome_unknown, "the master has not answered: " + cause.message}));
+    done(api::to_response({errc::outcome_unknown, "the master has not answered: " + to_error(failure).message}));
   };
   service().with_replica([=, self = shared_from_this()](const replication::replica& replica) {
     const auto master = replica.master_peer();
@@ -55,7 +54,12 @@ void replica_servant::callRouteAsync(std::string authorization, std::string addr
                                      std::string target, std::string body,
                                      std::function<void(int, const std::string&)> response,
                                      std::function<void(std::exception_ptr)>, const Ice::Current& current) {
-  const api::responder done = [response = std::move(response)](const api::response& answer) {
+  const api::responder done = [response = std::move(response), is_read = method == "GET"](api::response answer) {
+    // A larger reply could exceed the slave's Ice.MessageSizeMax, which would close the link.
+    if (is_read && answer.body.size() > forwarded_answer_bytes_max) {
+      answer =
+          api::to_response({errc::limit_exceeded, "the answer is too large to pass through a slave; ask the master"});
+    }
     response(static_cast<int>(answer.status), answer.body);
   };
   const auto transport = transport_.lock();

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "apps/commands/app/app_command_line.hpp"
+#include "apps/commands/operate/api_client.hpp"
+
+namespace muster::apps::app {
+
+/// What `muster app` asks of a grid. All calls block, and several threads may make them at once.
+class grid_connection {
+ public:
+  virtual ~grid_connection() = default;
+
+  /// The oldest first.
+  [[nodiscard]] virtual result<std::vector<IceGrid::ApplicationInfo>> applications() = 0;
+  /// Call it after `applications`.
+  [[nodiscard]] virtual result<std::vector<std::string>> seen_nodes() const = 0;
+  [[nodiscard]] virtual result<IceGrid::ApplicationDescriptor> default_templates() const = 0;
+  /// False if that is unknown.
+  [[nodiscard]] virtual bool is_inactive(const std::string& server) const = 0;
+  /// 0 if the server has no process, or if that is unknown.
+  [[nodiscard]] virtual int pid_of(const std::string& server) const = 0;
+  /// Adds, replaces or removes an application, with the options of `line`.
+  [[nodiscard]] virtual result<void> send(const catalog::change& change,
+                                          const config::app_command_line& line) const = 0;
+  /// Fails with `incompatible` if the registry is IceGrid, or release 0.1.0.
+  [[nodiscard]] virtual result<api::response> call(const api::request& asked) const = 0;
+
+  [[nodiscard]] result<boost::json::value> call_route(const std::string& method,
+                                                      std::initializer_list<std::string_view> path) const {
+    return operate::call_route(std::bind_front(&grid_connection::call, this), method, path);
+  }
+};
+
+/// Uses the routes. For writing, it reads from the master what the result of a change depends on. The agent must
+/// outlive the connection.
+[[nodiscard]] std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent,
+                                                               ice::admin_client::purpose purpose);
+/// Uses `IceGrid::Admin`, so it works with IceGrid too. The session must outlive the connection.
+[[nodiscard]] std::unique_ptr<grid_connection> connect_by_ice(const ice::admin_client& session);
+
+}  // namespace muster::apps::app

@@ -1,0 +1,76 @@
+#include "apps/commands/app/grid_connection.hpp"
+#include "muster/base/base64.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+
+namespace muster::apps::app {
+namespace {
+
+class http_connection final : public grid_connection {
+ public:
+  http_connection(const agent_client& agent, ice::admin_client::purpose purpose)
+      : agent_{agent}, reads_at_master_{purpose == ice::admin_client::purpose::for_writing} {}
+
+  result<std::vector<IceGrid::ApplicationInfo>> applications() override {
+    // This answer can be too large to pass through a slave, and an active slave has all that is acknowledged.
+    const auto answer = operate::call_route(std::bind_front(&agent_client::call, &agent_), "GET", {"descriptors"});
+    if (!answer) return fail(answer.error());
+    for (const auto& node : answer->at("seen_nodes").as_array()) seen_nodes_.emplace_back(node.as_string());
+    std::vector<IceGrid::ApplicationInfo> infos;
+    for (const auto& encoded : answer->at("applications").as_array()) {
+      auto info = descriptor::decode_application_info(bytes_from_base64(encoded.as_string()));
+      if (!info) return fail(info.error());
+      infos.push_back(*std::move(info));
+    }
+    return infos;
+  }
+
+  [[nodiscard]] result<std::vector<std::string>> seen_nodes() const override { return seen_nodes_; }
+
+  [[nodiscard]] result<IceGrid::ApplicationDescriptor> default_templates() const override {
+    return call_route("GET", {"templates"}).and_then([](const boost::json::value& answer) {
+      return descriptor::decode_application(bytes_from_base64(operate::field(answer, "descriptor")));
+    });
+  }
+
+  [[nodiscard]] bool is_inactive(const std::string& server) const override {
+    return field_of(server, "state") == "inactive";
+  }
+
+  [[nodiscard]] int pid_of(const std::string& server) const override {
+    return static_cast<int>(config::parse_integer(field_of(server, "pid")).value_or(0));
+  }
+
+  [[nodiscard]] result<void> send(const catalog::change& change, const config::app_command_line& line) const override {
+    operate::pairs parameters;
+    if (line.restarts || line.refuses_restarts) parameters.emplace_back("restart", line.restarts ? "true" : "false");
+    if (line.waits || line.rolls) parameters.emplace_back("wait", "true");
+    if (line.rolls) parameters.emplace_back("rolling", "true");
+    if (!line.delay.empty()) parameters.emplace_back("delay", line.delay);
+    if (line.is_forced) parameters.emplace_back("force", "true");
+    return operate::send_change(agent_, change, parameters).map([](const auto&) {});
+  }
+
+  [[nodiscard]] result<api::response> call(const api::request& asked) const override {
+    if (!reads_at_master_ || asked.method != "GET") return agent_.call(asked);
+    const char separator = asked.target.find('?') == std::string::npos ? '?' : '&';
+    return agent_.call({asked.method, asked.target + separator + "at=master"});
+  }
+
+ private:
+  [[nodiscard]] std::string field_of(const std::string& server, std::string_view name) const {
+    return operate::field(call_route("GET", {"servers", server}).value_or(nullptr), name);
+  }
+
+  const agent_client& agent_;
+  const bool reads_at_master_;
+  std::vector<std::string> seen_nodes_;
+};
+
+}  // namespace
+
+std::unique_ptr<grid_connection> connect_by_http(const agent_client& agent, ice::admin_client::purpose purpose) {
+  return std::make_unique<http_connection>(agent, purpose);
+}
+
+}  // namespace muster::apps::app

@@ -1,0 +1,56 @@
+#include "muster/grid/front_end/api/admission.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace muster::api {
+namespace {
+
+verdict refusal(const error& cause, unsigned status = 0) { return {tl::unexpected{to_response(cause, status)}}; }
+
+/// Status 401 asks the sender for credentials.
+verdict challenge(std::string message) { return refusal({errc::permission_denied, std::move(message)}, 401); }
+
+}  // namespace
+
+result<credentials> screen(const admission_rules& rules, credentials sender, const browser_headers& headers,
+                           bool uses_tls) {
+  if (auto checked = check_origin(headers, uses_tls); !checked) return fail(std::move(checked).error());
+  if (auto checked = check_host(headers.host, rules.hosts); !checked) {
+    sender.foreign_host = std::move(checked).error();
+  } else if (rules.door == door_kind::agent) {
+    sender.granted = sender.is_on_this_machine ? right::register_services : rules.anonymous;
+  }
+  return sender;
+}
+
+verdict judge(const admission_rules& rules, const credentials& sender, right needed, const token_finder& find_token) {
+  auto given = sender.authorization.empty() ? std::nullopt : parse_authorization(sender.authorization);
+  // A page that has rebound a name has no token, but the browser may remember a login.
+  if (sender.foreign_host && (!given || given->user)) return refusal(*sender.foreign_host);
+  const bool is_agent = rules.door == door_kind::agent;
+  // Another process may have filled in `granted`, and no process can make a sender an administrator that way.
+  const auto granted = std::max(rules.anonymous, std::min(sender.granted, right::register_services));
+  const bool ignores_credentials = sender.authorization.empty() || (is_agent && !sender.foreign_host);
+  if (ignores_credentials && granted >= needed) return {principal{"anonymous", granted}};
+  if (sender.authorization.empty()) {
+    return challenge(fmt::format("{} a token with the right '{}'",
+                                 is_agent ? "a caller on another machine needs" : "this needs a login, or",
+                                 to_string(needed)));
+  }
+
+  if (!given) return challenge("the header Authorization must have a Basic login or a Bearer token");
+  const auto found = find_token(given->secret);  // a token is also accepted as the password of any user
+  if (!found) return refusal(found.error());
+  if (!*found) {
+    auto out = challenge(is_agent ? "the token is not accepted" : "the login or the token is not accepted");
+    out.unknown = std::move(given);
+    return out;
+  }
+  const principal& owner = **found;
+  if (owner.right >= needed) return {owner};
+  return refusal({errc::permission_denied, fmt::format("this needs the right '{}', and the token of '{}' has '{}'",
+                                                       to_string(needed), owner.name, to_string(owner.right))});
+}
+
+}  // namespace muster::api

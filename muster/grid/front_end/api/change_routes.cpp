@@ -1,0 +1,125 @@
+// The routes through which `muster app` and `muster db diverged` read and send the catalog's own encodings, in Base64.
+// They read XML files on their own machine, and compare descriptors there.
+
+#include <algorithm>
+#include <vector>
+
+#include "muster/base/base64.hpp"
+#include "muster/base/overloaded.hpp"
+#include "muster/grid/catalog/descriptor/marshal.hpp"
+#include "muster/grid/front_end/api/call.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
+
+namespace muster::api {
+namespace {
+
+/// The proxy that the change takes away, or null.
+byte_view replaced_proxy(const catalog::change& wanted, const catalog::state& state) {
+  const auto of_object = [&](catalog::identity_view id) {
+    const auto* found = state.find_object(id);
+    return found != nullptr ? found->proxy() : byte_view{};
+  };
+  const auto of_adapter = [&](const std::string& id) {
+    const auto* found = state.find_adapter(id);
+    return found != nullptr ? found->proxy() : byte_view{};
+  };
+  const auto unless_equal = [](byte_view old, const catalog::encoded_proxy& replacement) {
+    return std::ranges::equal(old, replacement.content()) ? byte_view{} : old;
+  };
+  return std::visit(
+      overloaded{[&](const catalog::update_object& one) {
+                   return unless_equal(of_object(one.proxy.view().identity), one.proxy);
+                 },
+                 [&](const catalog::remove_object& one) { return of_object(catalog::view_of(one.id)); },
+                 [&](const catalog::set_adapter& one) { return unless_equal(of_adapter(one.id), one.proxy); },
+                 [&](const catalog::unset_adapter& one) { return of_adapter(one.id); },
+                 [&](const catalog::remove_adapter& one) { return of_adapter(one.id); },
+                 [](const auto&) { return byte_view{}; }},
+      wanted);
+}
+
+std::string proxy_text(byte_view proxy) {
+  if (proxy.empty()) return {};
+  const auto view = catalog::trusted_view(proxy);
+  if (view.is_null()) return {};
+  if (view.has_endpoints()) return fmt::format("{}:{}", to_text(view.identity), catalog::endpoints_text(view));
+  return fmt::format("{}{}{}", to_text(view.identity), view.adapter_id.empty() ? "" : " @ ", view.adapter_id);
+}
+
+/// Each change passes the same checks as the request that first made it.
+void make_change(const call& asked, const catalog::change& wanted, registry::update_policy policy,
+                 const registry::administration::done& done) {
+  auto& admin = *asked.replica.administration;
+  const auto& caller = asked.caller;
+  const auto register_adapter = [&](registry::adapter_registration registration) {
+    asked.replica.service.register_adapter(std::move(registration), [asked, done](const auto& outcome) {
+      outcome ? done({}) : asked.refuse({errc::conflict, outcome.error().reason});
+    });
+  };
+  const auto add_application = [&](const catalog::add_application& one) {
+    policy.restarts = registry::restarts::avoided;
+    admin.add_application(caller, *one.descriptor, policy, done);
+  };
+  const auto change_services = [&](const catalog::change_services& one) {
+    // The master finds out about health by itself.
+    if (std::holds_alternative<catalog::report_check>(one.edit) ||
+        std::holds_alternative<catalog::judge_adapter>(one.edit)) {
+      return done({});
+    }
+    asked.refuse(
+        {errc::conflict, "a change of services depends on its caller's address, so that caller must repeat it"});
+  };
+  std::visit(
+      overloaded{
+          [&](const catalog::add_object& one) { admin.add_object(caller, one.proxy, one.type, done); },
+          [&](const catalog::update_object& one) { admin.update_object(caller, one.proxy, done); },
+          [&](const catalog::remove_object& one) { admin.remove_object(caller, one.id, done); },
+          [&](const catalog::set_adapter& one) {
+            register_adapter({one.id, one.replica_group, one.proxy, caller.address});
+          },
+          [&](const catalog::unset_adapter& one) {
+            register_adapter({one.id, /*replica_group_id=*/{}, /*proxy=*/{}, caller.address});
+          },
+          [&](const catalog::remove_adapter& one) { admin.remove_adapter(caller, one.id, done); }, add_application,
+          [&](const catalog::sync_application& one) { admin.sync_application(caller, *one.descriptor, policy, done); },
+          [&](const catalog::update_application& one) { admin.update_application(caller, *one.update, policy, done); },
+          [&](const catalog::remove_application& one) { admin.remove_application(caller, one.name, done); },
+          // A rollout that has succeeded ends with a `sync_application`. Its steps leave nothing behind.
+          [&](const catalog::set_rollout&) { done({}); }, [&](const catalog::remove_rollout&) { done({}); },
+          change_services, [&](const catalog::put_token& one) { admin.add_token(caller, one.token, done); },
+          [&](const catalog::remove_token& one) { admin.remove_token(caller, one.name, done); }},
+      wanted);
+}
+
+}  // namespace
+
+void list_descriptors(const call& asked) {
+  std::vector<const catalog::application*> oldest_first;
+  for (const auto& application : asked.state->view.state.applications()) oldest_first.push_back(&application);
+  std::ranges::sort(oldest_first, {}, &catalog::application::row_key);
+  json::array applications;
+  for (const auto* one : oldest_first) applications.emplace_back(bytes_to_base64(descriptor::encode(*one->info)));
+  asked.answer(json::object{{"applications", std::move(applications)},
+                            {"seen_nodes", texts_json(asked.replica.administration->seen_node_names())}});
+}
+
+void get_default_templates(const call& asked) {
+  const auto templates = asked.replica.administration->default_templates();
+  if (!templates) return asked.refuse(templates.error().cause);
+  asked.answer(json::object{{"descriptor", bytes_to_base64(descriptor::encode(*templates))}});
+}
+
+void apply_change(const call& asked) {
+  const auto policy = policy_of(asked);
+  if (!policy) return asked.refuse(policy.error());
+  const auto wanted = catalog::decode(bytes_from_base64(asked.body));
+  if (!wanted) {
+    return asked.refuse({errc::invalid_argument, "the body is not a change in Base64: " + wanted.error().message});
+  }
+  const json::object answer{{"replaced", text_or_null(proxy_text(replaced_proxy(*wanted, asked.state->view.state)))}};
+  make_change(asked, *wanted, *policy, [asked, answer](const registry::admin_result<void>& outcome) {
+    outcome ? asked.answer(answer) : asked.refuse(outcome.error().cause);
+  });
+}
+
+}  // namespace muster::api

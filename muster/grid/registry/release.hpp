@@ -1,0 +1,15 @@
+#pragma once
+
+#include <cstring>
+#include <string>
+#include <string_view>
+
+namespace muster::registry {
+
+/// Whether the version that a process has announced is the release `needed`, such as "0.3", or a later one. Release
+/// 0.1.0 announces none.
+[[nodiscard]] inline bool is_at_least(const std::string& announced, std::string_view needed) {
+  return ::strverscmp(announced.c_str(), std::string{needed}.c_str()) >= 0;
+}
+
+}  // namespace muster::registry
