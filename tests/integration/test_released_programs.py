@@ -7,6 +7,7 @@ import unittest
 from pathlib import Path
 
 from support.grid import wait_until
+from support.ports import free_port
 from support.program import Program
 
 SOURCES = Path(__file__).resolve().parents[2]
@@ -26,6 +27,8 @@ find_package(muster 0.1 REQUIRED COMPONENTS registry)
 check_targets(0.1.0)
 find_package(muster 0.2 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.2.0)
+find_package(muster 0.3 REQUIRED COMPONENTS arbiter registry)
+check_targets(0.3.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
@@ -34,6 +37,10 @@ foreach(program first second chat)
 endforeach()
 add_executable(third ${RELEASED}/0.2.0/program.cpp)
 target_link_libraries(third PRIVATE muster::actors muster::arbiter muster::testing)
+add_executable(fourth ${RELEASED}/0.3.0/program.cpp)
+target_link_libraries(fourth PRIVATE muster::actors muster::testing)
+add_executable(greeter ${RELEASED}/0.3.0/greeter.cpp)
+target_link_libraries(greeter PRIVATE muster::actors)
 """
 
 
@@ -67,6 +74,9 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_the_program_of_0_2_0_runs(self):
         self.assertEqual(run(self.built("third")), "done\n")
 
+    def test_the_program_of_0_3_0_runs(self):
+        self.assertEqual(run(self.built("fourth")), "done\n")
+
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""
         self.built("third")
@@ -76,8 +86,12 @@ class ReleasedProgramsTest(unittest.TestCase):
         run(os.environ["MUSTER_CXX"], compiled, *flags, "-o", self.build / "by_pkg_config")
         self.assertEqual(run(self.build / "by_pkg_config"), "done\n")
 
-    def check_include_paths(self, release):
+    def check_include_paths(self, release, unusable=()):
+        """The `unusable` headers could not be included in that release either, so they only have to exist."""
         headers = (RELEASED / release / "headers.txt").read_text().split()
+        for header in unusable:
+            headers.remove(header)
+            self.assertTrue((self.prefix / "include" / header).is_file(), header)
         source = self.build / "headers.cpp"
         source.write_text("".join(f"#include <{header}>\n" for header in headers))
         run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
@@ -89,11 +103,20 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_every_include_path_of_0_2_0_leads_to_a_header(self):
         self.check_include_paths("0.2.0")
 
+    def test_every_include_path_of_0_3_0_leads_to_a_header(self):
+        # It includes muster/grid/dns_door/dns_door.hpp, which 0.3.0 did not install.
+        self.check_include_paths("0.3.0", unusable=["muster/grid/agent_runtime/dns_backend.hpp"])
+
     def test_the_program_in_the_readme_of_0_2_0_finds_the_actor_of_another_node(self):
         chat = self.built("chat")
         anna = self.enterContext(Program(chat, "anna"))
         bert = self.enterContext(Program(chat, "bert", anna.wait_line("Join me at (.*)")[1]))
         wait_until(lambda: bert.write_line("hello") or "hello" in anna.lines, "anna prints the line of bert")
+
+    def test_the_program_in_the_readme_of_0_3_0_greets_alone_and_with_a_seed(self):
+        greeter, address = self.built("greeter"), f"127.0.0.1:{free_port()}"
+        for option in ("--listen", "--seed"):
+            self.enterContext(Program(greeter, option, address)).wait_line("^Hello, world$")
 
 
 if __name__ == "__main__":
