@@ -1,0 +1,241 @@
+"""Agents and commands of the released version beside those of this build, and an agent's folder across the upgrade."""
+
+import json
+import unittest
+from pathlib import Path
+
+from support.api import events
+from support.commands import run
+from support.grid import MUSTER, wait_until
+from support.nodes import is_alive
+from support.run_test import PLAIN, RunTest, ask
+from support.services import Agent, Web, ttl, wait_equal
+from test_upgrade import RELEASED, version_of
+
+TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
+
+
+class AgentsTest(RunTest):
+    """Each agent has a certificate and runs programs. Its program is a link, which `install` replaces."""
+
+    def add(self, name, program, *words):
+        certificate = self.grid.certificate(name, *(["--server"] if "--server" in words else []))
+        agent = self.grid.add_agent(name, *words, "--run-programs", "--tls", certificate, "--meta", f"rack={name}")
+        agent.program = str(Path(agent.directory, "muster"))
+        self.install(agent, program)
+        return agent
+
+    def install(self, agent, program):
+        Path(agent.program).unlink(missing_ok=True)
+        Path(agent.program).symlink_to(program)
+
+    def start_pair(self, server_program, plain_program):
+        """Starts the server `a` and the plain agent `n`. Commands go to `n`."""
+        self.server = self.add("a", server_program, "--server").start()
+        self.agent = self.add("n", plain_program, self.server).start()
+
+    def command_of(self, program, *words, status=0):
+        """Runs a command of this program as administrator. Returns its standard output and standard error."""
+        result = run("env", "-C", self.folder, f"MUSTER_ADDR={self.agent.address}", f"MUSTER_TOKEN={self.server.token}",
+                     f"MUSTER_CACERT={self.grid.directory}/ca/ca.pem", program, *map(str, words))
+        self.assertEqual(result.returncode, status, result.stdout + result.stderr)
+        return result.stdout + result.stderr
+
+    def wait_health(self, expected, service):
+        for agent in self.grid.agents:
+            agent.wait_health(expected, service)
+
+    def copies(self, count):
+        """Waits until so many copies of `web` pass. Returns what each says about itself, by its port."""
+        return {port: ask(port) for port in self.wait_ports(count)}
+
+
+class EachDirection:
+    """The server runs `server_program`, and the plain agent `plain_program`."""
+
+    def setUp(self):
+        super().setUp()
+        self.start_pair(self.server_program, self.plain_program)
+
+    def test_both_list_the_same_instances_and_follow_their_changes(self):
+        self.assertEqual({node["name"]: node["version"] for node in self.agent.api().get("/nodes")},
+                         {"a": version_of(self.server_program), "n": version_of(self.plain_program)})
+        web = self.enterContext(Web())
+        self.server.consul.register("db", Name="db", Tags=["v1"], Meta={"zone": "a"}, Check=ttl())
+        self.agent.consul.register("db", Name="db", TaggedAddresses=TAGGED, Weights={"Passing": 3, "Warning": 2},
+                                   Check={"HTTP": web.url, "Interval": "100ms"})
+        self.wait_health({"a/db": "passing", "n/db": "passing"}, "db")
+        for agent in self.grid.agents:
+            first, second = agent.consul.get("health/service/db")
+            self.assertEqual((first["Node"]["Meta"], first["Service"]["Tags"], first["Service"]["Meta"]),
+                             ({"rack": "a"}, ["v1"], {"zone": "a"}))
+            self.assertEqual((second["Node"]["Meta"], second["Service"]["TaggedAddresses"]["wan"],
+                              second["Service"]["Weights"]),
+                             ({"rack": "n"}, TAGGED["wan"], {"Passing": 3, "Warning": 2}))
+            self.assertEqual(self.ports("db", agent), [80, 80])
+
+        self.server.consul.put("check/warn/service:db")
+        web.response = b"HTTP/1.0 500 Broken\r\n\r\n"
+        self.wait_health({"a/db": "warning", "n/db": "critical"}, "db")
+        self.agent.consul.put("service/deregister/db")
+        self.server.consul.put("maintenance?enable=true")
+        self.wait_health({"a/db": "critical"}, "db")
+
+    def test_the_instances_of_the_plain_agent_go_when_it_stops_and_are_critical_when_it_is_killed(self):
+        self.agent.consul.register("w")
+        self.server.wait_health({"n/w": "passing"})
+        self.assertEqual(self.agent.stop(), 0)
+        self.server.wait_health({})
+        self.agent.start()
+        self.server.wait_health({"n/w": "passing"})
+        self.agent.kill()
+        self.server.wait_health({"n/w": "critical"})
+
+    def test_the_plain_agent_accepts_the_grids_tokens_and_passes_requests_and_streams_on(self):
+        admin = self.agent.api(self.server.token)
+        token = admin.post("/tokens/ci?right=register")["token"]
+        caller = Agent(self.agent.http_port, headers={"X-Forwarded-For": "10.1.2.3", "X-Consul-Token": token})
+        stream = events(self.enterContext(admin.open("GET", "/stream")))
+        self.assertEqual(set(next(stream)[1]["nodes"]), {"a", "n"})
+        wait_until(lambda: caller.get("catalog/services"), "the token counts")
+        caller.register("w", Address="127.0.0.1")
+        self.assertTrue(any("web" in data.get("services", {}) for _, data in stream))
+        admin.call("DELETE", "/tokens/ci")
+        wait_until(lambda: caller.get("catalog/services", status=403), "the removed token counts no longer")
+
+    def test_a_caller_at_the_plain_agent_wakes_a_service(self):
+        self.command_of(self.plain_program, "run", "web", "--on-demand", "--on", "a", "--", "./web")
+        wait_until(self.agent.health, "the plain agent knows the service")
+        self.assertEqual(self.starts(), [])
+        [entry] = self.agent.consul.get("health/service/web?passing&wake")
+        self.assertEqual([ask(entry["Service"]["Port"])["pid"]], self.starts())
+
+    def test_a_second_server_of_the_other_version_replicates_and_becomes_the_master(self):
+        second = self.add("b", self.plain_program, "--server", self.server).start()
+        self.agent.consul.register("w")
+        second.wait_health({"n/w": "passing"})
+        self.command_of(MUSTER, "replicas", "promote", "b")
+        wait_equal(lambda: {row["name"]: (row["role"], row["state"]) for row in second.api().get("/replicas")},
+                   {"a": ("slave", "active"), "b": ("master", "active")})
+        self.assertEqual(self.server.stop(), 0)
+        second.consul.register("w")
+        for agent in (second, self.agent):
+            agent.wait_health({"b/w": "passing", "n/w": "passing"})
+        wait_until(lambda: self.command_of(MUSTER, "token", "create", "later"), "the new master takes changes")
+
+
+class ReleasedServerTest(EachDirection, AgentsTest):
+    server_program, plain_program = RELEASED, MUSTER
+
+
+class ReleasedPlainAgentTest(EachDirection, AgentsTest):
+    server_program, plain_program = MUSTER, RELEASED
+
+
+class EachCommand:
+    """The commands are those of `program`, and both agents run `agent_program`."""
+
+    def setUp(self):
+        super().setUp()
+        self.start_pair(self.agent_program, self.agent_program)
+
+    def test_an_application_is_deployed_listed_changed_and_removed(self):
+        file = self.folder / "app.xml"
+        for colour in ("red", "blue"):
+            server = self.server_xml(PLAIN | {"Muster.Check": "http://localhost:{port}/"}, colour)
+            file.write_text(f'<icegrid><application name="shop"><node name="n">{server}</node></application></icegrid>')
+            self.command_of(self.program, "app", "sync", file, "--wait")
+            self.assertEqual([copy["arguments"] for copy in self.copies(1).values()], [[colour]])
+            self.assertRegex(self.command_of(self.program, "app", "list"), r"(?m)^shop\b")
+        self.command_of(self.program, "app", "remove", "shop")
+        self.assertNotIn("shop", self.command_of(self.program, "app", "list"))
+        self.wait_health({}, "web")
+        wait_until(lambda: not any(map(is_alive, self.starts())), "the program has ended")
+
+    def run_web(self, program, argument, status=0):
+        return self.command_of(program, "run", "web", "--copies", 2, "--check", "/health", "--delay", "0s", "--",
+                               "./web", argument, status=status)
+
+    def arguments(self):
+        return [copy["arguments"] for copy in self.copies(2).values()]
+
+    def test_copies_are_run_and_rolled_and_a_bad_update_is_taken_back(self):
+        for colour in ("red", "blue"):
+            self.assertIn("web: 2 of 2 passing", self.run_web(self.program, colour))
+            self.assertEqual(self.arguments(), [[colour]] * 2)
+        self.run_web(self.program, "exit=1", status=1)
+        wait_equal(self.arguments, [["blue"]] * 2)
+
+    def test_the_same_command_of_the_other_version_restarts_no_copy(self):
+        self.run_web(self.agent_program, "red")
+        before = self.copies(2)
+        self.assertIn("Nothing has changed", self.run_web(self.program, "red"))
+        self.assertEqual(self.copies(2), before)
+
+
+class CurrentCommandsTest(EachCommand, AgentsTest):
+    program, agent_program = MUSTER, RELEASED
+
+
+class ReleasedCommandsTest(EachCommand, AgentsTest):
+    program, agent_program = RELEASED, MUSTER
+
+
+class RollingUpgradeTest(AgentsTest):
+    def setUp(self):
+        super().setUp()
+        self.start_pair(RELEASED, RELEASED)
+        self.target = self.enterContext(Web())
+        self.command_of(RELEASED, "run", "web", "--copies", 2, "--check", "/health", "--", "./web")
+        for agent in self.grid.agents:
+            agent.consul.register("renewed", Name="db", Tags=["v1"], TaggedAddresses=TAGGED, Check=ttl())
+            agent.consul.put("check/warn/service:renewed")
+            agent.consul.register("called", Name="db", Check={"HTTP": self.target.url, "Interval": "100ms"})
+
+    def wait_checks(self, renewed, called):
+        self.wait_health({"a/renewed": renewed, "n/renewed": renewed, "a/called": called, "n/called": called}, "db")
+
+    def registrations(self):
+        return [agent.consul.get("agent/services") for agent in self.grid.agents]
+
+    def pids(self):
+        return {server["id"]: (server["node"], server["pid"])
+                for server in json.loads(self.command_of(MUSTER, "servers", "list", "--json"))}
+
+    def check_upgrade(self, agents, replace_process):
+        self.wait_checks("warning", "passing")
+        registrations, copies, pids = self.registrations(), self.copies(2), self.pids()
+        self.assertEqual({node for node, _ in pids.values()}, {"a", "n"})
+        for agent in agents:
+            self.install(agent, MUSTER)
+            replace_process(agent)
+            self.assertEqual(Path(f"/proc/{agent.process.pid}/exe").readlink(), Path(MUSTER).resolve())
+            agent.wait_log("event=server_adopted")
+            self.wait_checks("warning", "passing")
+            self.assertEqual(self.registrations(), registrations)
+            wait_equal(self.pids, pids)
+            self.assertEqual(self.copies(2), copies)
+        self.assertCountEqual(self.starts(), [pid for _, pid in pids.values()])
+
+        self.target.response = b"HTTP/1.0 500 Broken\r\n\r\n"
+        for agent in agents:
+            agent.consul.put("check/pass/service:renewed")
+        self.wait_checks("passing", "critical")
+        self.command_of(MUSTER, "app", "remove", "web")
+        wait_until(lambda: not any(map(is_alive, self.starts())), "the adopted programs have ended")
+
+    def test_registrations_and_programs_stay_when_the_server_reloads_first(self):
+        self.check_upgrade((self.server, self.agent), lambda agent: agent.reload())
+
+    def test_registrations_and_programs_stay_when_the_plain_agent_reloads_first(self):
+        self.check_upgrade((self.agent, self.server), lambda agent: agent.reload())
+
+    def test_registrations_and_programs_stay_when_released_agents_are_killed(self):
+        def kill_and_start(agent):
+            agent.kill()
+            agent.start()
+        self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+if __name__ == "__main__":
+    unittest.main()
