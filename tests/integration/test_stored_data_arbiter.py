@@ -1,4 +1,4 @@
-"""Replicas and cluster members go on with the records that release 0.2.0 left in etcd."""
+"""Replicas and cluster members go on with the records that releases 0.2.0 and 0.3.0 left in etcd."""
 
 import unittest
 
@@ -9,15 +9,16 @@ from support.services import Agent
 from support.stored import RELEASES, restore
 from support.takeover import HASTY, KEY, PATIENT, TakeoverTest, changes_on, last_takeover
 
-STORED = RELEASES / "0.2.0"
 ROSTER_KEY = "cluster-muster"
 
 
 class RecordTest(TakeoverTest):
+    release = "0.2.0"
+
     def setUp(self):
         super().setUp()
-        self.etcd.put(KEY, (STORED / "record.txt").read_text("ascii"))
-        self.holder, self.listed_slave, self.unlisted = (restore(self.grid, "0.2.0", name) for name in "abc")
+        self.etcd.put(KEY, (RELEASES / self.release / "record.txt").read_text("ascii"))
+        self.holder, self.listed_slave, self.unlisted = (restore(self.grid, self.release, name) for name in "abc")
         for replica in self.grid.replicas:
             replica.agent = Agent(replica.http_port)
         self.add_replicas(PATIENT, names="")
@@ -37,10 +38,14 @@ class RecordTest(TakeoverTest):
         self.start_all()
 
 
+class RecordOf030Test(RecordTest):
+    release = "0.3.0"
+
+
 class RosterTest(MemberTest):
     def test_new_members_remove_the_entries_of_the_roster_and_then_run_the_singleton(self):
         etcd = self.enterContext(Etcd())
-        etcd.put(ROSTER_KEY, (STORED / "roster.txt").read_text("ascii"))
+        etcd.put(ROSTER_KEY, (RELEASES / "0.2.0/roster.txt").read_text("ascii"))
         members = self.start_members("DEF", cluster_properties(etcd))
         start_serving(members, timeout_ms=200)
         wait_served(members)

@@ -1,4 +1,4 @@
-"""What releases 0.1.0 and 0.2.0 stored opens whole. Their README.md in tests/released says what the files hold."""
+"""What releases 0.1.0 to 0.3.0 stored opens whole. Their README.md in tests/released says what the files hold."""
 
 import json
 import os
@@ -16,7 +16,8 @@ from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.node_test import State
 from support.operator_test import OperatorTest
-from support.services import Agent, ttl
+from support.run_test import PLAIN_WEB, ask
+from support.services import Agent, ttl, wait_equal
 from support.stored import RELEASES, restore, restore_directory
 
 DESCRIBE = ("object describe one", "object describe three", "object describe shop", "adapter endpoints dynamic",
@@ -180,6 +181,64 @@ class Release020Test(EachRelease, OperatorTest):
         self.muster("app", "undo", "rolled")
         self.assertEqual(self.versions(), ["1"] * 3)
         self.assertNotIn("rollout_interrupted rolled", self.problems())
+
+
+class Release030Test(EachRelease, OperatorTest):
+    release = "0.3.0"
+
+    def setUp(self):
+        super().setUp()
+        os.chmod(shutil.copy(PLAIN_WEB, self.grid.scratch / "web"), 0o755)
+        self.enterContext(mock.patch.dict(os.environ, PATH=f"{self.grid.scratch}:{os.environ['PATH']}"))
+        self.tokens = dict(line.split() for line in self.text("secrets.txt").splitlines())
+
+    def client_of(self, replica, token="register"):
+        return Agent(replica.http_port, headers={"X-Consul-Token": self.tokens[token]})
+
+    def start_both(self):
+        """The slave gets the later tokens and services from the master's log."""
+        self.master.start()
+        slave = restore(self.grid, self.release, "slave1").start()
+        objects.wait_active_slaves(self.master, 1)
+        self.assertNotIn("snapshot", slave.log())
+        return self.master, slave
+
+    def test_a_node_opens_its_directory_without_a_master(self):
+        self.start_node_without_a_master()
+        self.check_servers()
+
+    def test_each_token_has_its_right_and_no_more_and_the_removed_one_has_none(self):
+        for replica in self.start_both():
+            for right in ("read", "register", "admin"):
+                api = Api(replica, f"Bearer {self.tokens[right]}")
+                api.get("/status")
+                self.client_of(replica, right).register(f"by-{right}", status=403 if right == "read" else 200)
+                api.get("/tokens", status=200 if right == "admin" else 403)
+            Api(replica, f"Bearer {self.tokens['removed']}").get("/status", status=401)
+
+    def test_the_services_and_the_external_host_are_listed_as_they_were_and_take_changes(self):
+        for replica in self.start_both():
+            for name, entries in json.loads(self.text("services.json")).items():
+                self.assertEqual(self.client_of(replica).get(f"health/service/{name}"), entries)
+        agent = self.client_of(self.master)
+        agent.put("check/fail/service:web-1")
+        agent.put("check/pass/service:web-2")
+        agent.put("service/maintenance/web-3?enable=false")
+        agent.call("PUT", "catalog/deregister", {"Node": "ext", "CheckID": "lag"})
+        agent.wait_health({"web-1": "critical", "web-2": "passing", "web-3": "passing"})
+        agent.wait_health({"db-1": "passing"}, "db")
+
+    def test_the_program_of_muster_run_starts_again_and_the_same_command_changes_nothing(self):
+        agent = self.client_of(self.master.start())
+        restore_directory(self.grid.add_node("node1"), self.release).start()
+        wait_equal(lambda: agent.health("site"), {"site-1": "passing"})
+        [entry] = agent.get("health/service/site?tag=blue")
+        copy = ask(port := entry["Service"]["Port"])
+        self.assertEqual((copy["arguments"], copy["environment"]["COLOUR"]), ([f"port={port}"], "red"))
+        self.assertIn("Nothing has changed",
+                      muster("run", "site", "--locator", self.grid.locator, "--dir", "/", "--check", "/health",
+                             "--tag", "blue", "--env", "COLOUR=red", "--", "web", "port={port}"))
+        self.assertEqual(ask(port)["pid"], copy["pid"])
 
 
 if __name__ == "__main__":

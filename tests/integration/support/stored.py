@@ -3,6 +3,7 @@
 import json
 import struct
 import subprocess
+from collections.abc import Mapping
 from pathlib import Path
 
 from support.commands import run
@@ -12,36 +13,68 @@ from support.nodes import Node
 RELEASES = Path(__file__).resolve().parents[2] / "released"
 
 
-def _load(database: str, dump: str) -> None:
+def _load(database: str | Path, dump: str) -> None:
     subprocess.run(["mdb_load", database], input=dump, text=True, check=True, capture_output=True)
 
 
-def restore(grid: Grid, release: str, name: str) -> Replica:
-    """Adds a replica with its stored database, which is not a copy to it: an upgrade leaves the file in place.
+def _replaced(text: str, replacements: Mapping[str, str]) -> str:
+    for old, new in replacements.items():
+        text = text.replace(old, new)
+    return text
+
+
+def put_record(database: str | Path, key: bytes, value: bytes, table: str = "") -> None:
+    """Writes one record, by default to the unnamed table."""
+    header = f"database={table}\n" if table else ""
+    _load(database, f"VERSION=3\nformat=bytevalue\n{header}type=btree\nHEADER=END\n"
+                    f" {key.hex()}\n {value.hex()}\nDATA=END\n")
+
+
+def make_original(database: str | Path) -> None:
+    """Makes a replica take a loaded database for its own, not for a copy: an upgrade leaves the file in place.
 
     A master on a copy begins a new term, and a copy is not the disk that an arbiter's record lists. So the record
     `home`, which has the inode and creation time of the original file, gets those of the new file.
     """
+    inode, created = run("stat", "--format=%i %.9W", Path(database, "data.mdb")).stdout.split()
+    seconds, nanoseconds = int(created[:-10]), int(created[-9:])
+    home = struct.pack("<Q", int(inode)) + (struct.pack("<QQ", seconds, nanoseconds) if seconds else b"")
+    put_record(database, b"home", home, table="meta")
+
+
+def restore(grid: Grid, release: str, name: str) -> Replica:
+    """Adds a replica with its stored database."""
     replica = grid.add(name)
     Path(replica.database).mkdir()
     _load(replica.database, (RELEASES / release / f"{name}.dump").read_text("ascii"))
-    inode, created = run("stat", "--format=%i %.9W", Path(replica.database, "data.mdb")).stdout.split()
-    seconds, nanoseconds = int(created[:-10]), int(created[-9:])
-    home = struct.pack("<Q", int(inode)) + (struct.pack("<QQ", seconds, nanoseconds) if seconds else b"")
-    _load(replica.database, "VERSION=3\nformat=bytevalue\ndatabase=meta\ntype=btree\nHEADER=END\n"
-                            f" {b'home'.hex()}\n {home.hex()}\nDATA=END\n")
+    make_original(replica.database)
     return replica
+
+
+def restore_folder(folder: Path, release: str, name: str, ports: Mapping[int, int] | None = None) -> None:
+    """Fills a folder with the files that `NAME.json` lists.
+
+    `ports` replaces the port of each address `127.0.0.1:PORT`. Old and new must have equally many digits, because a
+    database stores the length of a text.
+    """
+    addresses = {f"127.0.0.1:{old}": f"127.0.0.1:{new}" for old, new in (ports or {}).items()}
+    assert all(len(old) == len(new) for old, new in addresses.items()), addresses
+    in_hex = {old.encode().hex(): new.encode().hex() for old, new in addresses.items()}
+    folder.mkdir(exist_ok=True)
+    for relative_path, entry in json.loads((RELEASES / release / f"{name}.json").read_text("utf-8")).items():
+        path = folder / relative_path
+        if "lines" in entry:
+            path.write_text(_replaced("".join(entry["lines"]), addresses), "utf-8")
+        elif "dump" in entry:
+            _load(path.parent, _replaced((RELEASES / release / entry["dump"]).read_text("ascii"), in_hex))
+        else:
+            path.mkdir()
+        path.chmod(int(entry["mode"], 8))
 
 
 def restore_directory(node: Node, release: str) -> Node:
     """Fills the node's data directory with the stored one."""
-    for name, entry in json.loads((RELEASES / release / f"{node.name}.json").read_text("utf-8")).items():
-        path = node.data / name
-        if "lines" in entry:
-            path.write_text("".join(entry["lines"]), "utf-8")
-        else:
-            path.mkdir()
-        path.chmod(int(entry["mode"], 8))
+    restore_folder(node.data, release, node.name)
     return node
 
 
