@@ -1,6 +1,7 @@
 """Rolling upgrades of a cluster and of a registry, from the latest release (`RELEASED`) to this build (`MUSTER`).
 
-Earlier releases are covered by what they stored and sent: see test_stored_data*.py.
+Subclasses repeat the tests with release 0.2.0 (`RELEASED_0_2`). Earlier releases are covered by what they stored and
+sent: see test_stored_data*.py.
 """
 
 import os
@@ -19,8 +20,10 @@ from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 from test_admin import APPLICATION
 import test_routing as routing
 
-assert "MUSTER_RELEASED" in os.environ, "MUSTER_RELEASED names the released program; ./dev test builds it and sets this"
+for variable in ("MUSTER_RELEASED", "MUSTER_RELEASED_0_2"):
+    assert variable in os.environ, f"{variable} names a released program; ./dev test builds it and sets this"
 RELEASED = os.environ["MUSTER_RELEASED"]
+RELEASED_0_2 = os.environ["MUSTER_RELEASED_0_2"]
 
 
 def version_of(program):
@@ -28,6 +31,8 @@ def version_of(program):
 
 
 class ClusterTest(unittest.TestCase):
+    released = RELEASED
+
     def setUp(self):
         self.cluster = self.enterContext(Cluster())
 
@@ -54,7 +59,7 @@ class ClusterTest(unittest.TestCase):
                     node.wait_event("echoed", lambda event, other=other: event["ref"]["node"] == other.name)
 
     def test_listings_and_messages_work_at_each_step_of_a_rolling_upgrade(self):
-        nodes = [self.start(name, RELEASED) for name in "ABCDE"]
+        nodes = [self.start(name, self.released) for name in "ABCDE"]
         self.check(nodes)
         for number, old in enumerate(nodes):
             old.process.send_signal(signal.SIGTERM)
@@ -65,7 +70,7 @@ class ClusterTest(unittest.TestCase):
             self.check(nodes)
 
     def test_a_killed_node_of_either_version_disappears_from_the_listings_of_both_versions(self):
-        programs = {"old-1": RELEASED, "new-1": MUSTER, "old-2": RELEASED, "new-2": MUSTER}
+        programs = {"old-1": self.released, "new-1": MUSTER, "old-2": self.released, "new-2": MUSTER}
         nodes = [self.start(name, program) for name, program in programs.items()]
         self.check(nodes)
         for victim in nodes[2:]:
@@ -77,10 +82,12 @@ class ClusterTest(unittest.TestCase):
 
 
 class MixedMembersTest(MemberTest):
+    released = RELEASED
+
     def test_a_node_of_the_released_version_delays_nothing_and_lists_the_singleton(self) -> None:
         members = self.start_members("AB", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = RELEASED
+        old_node.program = self.released
         old_node.start()
         start_serving(members, timeout_ms=25_000)
         wait_served(members)
@@ -95,7 +102,7 @@ class MixedMembersTest(MemberTest):
     def test_a_node_of_the_released_version_passes_on_the_roles_of_others_and_is_a_routee(self) -> None:
         [first] = self.start_members("A", PATIENT)
         old_node = self.cluster.add("old")
-        old_node.program = RELEASED
+        old_node.program = self.released
         old_node.start().register("work", "worker")
         second = Member(self.cluster, "B")
         second.properties = {"cluster.roles": "web,heavy", "cluster.seeds": old_node.endpoint}
@@ -111,6 +118,8 @@ class MixedMembersTest(MemberTest):
 
 
 class RegistryTest(unittest.TestCase):
+    released = RELEASED
+
     def setUp(self):
         self.grid = self.enterContext(Grid())
 
@@ -176,23 +185,23 @@ class RegistryTest(unittest.TestCase):
             self.assertNotEqual(session.openRegistryStdErr("slave1", -1).read(10_000)[1], [])
 
     def test_a_current_master_opens_a_log_file_of_a_released_slave(self):
-        self.check_log_file_of_a_slave(MUSTER, RELEASED)
+        self.check_log_file_of_a_slave(MUSTER, self.released)
 
     def test_a_released_master_opens_a_log_file_of_a_current_slave(self):
-        self.check_log_file_of_a_slave(RELEASED, MUSTER)
+        self.check_log_file_of_a_slave(self.released, MUSTER)
 
     def test_the_current_version_reads_the_event_log_and_an_export_of_the_released_version(self):
-        master = self.start("Master", RELEASED)
+        master = self.start("Master", self.released)
         self.deploy(master)
         self.add_object(master, "one")
         before = self.content(master)
         self.assertEqual(master.stop(), 0)
-        events = run(RELEASED, "events", master.database).stdout
+        events = run(self.released, "events", master.database).stdout
         self.assertIn("event=add_object subject=one", events)
         self.assertEqual(muster("events", master.database), events)
 
         export = os.path.join(self.grid.directory, "export.json")
-        self.assertEqual(run(RELEASED, "db", "export", master.database, export).returncode, 0)
+        self.assertEqual(run(self.released, "db", "export", master.database, export).returncode, 0)
         master.database += "-imported"
         muster("db", "import", export, master.database)
         master.program = MUSTER
@@ -201,7 +210,7 @@ class RegistryTest(unittest.TestCase):
     def test_an_upgraded_master_keeps_the_instance_name_of_its_default_locator(self) -> None:
         """Without IceGrid.InstanceName, the master must take the name "TestGrid" from Ice.Default.Locator, which is
         "TestGrid/Locator:...". `add_object` connects to that locator, so it fails if the master has another name."""
-        master = self.start("Master", RELEASED)
+        master = self.start("Master", self.released)
         master.stop()
         master.program = MUSTER
         master.start(**{"IceGrid.InstanceName": None, "Ice.Default.Locator": self.grid.locator,
@@ -209,13 +218,13 @@ class RegistryTest(unittest.TestCase):
         self.add_object(master, "hello")
 
     def test_a_current_slave_copies_a_released_master_and_replaces_it(self):
-        self.check_replication_and_promotion(RELEASED, MUSTER)
+        self.check_replication_and_promotion(self.released, MUSTER)
 
     def test_a_released_slave_copies_a_current_master_and_replaces_it(self):
-        self.check_replication_and_promotion(MUSTER, RELEASED)
+        self.check_replication_and_promotion(MUSTER, self.released)
 
     def test_the_current_version_reads_a_database_of_the_released_version_completely(self):
-        master = self.start("Master", RELEASED)
+        master = self.start("Master", self.released)
         self.deploy(master)
         for name in ("one", "two", "three"):
             self.add_object(master, name)
@@ -228,6 +237,18 @@ class RegistryTest(unittest.TestCase):
         self.assertEqual(self.content(master), before)
         self.add_object(master, "four")
         wait_until(lambda: "four" in self.run_admin(master, "object list").split(), "the master accepts changes")
+
+
+class ClusterWith020Test(ClusterTest):
+    released = RELEASED_0_2
+
+
+class MixedMembersWith020Test(MixedMembersTest):
+    released = RELEASED_0_2
+
+
+class RegistryWith020Test(RegistryTest):
+    released = RELEASED_0_2
 
 
 if __name__ == "__main__":

@@ -10,10 +10,12 @@ from support.grid import MUSTER, wait_until
 from support.node_test import State
 from support.operator_test import OperatorTest
 from test_rolling import ROLLING, server_xml
-from test_upgrade import RELEASED, version_of
+from test_upgrade import RELEASED, RELEASED_0_2, version_of
 
 
 class MixedGridTest(OperatorTest):
+    released = RELEASED
+
     def start_mixed(self, registry_program, node_program, slave_program=None):
         self.master = self.grid.add("Master")
         self.master.program = registry_program
@@ -52,17 +54,17 @@ class MixedGridTest(OperatorTest):
         self.wait_new_process("a", pid)
 
     def test_a_released_node_serves_a_current_registry(self):
-        self.start_mixed(MUSTER, RELEASED)
+        self.start_mixed(MUSTER, self.released)
         self.check_life_of_a_server()
         self.check_drain()
 
     def test_a_current_node_serves_a_released_registry(self):
-        self.start_mixed(RELEASED, MUSTER)
+        self.start_mixed(self.released, MUSTER)
         self.check_life_of_a_server()
         self.check_drain()
 
     def test_a_released_node_restarts_a_server_for_its_properties_only_if_the_operation_says_so(self):
-        self.start_mixed(MUSTER, RELEASED)
+        self.start_mixed(MUSTER, self.released)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.admin.syncApplicationWithoutRestart(application(node1=[server("a", {"A": "1"}, activation="always")]))
@@ -93,13 +95,13 @@ class MixedGridTest(OperatorTest):
         self.wait_problems(replica="slave1")
 
     def test_a_current_master_rolls_an_update_and_takes_a_bad_one_back_among_released_programs(self):
-        self.check_rollouts(MUSTER, RELEASED)
+        self.check_rollouts(MUSTER, self.released)
 
     def test_a_released_master_rolls_an_update_and_takes_a_bad_one_back_among_current_programs(self):
-        self.check_rollouts(RELEASED, MUSTER)
+        self.check_rollouts(self.released, MUSTER)
 
     def test_a_current_slave_replaces_a_released_master_and_resumes_its_rollout(self):
-        self.start_mixed(RELEASED, RELEASED, slave_program=MUSTER)
+        self.start_mixed(self.released, self.released, slave_program=MUSTER)
         self.muster("app", "sync", self.file("1"), "--wait")
         self.in_background("app", "sync", self.file("2", b={"Test.StartGate": GATE}), *ROLLING)
         self.wait_state("b", State.Activating)
@@ -116,15 +118,15 @@ class MixedGridTest(OperatorTest):
 
     def test_the_servers_of_a_released_node_keep_running_when_it_reloads_into_the_current_program(self):
         installed = Path(self.grid.directory, "muster")
-        installed.symlink_to(RELEASED)
-        self.start_mixed(RELEASED, installed)
+        installed.symlink_to(self.released)
+        self.start_mixed(self.released, installed)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.wait_registered("a")
         self.master.stop()
         self.master.program = MUSTER
         self.node.wait_up(self.master.start())
-        self.assertEqual(self.column("version", "nodes", "list"), [version_of(RELEASED)])
+        self.assertEqual(self.column("version", "nodes", "list"), [version_of(self.released)])
 
         installed.unlink()
         installed.symlink_to(MUSTER)
@@ -139,7 +141,7 @@ class MixedGridTest(OperatorTest):
         self.wait_new_process("a", pid)
 
     def test_a_current_node_adopts_the_servers_of_a_released_node_that_was_killed(self):
-        self.start_mixed(MUSTER, RELEASED)
+        self.start_mixed(MUSTER, self.released)
         self.deploy(server("a", activation="always"))
         pid = self.wait_new_process("a")
         self.wait_registered("a")
@@ -149,19 +151,23 @@ class MixedGridTest(OperatorTest):
         self.assertEqual((self.ask("a.Hello"), self.admin.getServerPid("a")), ("a", pid))
 
     def test_a_node_of_either_version_opens_the_directory_of_the_other_without_a_master(self):
-        self.start_mixed(RELEASED, RELEASED)
+        self.start_mixed(self.released, self.released)
         slave = self.grid.add("slave1").start()
         self.deploy(server("a"), server("off"))
         self.admin.enableServer("off", False)
         precious = self.node.server_directory("a") / "data/precious"
         precious.touch()
         self.master.stop()
-        for program in (MUSTER, RELEASED):
+        for program in (MUSTER, self.released):
             self.assertEqual(self.node.stop(), 0)
             self.start_node(program)
             self.assertEqual(self.ask("a.Hello", slave), "a")
             self.assertFalse(self.admin.isServerEnabled("off"))
             self.assertTrue(precious.exists())
+
+
+class MixedGridWith020Test(MixedGridTest):
+    released = RELEASED_0_2
 
 
 if __name__ == "__main__":

@@ -9,10 +9,10 @@ from support.grid import MUSTER
 from support.objects import wait_active_slaves
 from support.ports import free_port
 from support.services import Agent, ServiceTest, Web, plain_server, ttl, wait_equal
-from test_upgrade import RELEASED, version_of
+from test_upgrade import RELEASED, RELEASED_0_2, version_of
 
 
-class MixedServicesTest(ServiceTest):
+class MixedReplicas(ServiceTest):
     def start_mixed(self, master_program, slave_program):
         """The master's program makes the token that both replicas accept."""
         tokens = self.grid.scratch / "tokens"
@@ -31,6 +31,10 @@ class MixedServicesTest(ServiceTest):
     def wait_health(self, **expected):
         for replica in self.grid.replicas:
             replica.agent.wait_health(expected)
+
+
+class MixedServicesTest(MixedReplicas):
+    released = RELEASED
 
     def check_services_across_a_handover(self, master_program, slave_program):
         self.start_mixed(master_program, slave_program)
@@ -54,10 +58,38 @@ class MixedServicesTest(ServiceTest):
         self.wait_health(renewed="passing", resting="passing")
 
     def test_a_released_master_hands_its_services_over_to_a_current_slave(self):
-        self.check_services_across_a_handover(RELEASED, MUSTER)
+        self.check_services_across_a_handover(self.released, MUSTER)
 
     def test_a_current_master_hands_its_services_over_to_a_released_slave(self):
-        self.check_services_across_a_handover(MUSTER, RELEASED)
+        self.check_services_across_a_handover(MUSTER, self.released)
+
+
+class LatestReleaseTest(MixedReplicas):
+    def check_that_requests_of_0_3_are_replicated(self, master_program, slave_program):
+        self.start_mixed(master_program, slave_program)
+        tagged = {"wan": {"Address": "192.0.2.1", "Port": 443}}
+        self.slave.agent.register("tagged", TaggedAddresses=tagged)
+        self.slave.agent.call("PUT", "catalog/register",
+                              {"Node": "ext", "Address": "192.0.2.7", "Service": {"Service": "db", "Port": 5432}})
+        token = Api(self.slave).post("/tokens/ci?right=read")["token"]
+        for replica in self.grid.replicas:
+            self.assertEqual(replica.agent.get("catalog/service/web")[0]["ServiceTaggedAddresses"]["wan"],
+                             tagged["wan"])
+            self.assertEqual([(row["Node"], row["ServicePort"]) for row in replica.agent.get("catalog/service/db")],
+                             [("ext", 5432)])
+            self.assertEqual(Api(replica, f"Bearer {token}").get("/caller")["name"], "ci")
+
+    def test_a_released_master_stores_tokens_tagged_addresses_and_external_hosts_for_a_current_slave(self):
+        self.check_that_requests_of_0_3_are_replicated(RELEASED, MUSTER)
+
+    def test_a_current_master_stores_tokens_tagged_addresses_and_external_hosts_for_a_released_slave(self):
+        self.check_that_requests_of_0_3_are_replicated(MUSTER, RELEASED)
+
+
+class MixedServicesWith020Test(MixedServicesTest):
+    """Release 0.2.0 also lacks agents, tokens in the database, chosen ports and parts of a registration."""
+
+    released = RELEASED_0_2
 
     def check_that_new_requests_are_refused(self, current, sentence):
         current.agent.register("a", Check=ttl())
@@ -72,7 +104,7 @@ class MixedServicesTest(ServiceTest):
         wait_active_slaves(self.master, 1)
 
     def test_a_current_master_refuses_what_its_released_slave_could_not_store_until_that_is_upgraded(self):
-        self.start_mixed(MUSTER, RELEASED)
+        self.start_mixed(MUSTER, self.released)
         self.check_that_new_requests_are_refused(self.master, "upgrade replica 'slave1'")
         self.slave.stop()
         self.assertIn("slave1", self.master.agent.register("b", 503, TaggedAddresses={"wan": {"Address": "192.0.2.1"}}))
@@ -83,7 +115,7 @@ class MixedServicesTest(ServiceTest):
         self.wait_health(a="warning", b="passing")
 
     def test_no_server_is_deployed_that_a_node_would_stop_when_only_the_released_slave_is_left(self):
-        self.start_mixed(MUSTER, RELEASED)
+        self.start_mixed(MUSTER, self.released)
         file = self.grid.scratch / "app.xml"
         for name, value, status in (("Muster.Service.Port", "auto", 1), ("Muster.Check", "grpc:localhost:81", 1),
                                     ("Muster.Check", "tcp:81", 0)):
@@ -97,19 +129,19 @@ class MixedServicesTest(ServiceTest):
     def test_a_server_on_a_released_node_does_not_pass_with_port_0(self):
         self.start_replicas()
         node = self.grid.add_node("node1")
-        node.command = [RELEASED, "node"]
+        node.command = [self.released, "node"]
         node.start()
         self.deploy(plain_server("a", "exec sleep 600", {"Muster.Service.Name": "web", "Muster.Service.Port": "auto"}))
         wait_equal(lambda: "too old to choose a port" in self.muster("services", "describe", "web"), True)
 
     def test_a_current_slave_says_that_its_released_master_is_too_old_for_a_new_request(self):
-        self.start_mixed(RELEASED, MUSTER)
+        self.start_mixed(self.released, MUSTER)
         self.check_that_new_requests_are_refused(self.slave, "master is too old.*upgrade")
 
     def test_an_agent_serves_its_own_instances_until_its_released_replica_is_upgraded(self):
         grid = self.enterContext(AgentGrid())
         replica = grid.add("Master", Muster__Registry__Http__Anonymous="read")
-        replica.program = RELEASED
+        replica.program = self.released
         agent = grid.add_agent("n", replica.start()).start(wait=False).wait_listening()
         agent.wait_log("event=replica_too_old replica=Master")
         agent.consul.register("a", Check=ttl())

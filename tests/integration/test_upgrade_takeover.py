@@ -6,13 +6,15 @@ from support import objects
 from support.descriptors import application, server
 from support.grid import MUSTER, wait_until
 from support.takeover import PATIENT, TakeoverTest
-from test_upgrade import RELEASED
+from test_upgrade import RELEASED, RELEASED_0_2
 
 
 class MixedReplicasTest(TakeoverTest):
+    released = RELEASED
+
     def test_a_rolling_upgrade_under_load_loses_no_change(self):
         for replica in self.add_replicas(PATIENT):
-            replica.program = RELEASED
+            replica.program = self.released
         master, *slaves = self.start_all()
         self.start_load()
         for replica in (*slaves, master):
@@ -24,7 +26,7 @@ class MixedReplicasTest(TakeoverTest):
 
     def test_each_version_takes_over_from_a_killed_master_of_the_other_and_loses_no_change(self):
         old, _ = self.add_replicas(PATIENT, ("old", "new"))
-        old.program = RELEASED
+        old.program = self.released
         master, slave = self.start_all()
         self.start_load()
         for _ in range(2):
@@ -36,6 +38,8 @@ class MixedReplicasTest(TakeoverTest):
 
 
 class ReleasedMembersTest(TakeoverTest):
+    released = RELEASED
+
     def wait_master(self, *replicas):
         wait_until(lambda: set(self.listed()) == {replica.name for replica in replicas}, "just these are in sync")
         master = next(replica for replica in replicas if replica.name == self.listed()[0]).wait_phase("serving")
@@ -46,10 +50,10 @@ class ReleasedMembersTest(TakeoverTest):
         *current, old = self.add_replicas(PATIENT, ("a", "b", "c", "old"))
         for replica in current:
             replica.start(wait=False, **{"Muster.Registry.FoundAlone": 1})
-        old.program = RELEASED
+        old.program = self.released
         old.start(**{name: None for name in self.grid.properties if name.startswith("Muster.")})
         node = self.grid.add_node("node1")
-        node.command = [RELEASED, "node"]
+        node.command = [self.released, "node"]
         node.start()
         master = self.wait_master(*current)
         for end in ("kill", "stop"):
@@ -60,6 +64,14 @@ class ReleasedMembersTest(TakeoverTest):
             self.assertEqual(self.ask(f"{end}.Hello", master), end)
             self.assertIn(end, self.grid.admin(old).getAllApplicationNames())
             self.assertEqual(self.takeover_column(master)["old"], "not_in_sync")
+
+
+class MixedReplicasWith020Test(MixedReplicasTest):
+    released = RELEASED_0_2
+
+
+class ReleasedMembersWith020Test(ReleasedMembersTest):
+    released = RELEASED_0_2
 
 
 if __name__ == "__main__":
