@@ -62,7 +62,7 @@ target_compile_options(test_arbiter PRIVATE ${MUSTER_TEST_OPTIONS})
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
-    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|subproject|released_programs|without_ice|console|peers_.*)\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/test_(packages|dev|left_out|subproject|released_programs|without_ice|console|peers_.*)\\.py$")
   endif()
   if(MUSTER_SANITIZE)
     list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|compiler_messages|config|install|node_icestorm)\\.py$")
@@ -84,7 +84,7 @@ if(TARGET muster)
     elseif(subject MATCHES "^(.*_scale|compiler_messages|install|links|names|packages|released_programs|sessions)$")
       set(slots ${MUSTER_SLOTS_BUSY})
     endif()
-    muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 -m unittest -v ${name}
+    muster_test_command(integration.${subject} NEEDS ${needs} COMMAND /usr/bin/python3 run_module.py ${name}
         PROPERTIES LABELS integration TIMEOUT 900 COST 100 PROCESSORS ${slots}
         ENVIRONMENT "MUSTER_BINARY=$<TARGET_FILE:muster>;MUSTER_CLIENTS=${CMAKE_RUNTIME_OUTPUT_DIRECTORY};MUSTER_SANITIZED=${MUSTER_SANITIZE};MUSTER_BUILD=${PROJECT_BINARY_DIR};MUSTER_CXX=${CMAKE_CXX_COMPILER};PYTHONDONTWRITEBYTECODE=1")
   endforeach()

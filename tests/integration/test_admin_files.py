@@ -9,7 +9,8 @@ import Ice
 from support.descriptors import server
 from support.grid import Member, wait_until
 from support.ice_client import IceGrid
-from support.node_test import IS_ROOT, IS_SANITIZED, NodeTest
+from support.node_test import IS_SANITIZED, NodeTest
+from support.privileges import IS_ROOT, also_as_root
 
 
 def read_rest(iterator: IceGrid.FileIteratorPrx, size: int = 1 << 20) -> str:
@@ -81,6 +82,7 @@ class FileTest(NodeTest):
         os.mkfifo(self.file)
         self.assertIn("not a regular file", self.refusal_reason(self.open_log))
 
+    @also_as_root
     def test_a_symlink_exposes_no_file_that_the_server_cannot_read(self) -> None:
         private_file = self.file.rename(self.grid.scratch / "private")
         self.file.symlink_to(private_file)

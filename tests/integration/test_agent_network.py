@@ -1,17 +1,16 @@
 """`muster agent` with its fixed ports and default addresses, on machines that are network namespaces."""
 
 import json
-import os
 import re
 import shlex
 import shutil
-import subprocess
 import unittest
 
 import test_agent
 from support.commands import run
 from support.grid import MUSTER
-from support.namespaces import Namespaces, needs_namespaces
+from support.namespaces import Namespaces
+from support.privileges import needs_namespaces, needs_users
 from support.services import wait_equal
 
 
@@ -50,19 +49,16 @@ class OwnNetworkTest(test_agent.AgentTest):
 
     def setUp(self):
         super().setUp()
-        namespace = f"mu-agent-{os.getpid()}"
-        subprocess.run(["ip", "netns", "add", namespace], check=True)
-        self.addCleanup(subprocess.run, ["ip", "netns", "delete", namespace], check=True)
-        subprocess.run(["ip", "-n", namespace, "link", "set", "lo", "up"], check=True)
         self.machine = Machine(self.grid, "a")
-        self.machine.prefix = ["ip", "netns", "exec", namespace]
+        # This also guards the tests below, which name addresses of other machines.
+        self.assertEqual(self.machine.run("ip", "-oneline", "link", "show", "up").stdout.count("\n"), 1)
 
     def test_beyond_loopback_it_needs_tls_or_insecure(self):
         for words in (["--server", "--bind", "10.0.0.1"], ["--server", "--client", "0.0.0.0"],
                       ["--server", "--client", "::"], ["--join", "10.0.0.1", "--bind", "127.0.0.1"]):
             with self.subTest(words=words):
-                self.assert_refused(*words, "--data", self.folder / "d", says="--tls", prefix=self.machine.prefix)
-        self.assert_refused("--dev", "--client", "0.0.0.0", "--insecure", says="loopback", prefix=self.machine.prefix)
+                self.assert_refused(*words, "--data", self.folder / "d", says="--tls")
+        self.assert_refused("--dev", "--client", "0.0.0.0", "--insecure", says="loopback")
         self.assertFalse((self.folder / "d").exists())
 
     def test_a_property_does_not_take_it_beyond_loopback_either(self):
@@ -70,7 +66,7 @@ class OwnNetworkTest(test_agent.AgentTest):
             for setting in ("--Muster.Agent.Http.Endpoint=0.0.0.0:8500",
                             "--IceGrid.Registry.Internal.Endpoints=tcp -p 4063"):
                 with self.subTest(words=words, setting=setting):
-                    self.assert_refused(*words, setting, "--print-config", says="loopback", prefix=self.machine.prefix)
+                    self.assert_refused(*words, setting, "--print-config", says="loopback")
 
     def test_what_the_greeting_suggests_works_without_configuration(self):
         agent = self.machine.start("--dev")
@@ -84,6 +80,7 @@ class OwnNetworkTest(test_agent.AgentTest):
         self.assertEqual(set(map(int, re.findall(r"SRV\s+1 1 (\d+) ", records))), ports)
         self.assertEqual(self.machine.ports(), {f"127.0.0.1:{port}" for port in (4061, 4062, 4063, 8500, 8600, *ports)})
 
+    @needs_users
     def test_a_user_keeps_the_data_in_the_home_folder(self):
         self.folder.chmod(0o755)
         result = self.machine.run("env", "-u", "XDG_STATE_HOME", "HOME=/home/ann", "setpriv", "--reuid=65534",

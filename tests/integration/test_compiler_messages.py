@@ -9,6 +9,8 @@ import subprocess
 import tempfile
 import unittest
 
+from support.privileges import ONE_USER, needs_prefix
+
 SOURCE = pathlib.Path(__file__).resolve().parents[2]
 
 PLACEMENT = """
@@ -140,6 +142,7 @@ class CompilerMessages(unittest.TestCase):
                                  "ask names another reply type", "answers its request at the first co_await"):
                     self.assertIn(sentence, "\n".join(warnings))
 
+    @needs_prefix(*ONE_USER, "--mount")
     def test_fetch_content_names_all_missing_libraries_in_one_message(self) -> None:
         folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory()))
         (folder / "CMakeLists.txt").write_text(
@@ -149,7 +152,7 @@ class CompilerMessages(unittest.TestCase):
         hidden = ("/usr/include/boost", "/usr/include/fmt", "/usr/include/tl", "/usr/lib/*/cmake")
         mounts = "".join(f"mount -t tmpfs none {path} && " for pattern in hidden for path in glob.glob(pattern))
         script = mounts + "cmake -S . -B build -G Ninja"
-        run = subprocess.run(["unshare", "--map-root-user", "--mount", "sh", "-c", script], cwd=folder,
+        run = subprocess.run([*ONE_USER, "--mount", "sh", "-c", script], cwd=folder,
                              capture_output=True, text=True, check=False)
         self.assertEqual(re.findall("CMake (Error|Warning)", run.stderr), ["Error"], run.stderr)
         self.assertIn("apt install libboost1.81-dev libfmt-dev libexpected-dev\n", run.stderr)

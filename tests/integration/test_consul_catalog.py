@@ -13,7 +13,7 @@ from support.commands import muster
 from support.grid import PATIENCE_S
 from support.grpc_health import NOT_SERVING, GrpcHealth
 from support.machines import LOCALHOST_CHECK, WEB_PORT, MachinesTest
-from support.namespaces import needs_namespaces
+from support.privileges import needs_namespaces
 from support.program import Program
 from support.services import Agent, ServiceTest, Web, ttl, wait_equal
 from support.takeover import HASTY

@@ -14,6 +14,7 @@ from support.certificates import Authority
 from support.commands import muster, run
 from support.grid import MUSTER, Member, wait_until
 from support.nodes import NodeGrid, is_alive, processes_configured_in
+from support.privileges import IS_ROOT, also_as_root
 
 
 @contextlib.contextmanager
@@ -143,10 +144,11 @@ class DaemonCases:
         self.end(signal.SIGHUP)
         self.assertIn("event=stopped", self.errors.read_text())
 
+    @also_as_root
     def test_changing_the_user_needs_root_and_the_pid_file_stays_writable(self) -> None:
         data = self.grid.scratch / "data"
         lines = ("Ice.ChangeUser=nobody", f"{self.data_property}={data}")
-        if os.geteuid() != 0:
+        if not IS_ROOT:
             self.assertIn("only root", muster(*self.command(*lines), status=1))
             return
         self.start(*lines)

@@ -16,6 +16,7 @@ from support.grid import MUSTER, PATIENCE_S, Grid, suspend, wait_until
 from support.ice_client import IceGrid, communicator, locator_of
 from support.objects import (TYPE, ObjectAdder, add, administration, dummy_proxy, duration_s, locate, object_names,
                              wait_active_slaves)
+from support.privileges import IS_ROOT, also_as_root
 from test_stock_cpp import Pinger
 
 # The master waits for a silent slave until Muster.Registry.ReplicationTimeout expires, by default after 2 s.
@@ -459,13 +460,14 @@ class BackupTest(unittest.TestCase):
                 self.assertIn(destination, raised.exception.stderr)
             self.assertEqual(object_names(master), {"kept"})
 
+    @also_as_root
     def test_a_restored_database_gets_the_owner_of_its_directory_or_of_the_parent(self):
         with Grid() as grid:
             master = grid.add("Master").start()
             copy, parent = (os.path.join(grid.directory, name) for name in ("copy", "service"))
             self.db("backup", master.database, copy)
             os.mkdir(parent)
-            owner, other_owner = (12345, 23456) if os.geteuid() == 0 else (os.geteuid(), os.geteuid())
+            owner, other_owner = (12345, 23456) if IS_ROOT else (os.geteuid(), os.geteuid())
             os.chown(parent, owner, -1)
             new, existing = (os.path.join(parent, name) for name in ("made", "there"))
             os.mkdir(existing)

@@ -4,7 +4,6 @@ import http.server
 import json
 import os
 import shutil
-import subprocess
 import threading
 import unittest
 from pathlib import Path
@@ -13,9 +12,9 @@ from support.certificates import machine_properties
 from support.commands import run
 from support.descriptors import XML
 from support.grid import MUSTER, wait_until
-from support.namespaces import needs_namespaces
-from support.node_test import IS_ROOT, NodeTest
+from support.node_test import NodeTest
 from support.ports import free_port
+from support.privileges import needs_namespaces, needs_users
 from support.program import Program
 
 NOBODY = 65534
@@ -36,9 +35,9 @@ class LocalAgentTest(NodeTest):
         self.master.wait_accepting()
         return self.file.read_text().strip()
 
-    def muster(self, *words, status=0, prefix=(), **variables):
+    def muster(self, *words, status=0, **variables):
         variables = {"MUSTER_ADDR": self.address, **variables}
-        result = run(*prefix, "env", *(f"{name}={value}" for name, value in variables.items()), MUSTER, *words)
+        result = run("env", *(f"{name}={value}" for name, value in variables.items()), MUSTER, *words)
         self.assertIn(result.returncode, (0, 3) if words[0] == "status" and status == 0 else (status,), result.stderr)
         return result.stdout + result.stderr
 
@@ -127,15 +126,10 @@ class LocalAgentTest(NodeTest):
 
     @needs_namespaces
     def test_the_default_address_is_port_8500_of_loopback(self):
-        namespace = f"mu-local-{os.getpid()}"
-        subprocess.run(["ip", "netns", "add", namespace], check=True)
-        self.addCleanup(subprocess.run, ["ip", "netns", "delete", namespace], check=True)
-        subprocess.run(["ip", "-n", namespace, "link", "set", "lo", "up"], check=True)
-        prefix = ["ip", "netns", "exec", namespace]
-        self.assertIn("http://127.0.0.1:8500", self.muster("status", status=1, prefix=prefix, MUSTER_ADDR=""))
-        self.master.start(wait=False, prefix=prefix, **{"Muster.Registry.Http.Endpoint": "127.0.0.1:8500"})
+        self.assertIn("http://127.0.0.1:8500", self.muster("status", status=1, MUSTER_ADDR=""))
+        self.master.start(wait=False, **{"Muster.Registry.Http.Endpoint": "127.0.0.1:8500"})
         self.master.wait_log("first_token_stored")
-        self.assertIn("admin", self.muster("token", "list", prefix=prefix, MUSTER_ADDR=""))
+        self.assertIn("admin", self.muster("token", "list", MUSTER_ADDR=""))
 
 
 class TokenFileTest(NodeTest):
@@ -182,7 +176,7 @@ class TokenFileTest(NodeTest):
         os.mkfifo(self.file)
         self.assertFalse(self.is_sent(self.file))
 
-    @unittest.skipUnless(IS_ROOT, "it needs two users")
+    @needs_users
     def test_the_token_stays_with_its_user(self):
         self.assertFalse(self.is_sent(self.file, listener=NOBODY))
         as_nobody = ("setpriv", f"--reuid={NOBODY}", shutil.copy(MUSTER, self.grid.programs))

@@ -7,7 +7,8 @@ import unittest
 import Ice
 from support.descriptors import SCRATCH, adapter, group, icebox, script, server, service
 from support.ice_client import IceGrid, communicator
-from support.node_test import IS_ROOT, NodeTest
+from support.node_test import NodeTest
+from support.privileges import IS_ROOT, also_as_root
 
 # The account under which the node may run a server. A node without root privileges can use only its own account.
 ACCOUNT = "daemon" if IS_ROOT else pwd.getpwuid(os.geteuid()).pw_name
@@ -149,6 +150,7 @@ class UserTest(ScriptTest):
         file.write_text(f"# account, user\n{ACCOUNT} {user}\n")
         return str(file)
 
+    @also_as_root
     def test_a_server_has_the_groups_of_its_user_and_may_write_its_data(self) -> None:
         # If the test runs as root, the node gets the extra group 4242, which its servers must not inherit.
         self.start_grid(prefix=["setpriv", "--groups=4242"] if IS_ROOT else [])
@@ -161,6 +163,7 @@ class UserTest(ScriptTest):
         self.start_grid()
         self.assertIn("no-such-user", self.refusal_reason("no-such-user"))
 
+    @also_as_root
     def test_only_a_root_node_that_allows_it_runs_a_server_as_root(self) -> None:
         self.start_grid()
         self.assertIn("root", self.refusal_reason("root"))
@@ -171,10 +174,12 @@ class UserTest(ScriptTest):
         else:
             self.assertIn("root", self.refusal_reason("root"))
 
+    @also_as_root
     def test_a_file_of_the_node_maps_users_to_accounts(self) -> None:
         self.start_grid(IceGrid__Node__UserAccounts=self.accounts_file())
         self.check_mapping()
 
+    @also_as_root
     def test_a_node_that_allows_root_still_maps_the_default_user(self) -> None:
         # If the node runs as root, a server without a `user` gets the user "nobody", even if servers may run as root.
         self.start_grid(IceGrid__Node__UserAccounts=self.accounts_file("nobody"),

@@ -6,15 +6,17 @@ import sys
 import unittest
 from pathlib import Path
 
-from support.commands import run
 from support.descriptors import SCRATCH, START_SCRIPTS, server, started_by
 from support.grid import wait_until
-from support.node_test import IS_ROOT, NodeTest, State
+from support.node_test import NodeTest, State
 from support.nodes import SERVERS, is_alive, processes_configured_in
+from support.privileges import IS_ROOT, ONE_USER, needs_prefix
 
 # Starts a process that ignores SIGTERM, in a session of its own, and writes its process id to a file.
 HELPER = "setsid sh -c 'trap \"\" TERM; echo $$$$ >>\"$0\"; exec sleep 1000' " + SCRATCH + "/helpers & "
 PIDFD_OPEN, CLOSE_RANGE = "434", "436"
+UNSHARE = ("unshare",) if IS_ROOT else ONE_USER
+AS_PROCESS_1 = (*UNSHARE, "--pid", "--fork", "--mount-proc", "--kill-child")
 
 
 def parent_of(pid):
@@ -147,33 +149,24 @@ class MachineTest(NodeTest):
         self.master = self.grid.add("Master").start()
         self.node = self.grid.add_node("node1", IceGrid__Node__AllowRunningServersAsRoot=1)
 
-    def unshare(self, *options):
-        """The prefix of a command that runs in these new namespaces. It is empty if the machine forbids them."""
-        prefix = ["unshare", *([] if IS_ROOT else ["--map-root-user"]), *options]
-        self.user = "root" if IS_ROOT or run(*prefix, "true").returncode == 0 else ""
-        return prefix if run(*prefix, "true").returncode == 0 else []
-
     def without_call(self, number):
         return [sys.executable, str(SERVERS / "without_system_call.py"), number]
 
+    @needs_prefix(*AS_PROCESS_1)
     def test_the_node_leaves_no_zombies_even_as_process_1(self):
-        prefix = self.unshare("--pid", "--fork", "--mount-proc", "--kill-child")
-        self.node.start(prefix=prefix)
-        node = children_of(self.node.process.pid)[0] if prefix else self.node.process.pid
-        self.deploy(server("a", user=self.user, **started_by('for i in 1 2 3; do (true &); done; exec "$0" "$@"')))
+        self.node.start(prefix=AS_PROCESS_1)
+        node = children_of(self.node.process.pid)[0]
+        self.deploy(server("a", user="root", **started_by('for i in 1 2 3; do (true &); done; exec "$0" "$@"')))
         self.wait_registered("a")
         wait_until(lambda: len(children_of(node)) == 1, "the server is the node's only child")
 
+    @needs_prefix(*UNSHARE, "--mount")
     def test_an_installed_server_starts_on_a_full_disk(self):
-        prefix = self.unshare("--mount")
         mount = ["sh", "-c", 'mount -t tmpfs -o size=256k,mode=755 none "$0" && exec "$@"', str(self.node.data)]
-        self.node.start(prefix=prefix and prefix + mount)
-        self.deploy(server("a", user=self.user, exe=str(self.grid.programs / "test_server")))
+        self.node.start(prefix=[*UNSHARE, "--mount", *mount])
+        self.deploy(server("a", user="root", exe=str(self.grid.programs / "test_server")))
         data = Path(f"/proc/{self.node.process.pid}/root{self.node.data}")
-        if prefix:
-            self.assertRaises(OSError, (data / "filler").write_bytes, bytes(1 << 20))
-        else:
-            (data / "muster/processes/a").mkdir()  # Without a disk to fill, the server's record cannot be written.
+        self.assertRaises(OSError, (data / "filler").write_bytes, bytes(1 << 20))
         self.wait_registered("a")
 
     def test_a_node_that_may_not_call_pidfd_open_says_so_at_its_start(self):

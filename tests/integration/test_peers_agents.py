@@ -6,10 +6,12 @@ import os
 import unittest
 
 from support.machines import LOCALHOST_CHECK, WEB_PORT, MachineAgent, MachinesTest
+from support.privileges import needs_namespaces
 from support.program import Program
 from support.services import wait_equal
 
 
+@needs_namespaces
 class ProxyTest(MachinesTest):
     def start_agent(self, machine, *options, name=None):
         agent = MachineAgent(self.grid, machine, name or machine.name, ["--insecure", *options])

@@ -13,6 +13,7 @@ import unittest
 from support.arbiters import Kubernetes
 from support.grid import wait_until
 from support.pods import Image, Pod, PodNetwork, run, write_files
+from support.privileges import IS_ROOT
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging/kubernetes"
 BUILD = pathlib.Path(os.environ["MUSTER_BUILD"])
@@ -20,10 +21,10 @@ NAMESPACE = Kubernetes.NAMESPACE
 HTTP_PORT = 9461
 
 
+@unittest.skipUnless(IS_ROOT, "only root can build the image and run its pods")
 class PodsTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        assert os.geteuid() == 0, "only root can build the image and run its pods"
         cls.folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-pods-")))
         context = cls.folder / "context"
         run("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", context, "-D", "CPACK_COMPONENTS_ALL=runtime")

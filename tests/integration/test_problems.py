@@ -6,11 +6,11 @@ import unittest
 from pathlib import Path
 
 from support.certificates import Authority
-from support.commands import run
 from support.descriptors import SCRATCH, application, group, member, script, server
 from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.operator_test import OperatorTest
+from support.privileges import ONE_USER, needs_prefix
 
 
 class ProblemTest(OperatorTest):
@@ -104,16 +104,21 @@ class ProblemTest(OperatorTest):
         self.grid.add_node("node1", **authority.issue("node1", days=3)).start()
         self.wait_problems("certificate_expiring slave1", "certificate_expiring node1")
 
+    @needs_prefix(*ONE_USER, "--mount")
     def test_a_disk_that_fills_shows(self):
-        unshare = ["unshare", "--map-root-user", "--mount"]
-        if run(*unshare, "true").returncode == 0:
-            self.grid.add("Master").start()
-            node = self.grid.add_node("node1")
-            node.start(prefix=[*unshare, "sh", "-c", 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', node.data])
-            Path(f"/proc/{node.process.pid}/root{node.data}/filler").write_bytes(bytes(980_000))
-        else:  # Without a disk to fill, fill the database.
-            self.grid.add("Master", Muster__Registry__LMDB__MapSizeMax=1, IceGrid__Registry__LMDB__MapSize=1,
-                          Muster__Registry__LMDB__MapWarnPercent=1).start()
+        self.grid.add("Master").start()
+        node = self.grid.add_node("node1")
+        mount = ["sh", "-c", 'mount -t tmpfs -o size=1m none "$0" && exec "$@"', node.data]
+        node.start(prefix=[*ONE_USER, "--mount", *mount])
+        Path(f"/proc/{node.process.pid}/root{node.data}/filler").write_bytes(bytes(980_000))
+        self.wait_filling()
+
+    def test_a_database_that_fills_shows(self):
+        self.grid.add("Master", Muster__Registry__LMDB__MapSizeMax=1, IceGrid__Registry__LMDB__MapSize=1,
+                      Muster__Registry__LMDB__MapWarnPercent=1).start()
+        self.wait_filling()
+
+    def wait_filling(self):
         wait_until(lambda: any(problem["kind"] == "disk_filling" for problem in self.json("status")["problems"]),
                    "the disk is a problem")
 

@@ -1,11 +1,10 @@
 """Cluster nodes on a network that delays messages, loses them, or is partitioned."""
 
-import os
-import sys
 import unittest
 
 from support.bad_network import BadNetwork
 from support.namespaces import Namespaces
+from support.privileges import needs_namespaces
 from support.receptionists import Cluster, wait_same_listing, wait_all_reachable
 
 
@@ -91,25 +90,13 @@ class PartitionTest(NetworkTest):
         wait_all_reachable(a, b)
 
 
+@needs_namespaces
 class PartitionOfNamespacesTest(PartitionTest):
-    """The tests of `PartitionTest` with a real partition, made with network namespaces.
+    """The tests of `PartitionTest` with a real partition, made with network namespaces."""
 
-    If this process cannot create namespaces, the tests print a note and use `BadNetwork`. If the environment
-    has MUSTER_NAMESPACES=required, they fail instead.
-    """
-
-    @classmethod
-    def setUpClass(cls):
-        cls.unavailable_reason = Namespaces.unavailable_reason()
-        if cls.unavailable_reason and os.environ.get("MUSTER_NAMESPACES") == "required":
-            raise AssertionError(f"network namespaces cannot be made here: {cls.unavailable_reason}")
-        print("PartitionOfNamespacesTest:", "by network namespaces" if not cls.unavailable_reason else
-              f"by the proxy, not by network namespaces, which cannot be made here: {cls.unavailable_reason}",
-              file=sys.stderr)
-
-    @classmethod
-    def make_network(cls):
-        return BadNetwork() if cls.unavailable_reason else Namespaces()
+    @staticmethod
+    def make_network():
+        return Namespaces()
 
 
 if __name__ == "__main__":

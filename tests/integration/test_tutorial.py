@@ -12,7 +12,8 @@ from pathlib import Path
 
 from support.grid import MUSTER, wait_until
 from support.machines import Machine
-from support.namespaces import Namespaces, needs_namespaces
+from support.namespaces import Namespaces
+from support.privileges import needs_namespaces
 from support.program import Program
 
 SOURCES = Path(__file__).resolve().parents[2]
@@ -63,7 +64,7 @@ class Shell(Program):
 class TerminalsTest(unittest.TestCase):
     def follow(self, page, machines):
         network = self.enterContext(Namespaces())
-        # If root runs this test, the programs run as nobody.
+        # The programs may run as the user `nobody`.
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         folder.chmod(0o755)
         web = shutil.copy(SOURCES / "examples/web", folder)

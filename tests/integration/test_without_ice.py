@@ -8,6 +8,7 @@ import unittest
 from pathlib import Path
 
 from support.grid import wait_until
+from support.privileges import ONE_USER, needs_prefix
 from support.program import Program
 
 SOURCES = Path(__file__).resolve().parents[2]
@@ -43,7 +44,7 @@ def without_ice(*command):
     paths = sorted({os.path.realpath(path) for pattern in ICE_FILES for path in glob.glob(pattern)})
     mounts = [f"mount {'-t tmpfs none' if os.path.isdir(path) else '--bind /dev/null'} {path}" for path in paths]
     script = " && ".join([*mounts, 'exec "$@"'])
-    return ["unshare", "--map-root-user", "--mount", "sh", "-c", script, "sh", *map(str, command)]
+    return [*ONE_USER, "--mount", "sh", "-c", script, "sh", *map(str, command)]
 
 
 def run(*command):
@@ -51,6 +52,7 @@ def run(*command):
     assert result.returncode == 0, f"{command}: {result.stdout[-4000:]}{result.stderr[-4000:]}"
 
 
+@needs_prefix(*ONE_USER, "--mount")
 class WithoutIceTest(unittest.TestCase):
     def setUp(self):
         # A fixed path lets ccache reuse the results of earlier runs.

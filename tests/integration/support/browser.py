@@ -1,6 +1,5 @@
 """Debian's Chromium, for the console."""
 
-import os
 import shutil
 
 from selenium import webdriver
@@ -8,15 +7,17 @@ from selenium.webdriver.chrome.service import Service
 from selenium.webdriver.common.by import By
 
 from support.grid import wait_until
+from support.privileges import IS_ROOT, ONE_USER, refusal_of
 
 
 class Browser(webdriver.Chrome):
     def __init__(self):
         options = webdriver.ChromeOptions()
         options.binary_location = shutil.which("chromium")
+        # The sandbox of Chromium refuses root, and needs a user namespace.
         for flag in ("headless", "disable-gpu", "disable-dev-shm-usage", "disable-background-networking",
                      "disable-component-update", "host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
-                     *(["no-sandbox"] if os.geteuid() == 0 else [])):
+                     *(["no-sandbox"] if IS_ROOT or refusal_of(*ONE_USER, "true") else [])):
             options.add_argument("--" + flag)
         super().__init__(service=Service(shutil.which("chromedriver")), options=options)
 

@@ -111,10 +111,9 @@ class MachineReplica(Replica):
 
 
 class MachinesTest(ServiceTest):
-    """Needs the privilege to make network namespaces."""
+    """A subclass needs the decorator `needs_namespaces`."""
 
     def setUp(self):
-        self.assertIsNone(Namespaces.unavailable_reason(), "this test needs network namespaces")
         self.network = self.enterContext(Namespaces())
         super().setUp()
 

@@ -1,12 +1,10 @@
 """A virtual network: each node has a network namespace, and one bridge connects them.
 
-The process needs the privileges to create namespaces and bridges.
+A test that uses it needs the decorator `needs_namespaces` of support/privileges.py.
 """
 
 import itertools
-import os
 import subprocess
-import unittest
 
 _network_numbers = itertools.count()
 
@@ -22,27 +20,13 @@ class Namespaces:
     DISABLED, FORWARDING = "0", "3"
 
     def __init__(self):
-        # The names contain the process id, because other tests may run at the same time.
-        number = os.getpid() * 8 + next(_network_numbers) % 8
+        number = next(_network_numbers)
         self._name = f"mu{number}"
-        self._subnet = f"10.{64 + number % 64}.{number // 64 % 256}"
+        self._subnet = f"10.64.{number}"
         self._nodes = {}
         self._isolated = ()
         _ip("link", "add", self._name, "type", "bridge")
         _ip("link", "set", self._name, "up")
-
-    @staticmethod
-    def unavailable_reason():
-        """The reason why this process cannot create namespaces, or None if it can."""
-        name = f"mu-try-{os.getpid()}"
-        try:
-            _ip("netns", "add", name)
-        except subprocess.CalledProcessError as error:
-            return error.stderr.strip() or str(error)
-        except OSError as error:
-            return str(error)
-        _ip("netns", "delete", name)
-        return None
 
     def add(self, node):
         """Creates a namespace and an address for a node that has not started yet. Returns the node's endpoint."""
@@ -87,9 +71,3 @@ class Namespaces:
             _ip("link", "delete", interface)
             _ip("netns", "delete", namespace)
         _ip("link", "delete", self._name)
-
-
-def needs_namespaces(test):
-    """Leaves the test out for a user who may not create namespaces, unless MUSTER_NAMESPACES is `required`."""
-    reason = None if os.environ.get("MUSTER_NAMESPACES") == "required" else Namespaces.unavailable_reason()
-    return unittest.skipIf(reason, f"network namespaces cannot be made here: {reason}")(test)

@@ -15,7 +15,6 @@ from support.ice_client import IceGrid
 from support.nodes import NodeGrid
 
 State = IceGrid.ServerState
-IS_ROOT = os.geteuid() == 0
 IS_SANITIZED = bool(os.environ.get("MUSTER_SANITIZED"))
 # The time limit for a step that must finish without waiting for any timeout. The limit is long enough for a busy
 # machine, and shorter than the timeouts of the registry and the node.
