@@ -8,6 +8,7 @@ from pathlib import Path
 
 from support.descriptors import SCRATCH, START_SCRIPTS, server, started_by
 from support.grid import wait_until
+from support.ice_client import IceGrid
 from support.node_test import NodeTest, State
 from support.nodes import SERVERS, is_alive, processes_configured_in
 from support.privileges import IS_ROOT, ONE_USER, needs_prefix
@@ -183,6 +184,32 @@ class MachineTest(NodeTest):
             return [os.readlink(link) for link in Path(f"/proc/{pid}/fd").glob("[3-9]")]
         self.assertIn(__file__, wait_until(lambda: open_files(self.node.process.pid), "the node's files are listed"))
         self.assertNotIn(__file__, open_files(self.admin.getServerPid("a")))
+
+
+@needs_prefix(*ONE_USER)
+class RootlessContainerTest(NodeTest):
+    """The node is root in a user namespace that has no other user and denies setgroups."""
+
+    def assert_runs_as_the_node(self, user):
+        self.deploy(server("a", user=user))
+        self.wait_registered("a")
+        self.assertEqual(Path(f"/proc/{self.admin.getServerPid('a')}").stat().st_uid, os.geteuid())
+
+    def test_a_server_of_root_starts_although_setgroups_is_denied(self):
+        self.start_grid(prefix=ONE_USER, IceGrid__Node__AllowRunningServersAsRoot=1)
+        self.assert_runs_as_the_node("root")
+
+    def test_a_server_without_a_user_starts_although_nobody_is_not_mapped(self):
+        self.start_grid(prefix=ONE_USER)
+        self.assert_runs_as_the_node("")
+
+    def test_a_server_of_an_unmapped_user_fails_with_one_sentence(self):
+        self.start_grid(prefix=ONE_USER)
+        with self.assertRaises((IceGrid.DeploymentException, IceGrid.ServerStartException)) as raised:
+            self.deploy(server("a", user="daemon"))
+            self.admin.startServer("a")
+        self.assertRegex(raised.exception.reason.splitlines()[-1], "'daemon'.*namespace")
+        self.assertEqual(self.grid.journal("a"), [])
 
 
 if __name__ == "__main__":
