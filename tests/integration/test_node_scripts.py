@@ -1,6 +1,7 @@
 """A server is all the processes that its start has produced: start scripts, helpers, and what that needs of Linux."""
 
 import os
+import shutil
 import signal
 import sys
 import unittest
@@ -11,7 +12,7 @@ from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.node_test import NodeTest, State
 from support.nodes import SERVERS, is_alive, processes_configured_in
-from support.privileges import IS_ROOT, ONE_USER, needs_prefix
+from support.privileges import IS_ROOT, ONE_USER, needs_prefix, needs_users
 
 # Starts a process that ignores SIGTERM, in a session of its own, and writes its process id to a file.
 HELPER = "setsid sh -c 'trap \"\" TERM; echo $$$$ >>\"$0\"; exec sleep 1000' " + SCRATCH + "/helpers & "
@@ -190,26 +191,51 @@ class MachineTest(NodeTest):
 class RootlessContainerTest(NodeTest):
     """The node is root in a user namespace that has no other user and denies setgroups."""
 
+    owner = 65534 if IS_ROOT else os.geteuid()
+
+    def start_container(self, **properties):
+        """An ordinary user starts it, even if root runs the test."""
+        self.master = self.grid.add("Master").start()
+        node = self.grid.add_node("node1", **properties)
+        node.command[0] = shutil.copy(node.program, self.grid.programs)
+        os.chown(node.data, self.owner, self.owner if IS_ROOT else -1)
+        as_owner = ["setpriv", f"--reuid={self.owner}", f"--regid={self.owner}", "--clear-groups"] if IS_ROOT else []
+        node.start(prefix=[*as_owner, *ONE_USER])
+
     def assert_runs_as_the_node(self, user):
         self.deploy(server("a", user=user))
         self.wait_registered("a")
-        self.assertEqual(Path(f"/proc/{self.admin.getServerPid('a')}").stat().st_uid, os.geteuid())
+        self.assertEqual(Path(f"/proc/{self.admin.getServerPid('a')}").stat().st_uid, self.owner)
 
     def test_a_server_of_root_starts_although_setgroups_is_denied(self):
-        self.start_grid(prefix=ONE_USER, IceGrid__Node__AllowRunningServersAsRoot=1)
+        self.start_container(IceGrid__Node__AllowRunningServersAsRoot=1)
         self.assert_runs_as_the_node("root")
 
     def test_a_server_without_a_user_starts_although_nobody_is_not_mapped(self):
-        self.start_grid(prefix=ONE_USER)
+        self.start_container()
         self.assert_runs_as_the_node("")
 
     def test_a_server_of_an_unmapped_user_fails_with_one_sentence(self):
-        self.start_grid(prefix=ONE_USER)
+        self.start_container()
         with self.assertRaises((IceGrid.DeploymentException, IceGrid.ServerStartException)) as raised:
             self.deploy(server("a", user="daemon"))
             self.admin.startServer("a")
         self.assertRegex(raised.exception.reason.splitlines()[-1], "'daemon'.*namespace")
         self.assertEqual(self.grid.journal("a"), [])
+
+    @needs_users
+    def test_a_server_without_a_user_does_not_run_as_root_in_a_container_of_root(self):
+        self.start_grid(prefix=ONE_USER)
+        self.deploy(server("a"))
+        self.assertIn("AllowRunningServersAsRoot", self.start_failure("a"))
+
+    def test_a_server_without_a_user_does_not_run_as_root_in_nested_containers(self):
+        self.start_grid(prefix=["unshare", "--map-user=1000", "--map-group=1000", *ONE_USER])
+        self.deploy(server("a"))
+        if IS_ROOT:
+            self.assertIn("AllowRunningServersAsRoot", self.start_failure("a"))
+        else:
+            self.wait_registered("a")
 
 
 if __name__ == "__main__":

@@ -3,6 +3,7 @@
 #include <grp.h>
 #include <linux/capability.h>
 #include <pwd.h>
+#include <sys/stat.h>
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -61,10 +62,17 @@ bool can_switch_users() {
   return setting != "deny" && !own_user_mapping().has_one_user;
 }
 
+/// Whether this process is root also outside its user namespace. The mapping shows only the next namespace; the
+/// kernel's own files belong to the machine's root, however deeply the namespaces are nested.
+bool is_root_outside() {
+  struct stat file {};
+  if (::geteuid() != 0) return false;
+  return own_user_mapping().first_outside == 0 || (::stat("/proc/version", &file) == 0 && file.st_uid == 0);
+}
+
 /// For a daemon that cannot switch users, and a server without a `user`.
 result<std::optional<account>> keep_own_account(bool allows_root) {
-  const bool is_root_outside = ::geteuid() == 0 && own_user_mapping().first_outside == 0;
-  if (!is_root_outside || allows_root) return std::nullopt;
+  if (allows_root || !is_root_outside()) return std::nullopt;
   return fail(errc::permission_denied,
               "this node's container cannot switch to the user 'nobody', and running as root is allowed only with "
               "IceGrid.Node.AllowRunningServersAsRoot=1");
