@@ -18,7 +18,7 @@ from support.program import Program
 
 SOURCES = Path(__file__).resolve().parents[2]
 # A reader repeats these until the grid has caught up. Every other command must work at its first attempt.
-READS = re.compile(r"dig |curl |muster \w+ list")
+READS = re.compile(r"dig |curl |tail |muster \w+ list")
 # The folder of each machine is named after its address.
 SCP = 'scp() { cp -r "${@: -2:1}" "../$(tr : / <<<"${@: -1}")"; }'
 
@@ -62,18 +62,20 @@ class Shell(Program):
 
 @needs_namespaces
 class TerminalsTest(unittest.TestCase):
-    def follow(self, page, machines):
+    def follow(self, page, machines, section="", prepare=lambda shell, home: None):
         network = self.enterContext(Namespaces())
         # The programs may run as the user `nobody`.
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         folder.chmod(0o755)
         web = shutil.copy(SOURCES / "examples/web", folder)
         text = re.sub("(/usr/share/doc/muster/)?examples/web", web, (SOURCES / page).read_text("utf-8"))
+        text = re.search(f"(?s)## {section}\n.*?\n## ", text)[0] if section else text
         shells = {}
         for name in machines:
             network.add(machine := Machine(name))
             (folder / machine.host).mkdir()
             shells[name] = self.enterContext(Shell(machine, folder / machine.host))
+            prepare(shells[name], folder / machine.host)
         steps = steps_of(text.replace("10.0.0.", machine.host.rpartition(".")[0] + "."))
         self.assertEqual({name for name, _, _ in steps}, set(machines))
         for name, command, lines in steps:
@@ -87,8 +89,20 @@ class TerminalsTest(unittest.TestCase):
         self.assertRegex(output, pattern_of(lines), command)
         self.assertEqual(status, 1 if lines and lines[0].startswith("muster run:") else 0, f"{command}\n{output}")
 
-    def test_the_readmes_terminal(self):
-        self.follow("README.md", "a")
+    def test_the_readmes_listing_changes_when_a_node_dies(self):
+        def link_program(_, home):
+            (home / "greeter").symlink_to(Path(os.environ["MUSTER_CLIENTS"], "sample-README-1"))
+        self.follow("README.md", "a", "The receptionist", link_program)
+
+    def test_the_readmes_slave_starts_a_server_without_its_master(self):
+        def run_grid(shell, home):
+            (home / "examples").symlink_to(SOURCES / "examples")
+            shell.run(f"MUSTER_BIN={os.path.dirname(MUSTER)} {SOURCES}/dev run --replicas 3 --data {home}/var >log &")
+            wait_until(lambda: "things to try" in (home / "log").read_text(), "the grid runs")
+        self.follow("README.md", "a", "The replicated registry", run_grid)
+
+    def test_the_readmes_agent_runs_a_program(self):
+        self.follow("README.md", "a", "Programs in any language")
 
     def test_the_tutorial_leads_to_three_machines_with_tls(self):
         self.follow("docs/tutorial.md", "abc")

@@ -5,9 +5,9 @@
 #include <string>
 #include <variant>
 
-#include "muster/grid/agents/messages.hpp"
 #include "muster/grid/catalog/change.hpp"
-#include "muster/grid/node_protocol/message_codec.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/grid/services/agents/messages.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::agents {
