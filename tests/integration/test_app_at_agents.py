@@ -44,10 +44,12 @@ class AppAtAgentsTest(unittest.TestCase):
         self.assertIn("does not exist", self.app(at, "update", self.file, "seconds=600", "word=a", status=1))
         self.assertEqual(servers("add", self.file, "seconds=600", "word=a", "--wait")["added"], ["one", "two"])
         self.assertIn("already exists", self.app(at, "add", self.file, "seconds=600", "word=a", status=1))
-        self.assertIn("would stop one", self.app(at, "sync", self.file, "seconds=601", "word=a", "--no-restart", status=1))
+        self.assertIn("would stop one",
+                      self.app(at, "sync", self.file, "seconds=601", "word=a", "--no-restart", status=1))
         self.assertEqual(servers("sync", self.file, "seconds=601", "word=a", "--rolling", "--delay", "0")["restarted"],
                          ["one"])
-        self.assertEqual(servers("sync", self.file, "seconds=601", "word=b", "--restart", "--wait")["restarted"], ["one"])
+        self.assertEqual(servers("sync", self.file, "seconds=601", "word=b", "--restart", "--wait")["restarted"],
+                         ["one"])
         self.assertRegex(self.app(at, "list"), r"app  revision \d+ of \S+ by admin: 2 servers")
         self.assertIn("601", self.app(at, "describe", "app"))
         self.assertIn("removed", self.app(at, "remove", "app"))

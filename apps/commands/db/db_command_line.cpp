@@ -1,5 +1,6 @@
 #include "apps/commands/db/db_command_line.hpp"
 
+#include "apps/common/program_arguments.hpp"
 #include "apps/common/verb_parser.hpp"
 
 namespace muster::config {
@@ -132,6 +133,7 @@ result<db_command> parse_diverged(std::span<const std::string> arguments) {
       ->type_name("N,N,...")
       ->delimiter(',')
       ->allow_extra_args(false);
+  add_agent_option(parser.app(), out.properties);
   return parser.parse(rest, out,
                       R"(
 EXAMPLES
