@@ -224,6 +224,16 @@ class RootlessContainerTest(NodeTest):
         self.assertEqual(self.grid.journal("a"), [])
 
     @needs_users
+    def test_a_server_without_a_user_starts_in_a_container_with_several_users_but_no_nobody(self):
+        self.owner = 1000
+        self.master = self.grid.add("Master").start()
+        node = self.grid.add_node("node1")
+        node.command[0] = shutil.copy(node.program, self.grid.programs)
+        os.chown(node.data, self.owner, self.owner)
+        node.start(prefix=[sys.executable, str(SERVERS / "with_few_users.py"), str(self.owner)])
+        self.assert_runs_as_the_node("")
+
+    @needs_users
     def test_a_server_without_a_user_does_not_run_as_root_in_a_container_of_root(self):
         self.start_grid(prefix=ONE_USER)
         self.deploy(server("a"))

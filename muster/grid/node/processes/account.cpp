@@ -7,10 +7,12 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <cstdint>
 #include <fstream>
+#include <limits>
 
 #include "muster/os/file.hpp"
 
@@ -32,23 +34,28 @@ result<account> look_up_account(const std::string& name) {
   return account{entry.pw_name, entry.pw_uid, entry.pw_gid};
 }
 
-/// The first range of this process's user namespace; see user_namespaces(7). The defaults are those of a kernel that
-/// has no user namespaces.
-struct user_mapping {
-  uid_t first_outside{0};
-  bool has_one_user{false};
+/// A line of /proc/self/uid_map; see user_namespaces(7).
+struct id_range {
+  std::uint64_t inside{0};
+  std::uint64_t outside{0};
+  std::uint64_t count{0};
 };
 
-user_mapping own_user_mapping() {
+/// A kernel without user namespaces maps all users.
+std::vector<id_range> mapped_users() {
   std::ifstream map{"/proc/self/uid_map"};
-  uid_t inside = 0;
-  uid_t outside = 0;
-  uid_t count = 0;
-  if (!(map >> inside >> outside >> count)) return {};
-  return {outside, count == 1 && !(map >> inside)};
+  if (!map) return {{.count = std::numeric_limits<uid_t>::max()}};
+  std::vector<id_range> ranges;
+  for (id_range next; map >> next.inside >> next.outside >> next.count;) ranges.push_back(next);
+  return ranges;
 }
 
-/// Root in a rootless container has no other user to switch to, and a container may have dropped the capabilities.
+bool is_mapped(uid_t user) {
+  return std::ranges::any_of(
+      mapped_users(), [&](const id_range& range) { return range.inside <= user && user < range.inside + range.count; });
+}
+
+/// A container may have dropped the capabilities, and a rootless one may deny setgroups(2).
 bool can_switch_users() {
   __user_cap_header_struct header{_LINUX_CAPABILITY_VERSION_3, /*pid=*/0};
   std::array<__user_cap_data_struct, _LINUX_CAPABILITY_U32S_3> capabilities{};
@@ -59,7 +66,7 @@ bool can_switch_users() {
   }
   std::string setting;
   std::ifstream{"/proc/self/setgroups"} >> setting;
-  return setting != "deny" && !own_user_mapping().has_one_user;
+  return setting != "deny";
 }
 
 /// Whether this process is root also outside its user namespace. The mapping shows only the next namespace; the
@@ -67,7 +74,8 @@ bool can_switch_users() {
 bool is_root_outside() {
   struct stat file {};
   if (::geteuid() != 0) return false;
-  return own_user_mapping().first_outside == 0 || (::stat("/proc/version", &file) == 0 && file.st_uid == 0);
+  const auto maps_root = [](const id_range& range) { return range.inside == 0 && range.outside == 0; };
+  return std::ranges::any_of(mapped_users(), maps_root) || (::stat("/proc/version", &file) == 0 && file.st_uid == 0);
 }
 
 /// For a daemon that cannot switch users, and a server without a `user`.
@@ -82,14 +90,16 @@ result<std::optional<account>> keep_own_account(bool allows_root) {
 
 result<std::optional<account>> account_for(const std::string& user, bool allows_root) {
   const uid_t own_uid = ::geteuid();
-  const bool can_switch = can_switch_users();
-  if (!can_switch && user.empty()) return keep_own_account(allows_root);
+  const bool is_privileged = can_switch_users();
+  if (!is_privileged && user.empty()) return keep_own_account(allows_root);
   auto found = look_up_account(user.empty() ? "nobody" : user);
   if (!found) return fail(found.error());
+  const bool can_switch = is_privileged && is_mapped(found->user);
+  if (!can_switch && user.empty()) return keep_own_account(allows_root);
   if (!can_switch && found->user != own_uid) {
-    return fail(
-        errc::permission_denied, "cannot switch to the user '{}', because {}", user,
-        own_uid != 0 ? "the node does not run as root" : "the node's user namespace or container allows no other user");
+    return fail(errc::permission_denied, "cannot switch to the user '{}', because {}", user,
+                own_uid != 0 ? "the node does not run as root"
+                             : "the node's user namespace or container does not allow that user");
   }
   if (found->user == 0 && !allows_root) {
     return fail(errc::permission_denied,
