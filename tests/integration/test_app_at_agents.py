@@ -67,6 +67,7 @@ class AppAtAgentsTest(unittest.TestCase):
     def test_without_a_master_a_slave_lists_but_changes_nothing(self):
         self.app(self.slave, "add", self.file, "seconds=600", "word=a")
         self.master.kill()
+        wait_until(lambda: "may be out of date" in self.app(self.slave, "list"), "the slave has lost its master")
         self.assertIn("2 servers", self.app(self.slave, "list"))
         self.assertIn("master", self.app(self.slave, "remove", "app", status=1))
 
@@ -80,7 +81,7 @@ class AppAtAgentsTest(unittest.TestCase):
         result = run("env", f"MUSTER_ADDR={self.master.address}", "sh", "-c",
                      f"({freeze}) & {MUSTER} app add {self.file} --wait")
         self.assertEqual(result.returncode, 1)
-        self.assertIn("does not answer any more", result.stderr)
+        self.assertRegex(result.stderr, "does not answer any more.*the change may have been made")
 
 
 if __name__ == "__main__":

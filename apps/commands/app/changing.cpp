@@ -122,7 +122,11 @@ void report_if_unconfirmed(const grid_connection& grid, report& out) {
 result<void> send_change(const config::app_command_line& line, const planned_change& change,
                          const grid_connection& grid) {
   const auto send = [&] { return grid.send(to_catalog_change(change), line); };
-  return line.waits || line.rolls ? with_progress(grid, change.name, send) : send();
+  auto outcome = line.waits || line.rolls ? with_progress(grid, change.name, send) : send();
+  if (!outcome && outcome.error().code == errc::outcome_unknown) {
+    outcome.error().message += "; the change may have been made, so check with `muster app list`";
+  }
+  return outcome;
 }
 
 /// The process ids of the running servers that the change does not restart by itself.

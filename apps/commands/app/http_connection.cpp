@@ -1,4 +1,6 @@
 #include "apps/commands/app/grid_connection.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "apps/subcommands.hpp"
 #include "muster/base/base64.hpp"
 #include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/marshal.hpp"
@@ -15,6 +17,10 @@ class http_connection final : public grid_connection {
     // This answer can be too large to pass through a slave, and an active slave has all that is acknowledged.
     const auto answer = operate::call_route(std::bind_front(&agent_client::call, &agent_), "GET", {"descriptors"});
     if (!answer) return fail(answer.error());
+    if (const auto& peer = agent_.peer(); peer.master.empty() && !reads_at_master_) {
+      print_warning("muster app", fmt::format("replica '{}' reaches no master, so its applications may be out of date",
+                                              operate::printable(peer.replica)));
+    }
     for (const auto& node : answer->at("seen_nodes").as_array()) seen_nodes_.emplace_back(node.as_string());
     std::vector<IceGrid::ApplicationInfo> infos;
     for (const auto& encoded : answer->at("applications").as_array()) {

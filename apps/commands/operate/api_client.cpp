@@ -35,7 +35,10 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
   json::error_code damage;
   auto body = json::parse(answer->body, damage);
   if (damage) return fail(errc::corrupt, "the registry's answer is not JSON");
-  if (answer->status != 200) return fail(errc::conflict, "{}", field(body, "error"));
+  if (answer->status != 200) {
+    const bool is_unknown = field(body, "code") == to_string(errc::outcome_unknown);
+    return fail(is_unknown ? errc::outcome_unknown : errc::conflict, "{}", field(body, "error"));
+  }
   return body;
 }
 
