@@ -6,6 +6,8 @@
 
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/node/processes/machine.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
 
 namespace muster::apps {
@@ -13,6 +15,15 @@ namespace {
 
 error no_programs() {
   return {errc::permission_denied, "this node runs no programs; start its agent with --run-programs"};
+}
+
+std::vector<std::string> locator_addresses_of(const config::node_settings& settings) {
+  std::vector<std::string> out;
+  const auto locator = config::parse_proxy(settings.locator.default_locator).value_or(config::proxy_text{});
+  for (const auto& endpoint : locator.endpoints) {
+    out.push_back(fmt::format("{}:{}", endpoint.host.value_or(""), endpoint.port));
+  }
+  return out;
 }
 
 }  // namespace
@@ -51,7 +62,28 @@ result<void> node_driver::open() {
        .output_lost = on_output_lost});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
-  return {};
+  return load_grid();
+}
+
+result<void> node_driver::load_grid() {
+  auto stored = host_->files().read_grid().and_then(node_protocol::decode_known_grid);
+  if (!stored && stored.error().code == errc::not_found) return {};
+  if (stored && !grid_node::names_another_grid(locator_addresses_of(settings_), *stored)) {
+    grid_ = *std::move(stored);
+    return {};
+  }
+  log_.write(event{severity::warning, "grid_forgotten"}.with(
+      "message", stored ? fmt::format("the locator names no known replica of database {}", stored->database)
+                        : "the file muster/grid cannot be read: " + stored.error().message));
+  return stored ? host_->files().forget_grid() : result<void>{};
+}
+
+void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
+  if (!grid_) return;
+  for (const auto& replica : grid_->replicas) {
+    const auto client = ice::to_proxy(communicator, replica.client.content()).value_or(nullptr);
+    if (client) search_->add(client->ice_identity({"Locator", settings_.instance_name}), grid_node::found_by::hearsay);
+  }
 }
 
 grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communicator) const {
@@ -70,9 +102,11 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_servers = settings_.trace.server > 0 || settings_.trace.activator > 0,
           .traces_adapters = settings_.trace.adapter > 0,
           .traces_replicas = settings_.trace.replica > 0,
-          .is_drained = host_->is_drained(),
+          .is_drained = host_->files().is_drained(),
           .is_agent = to_agent_ != nullptr,
-          .runs_programs = settings_.runs_programs};
+          .runs_programs = settings_.runs_programs,
+          .grid = grid_,
+          .locator_addresses = locator_addresses_of(settings_)};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -89,6 +123,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
   if (collocated_locator) search_->add(collocated_locator, grid_node::found_by::configuration);
+  add_known_locators(communicator);
   calls_.emplace(communicator, std::move(users));
   condition_.emplace(
       probes::condition_watch::subjects{{host_->data_directory(), host_->output_directory()}, std::move(certificate)},
@@ -128,6 +163,8 @@ void node_driver::send_for_agent(node_protocol::link_id link, const bytes& conte
   strand_.post(
       [this, message = grid_node::outgoing{link, node_protocol::agent_data{content}}] { links_->send(message); });
 }
+
+std::function<void(uuid)> node_driver::grid_changer() { return input_callback(&grid_node::node::handle_grid_changed); }
 
 void node_driver::close_for_agent(node_protocol::link_id link) {
   input_callback (&grid_node::node::handle_closed)(link, std::string{"it is of no use to the agent"});

@@ -41,6 +41,8 @@ class node_driver {
   void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
     search_->add(locator, origin);
   }
+  /// Returns a function for `node::handle_grid_changed`. Any thread may call it while the driver exists.
+  [[nodiscard]] std::function<void(uuid)> grid_changer();
   /// Blocks until all servers have stopped.
   void stop() { end_with(&grid_node::node::handle_stop); }
   /// Leaves the servers running. A later `stop` does nothing.
@@ -55,6 +57,9 @@ class node_driver {
   template <typename Handle>
   auto input_callback(Handle handle);
   [[nodiscard]] grid_node::options core_options(const Ice::CommunicatorPtr& communicator) const;
+  [[nodiscard]] result<void> load_grid();
+  /// The configured replicas may be down, or have lost their data.
+  void add_known_locators(const Ice::CommunicatorPtr& communicator);
   void apply_effects();
   void end_with(void (grid_node::node::*last_input)(instant));
   using call_answer = ice::server_calls::answer_callback;
@@ -74,6 +79,7 @@ class node_driver {
   std::function<void(node_protocol::session_event)> to_agent_;
 
   prng random_;
+  std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;

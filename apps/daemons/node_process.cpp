@@ -43,6 +43,7 @@ node_process::~node_process() {
   driver_.stop();
   agent_.reset();
   inspector_.close();  // destroys the communicator
+  registry_.reset();   // it calls the driver
 }
 
 void node_process::hand_over() {
@@ -83,6 +84,7 @@ result<void> node_process::open_registry() {
     return ice::open_process_administration(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
   }
   registry_ = std::make_unique<registry_process>(*settings_.registry, properties_, log_, lifetime_);
+  registry_->on_other_database(driver_.grid_changer());
   return registry_->open([this] { lifetime_.reach(registry_ready_); });
 }
 

@@ -87,6 +87,14 @@ front_end::password_verifier to_password_verifier(const std::shared_ptr<ice::per
   return {check, verifier->accepts_all()};
 }
 
+/// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
+registry::roster_file roster_file_in(const std::filesystem::path& directory) {
+  constexpr std::size_t roster_bytes_max = std::size_t{16} << 20U;
+  const auto file = directory / "agents";
+  return {os::read_file(file, roster_bytes_max).value_or(bytes{}),
+          [file](const bytes& content) { return os::save_file(file, content); }};
+}
+
 }  // namespace
 
 // A replica drops the tail of its replication log if the master lacks those changes. This class saves such a tail as a
@@ -232,7 +240,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                          .forward_timeout = settings_.requests.forward_timeout,
                                          .in_flight_bytes_max = settings_.replication.in_flight_bytes_max,
                                          .requires_certificate_name = settings_.require_replica_certificate_name,
-                                         .master_names = settings_.master_names},
+                                         .master_names = settings_.master_names,
+                                         .keeps_role = !settings_.first_role.empty()},
                                         log_);
 
   auto host =
@@ -274,7 +283,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .wall_clock_ms = os::wall_clock_ms,
                                           .prober = &prober_,
                                           .on_services_changed = [this] { announce_services(); },
-                                          .arbiter = arbiter_.get()},
+                                          .arbiter = arbiter_.get(),
+                                          .roster = roster_file_in(directory_->path()),
+                                          .on_other_database = on_other_database_},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());
   service_ = std::move(*service);

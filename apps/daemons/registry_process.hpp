@@ -53,6 +53,9 @@ class registry_process final : public daemon_process {
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
 
+  /// Call it before `open`. See `registry::service::ports::on_other_database`.
+  void on_other_database(std::function<void(uuid)> handler) { on_other_database_ = std::move(handler); }
+
   /// Whether this replica is about to store the first token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
 
@@ -94,6 +97,7 @@ class registry_process final : public daemon_process {
   std::optional<os::data_directory> directory_;
   std::unique_ptr<os::lmdb_store> store_;
   std::unique_ptr<tail_directory> tails_;
+  std::function<void(uuid)> on_other_database_{[](uuid) {}};
   std::unique_ptr<os::crypt_password_worker> client_passwords_;
   std::unique_ptr<os::crypt_password_worker> admin_passwords_;
   std::unique_ptr<os::strand> strand_;

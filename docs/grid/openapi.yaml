@@ -126,6 +126,11 @@ paths:
       summary: A node with its machine and its problems
       x-right: read
       responses: {"200": {$ref: "#/components/responses/Node"}, default: {$ref: "#/components/responses/Error"}}
+    delete:
+      operationId: forgetNode
+      summary: Forget an agent that is missing
+      x-right: admin
+      responses: {"200": {$ref: "#/components/responses/Nodes"}, default: {$ref: "#/components/responses/Error"}}
   /api/v1/nodes/{name}/drain:
     parameters: [{$ref: "#/components/parameters/name"}]
     post:

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/grid/node/protocol/message_codec.hpp"
+
 namespace muster::sim::nodes {
 
 std::string setting_of(const descriptor::server_plan& plan) {
@@ -39,6 +41,8 @@ grid_node::action_done machine::perform(const grid_node::host_action& action) {
     done.failure = error{errc::unavailable, "the host has failed"};
   } else if (const auto* start = std::get_if<grid_node::spawn_process>(&action.content)) {
     done.pid = spawn(*start->plan);
+  } else if (const auto* grid = std::get_if<grid_node::store_grid>(&action.content)) {
+    grid_ = node_protocol::decode_known_grid(grid->content).value();
   } else if (const auto* store = std::get_if<grid_node::store_enabled>(&action.content)) {
     directories_[server].is_enabled = store->is_enabled;
   } else {

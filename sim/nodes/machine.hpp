@@ -51,6 +51,7 @@ class machine {
   [[nodiscard]] const std::string& name() const noexcept { return name_; }
   [[nodiscard]] const std::map<std::string, process>& processes() const noexcept { return processes_; }
   [[nodiscard]] const std::map<std::string, directory>& directories() const noexcept { return directories_; }
+  [[nodiscard]] const std::optional<node_protocol::known_grid>& grid() const noexcept { return grid_; }
 
  private:
   struct leftover {
@@ -75,6 +76,7 @@ class machine {
   std::map<std::string, leftover> leftovers_;
   std::map<std::string, directory> directories_;
   std::map<std::string, bytes> records_;
+  std::optional<node_protocol::known_grid> grid_;
   std::int32_t last_pid_;  ///< unique across machines, because a process's proxies use its pid as their port
   std::int32_t last_overlooked_pid_{0};  ///< a node that has overlooked a process does not see its end either
 };

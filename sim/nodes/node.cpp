@@ -23,7 +23,8 @@ void node::start() {
                               .disable_on_failure = run_.settings.disable_on_failure,
                               .traces_servers = true,
                               .traces_adapters = true,
-                              .traces_replicas = true};
+                              .traces_replicas = true,
+                              .grid = machine_.grid()};
   core_ = std::make_unique<grid_node::node>(std::move(settings), machine_.scan(), run_.random, run_.clock.now());
   turn();
   if (run_.defect != sabotage::overlooks_leftovers) check_adoption();  // that one tests another check

@@ -284,6 +284,8 @@ class FullMapTest(unittest.TestCase):
                 slave.start(wait=False)
                 slave.wait_log("full")
                 slave.wait_log("2 MiB")
+                wait_until(lambda: slave.metrics()['muster_problems{kind="replica_in_trouble"}'] == 1, "it says why")
+                self.assertEqual(slave.metrics()['muster_problems{kind="no_master"}'], 0)
                 self.assertLess(duration_s(lambda: admin.addObjectWithType(dummy_proxy(client, "more"), TYPE)),
                                 NO_WAIT_S)
                 self.assertEqual(master.metrics()["muster_active_slaves"], 0)

@@ -151,8 +151,8 @@ result<int> command_takeover(const command_line& line, const api_client& registr
   return 0;
 }
 
-result<int> forget_replica(const command_line& line, const api_client& registry) {
-  const auto remaining = registry.call("DELETE", {"replicas", line.name});
+result<int> forget_member(const command_line& line, const api_client& registry) {
+  const auto remaining = registry.call("DELETE", {line.noun, line.name});
   if (!remaining) return fail(remaining.error());
   fmt::print("{}", line.writes_json ? json_line(*remaining) : printable(line.name) + ": forgotten\n");
   return 0;

@@ -30,6 +30,9 @@ constexpr auto operate_rows = std::to_array<operate_row>({
     {"nodes", "describe", "Show all that is known about a node.", "node1"},
     {"nodes", "drain", "Withdraw a node's adapters, wait, and stop its servers.", "node1 --delay 30s"},
     {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
+    {"nodes", "forget", "Make the grid stop missing an agent that is gone for good.", "web7"},
+    {"nodes", "leave", "Make a stopped node or agent of this machine forget its grid, so that it can join another.",
+     "/var/lib/muster-agent"},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
     {"replicas", "promote", "Make a replica the master: a running master hands over, and a dead one is replaced.",
      "Slave1"},
@@ -126,6 +129,10 @@ void add_service_options(CLI::App& parser, operate_command_line& line) {
 
 void add_operate_options(CLI::App& parser, operate_command_line& line, std::vector<std::string>& words) {
   parser.set_help_flag("-h,--help", "Show this text.");
+  if (line.verb == "leave") {
+    parser.add_option("DIR", line.name, "IceGrid.Node.Data, or an agent's --data.")->type_name("")->required();
+    return;
+  }
   if (line.noun == "status") {
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
   } else if (line.noun == "servers") {

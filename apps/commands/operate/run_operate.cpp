@@ -9,14 +9,15 @@ result<int> run_operate_verb(const operate::command_line& line) {
   if (line.noun == "status") return operate::show_status(line);
   if (line.verb == "promote") return operate::promote_replica(line);
   if (line.verb == "watch") return operate::watch_services(line);
+  if (line.verb == "leave") return operate::leave_grid(line);
   const operate::api_client registry{line.properties};
   if (line.verb == "list") return operate::list_items(line, registry);
   if (line.noun == "services") return operate::command_service(line, registry);
   if (line.noun == "token") return operate::command_token(line, registry);
   if (line.noun == "cluster") return operate::show_cluster(line, registry);
   if (line.noun == "servers") return operate::command_servers(line, registry);
-  if (line.noun == "nodes") return operate::command_node(line, registry);
-  return line.verb == "forget" ? operate::forget_replica(line, registry) : operate::command_takeover(line, registry);
+  if (line.verb == "forget") return operate::forget_member(line, registry);
+  return line.noun == "nodes" ? operate::command_node(line, registry) : operate::command_takeover(line, registry);
 }
 
 }  // namespace

@@ -90,6 +90,11 @@ void agent_backend::reload(const api::responder& done) {
   });
 }
 
+void agent_backend::administer(const api::credentials& sender, const std::string& /*user*/, api::request asked,
+                               const api::responder& done) {
+  pass_on(sender, std::move(asked), sink_of(done));
+}
+
 void agent_backend::edit(const api::credentials& sender, const std::string& /*user*/, api::request asked,
                          const catalog::service_edit& wanted, const api::responder& done) {
   if (!is_external(wanted)) return agent_.edit(wanted, sender.is_on_this_machine, consul::answer_with(done, wanted));

@@ -24,6 +24,8 @@ class agent_backend final : public front_end::consul_backend {
   [[nodiscard]] freshness age() const override;
   void confirm(const api::responder& done) override;
   void reload(const api::responder& done) override;
+  void administer(const api::credentials& sender, const std::string& user, api::request asked,
+                  const api::responder& done) override;
   void start_service(const services::wake_request& wanted) override { agent_.start_service(wanted); }
   void edit(const api::credentials& sender, const std::string& user, api::request asked,
             const catalog::service_edit& wanted, const api::responder& done) override;

@@ -4,6 +4,7 @@
 #include <string_view>
 #include <utility>
 
+#include "muster/grid/catalog/named_map.hpp"
 #include "muster/grid/locator/activity.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 
@@ -64,6 +65,9 @@ struct grid_state {
   locator::activity activity;  ///< the part of the reports that locate requests need
   /// The servers that client sessions have allocated. Empty on a slave.
   catalog::persistent_map<catalog::by_id<owned_server>> owned_servers;
+  // By the names of nodes, which need not have a session. Each is a sentence for the operator.
+  catalog::named_map<std::string> complaints;  ///< see `node_protocol::complaint`
+  catalog::named_map<std::string> rivals;      ///< a second process has lately claimed the node's name
 
   [[nodiscard]] descriptor::server_owner owner_of(std::string_view server) const {
     const auto* found = owned_servers.find(server);

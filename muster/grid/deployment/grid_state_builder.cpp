@@ -103,6 +103,14 @@ void grid_state_builder::handle_ended(const std::string& node) {
   update_node(node);
 }
 
+void grid_state_builder::handle_complaint(const std::string& node, const std::string& text) {
+  set_note(current_.complaints, complaint_ends_, node, text);
+}
+
+void grid_state_builder::handle_rival(const std::string& node, const std::string& text) {
+  set_note(current_.rivals, rivalry_ends_, node, text);
+}
+
 void grid_state_builder::handle_applications_changed() {
   current_.servers = {};
   current_.leaving_servers = {};
@@ -133,9 +141,27 @@ void grid_state_builder::avoid_until(const std::string& server, instant time) {
 void grid_state_builder::tick() {
   for (const auto& node : take_expired(awaited_, shared_.now)) update_node(node);
   for (const auto& server : take_expired(avoided_, shared_.now)) refresh_server(server);
+  for (const auto& node : take_expired(complaint_ends_, shared_.now)) handle_complaint(node, /*text=*/{});
+  for (const auto& node : take_expired(rivalry_ends_, shared_.now)) handle_rival(node, /*text=*/{});
 }
 
 // --- The grid state ---
+
+void grid_state_builder::set_note(catalog::named_map<std::string>& notes, by_name<instant>& ends,
+                                  const std::string& node, const std::string& text) {
+  constexpr std::size_t note_bytes_max = 4096;
+  const auto* known = notes.get(node);
+  if (text.empty()) {
+    has_changed_ |= known != nullptr;
+    notes.erase(node);
+    ends.erase(node);
+  } else if (known != nullptr || notes.size() < shared_.settings.nodes_max) {
+    ends[node] = shared_.now + shared_.settings.note_lifetime;
+    if (known != nullptr && *known == text) return;
+    notes.put(node, text.substr(0, note_bytes_max));
+    has_changed_ = true;
+  }
+}
 
 void grid_state_builder::update_node(const std::string& name) {
   has_changed_ = true;

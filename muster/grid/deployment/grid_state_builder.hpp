@@ -30,6 +30,9 @@ class grid_state_builder {
   void handle_silence(const std::string& node, bool is_silent);
   /// The node's session has ended.
   void handle_ended(const std::string& node);
+  /// An empty text ends the complaint.
+  void handle_complaint(const std::string& node, const std::string& text);
+  void handle_rival(const std::string& node, const std::string& text);
   void handle_applications_changed();
   /// A client session has allocated or released the server.
   void handle_owner_changed(const std::string& server, const descriptor::server_owner& owner);
@@ -41,7 +44,9 @@ class grid_state_builder {
   /// Whether the grid state has changed since the last `take_change`.
   [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
   [[nodiscard]] bool take_change() noexcept { return std::exchange(has_changed_, false); }
-  [[nodiscard]] bool has_timers() const noexcept { return !awaited_.empty() || !avoided_.empty(); }
+  [[nodiscard]] bool has_timers() const noexcept {
+    return !awaited_.empty() || !avoided_.empty() || !complaint_ends_.empty() || !rivalry_ends_.empty();
+  }
   /// Returns nullopt unless the node is awaited, or has a session and has reported its servers.
   [[nodiscard]] std::optional<locator::node_presence> presence_of(std::string_view node) const noexcept;
   /// The longest deactivation timeout among the servers that the node has reported.
@@ -59,6 +64,8 @@ class grid_state_builder {
     bool is_silent{false};
   };
 
+  void set_note(catalog::named_map<std::string>& notes, by_name<instant>& ends, const std::string& node,
+                const std::string& text);
   void update_node(const std::string& name);
   void add_server(const connected_node& node, const reported_server& server);
   void remove_server(const reported_server& server);
@@ -70,6 +77,8 @@ class grid_state_builder {
   by_name<connected_node> nodes_;
   by_name<instant> awaited_;  ///< by node: the time when the wait for its first report ends
   by_name<instant> avoided_;  ///< by server: see `avoid_until`
+  by_name<instant> complaint_ends_;
+  by_name<instant> rivalry_ends_;
   grid_state current_;
   bool has_changed_{false};
 };

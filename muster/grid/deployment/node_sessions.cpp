@@ -86,6 +86,7 @@ void node_sessions::open_session(connecting_node node) {
   node_names_[node.link] = name;
   shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
                                                  shared_.settings.session_timeout, shared_.replica.status});
+  send_members(node);
   if (shared_.settings.logs_nodes) {
     shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
   }
@@ -133,6 +134,11 @@ void node_sessions::handle_pong(const std::string& node) {
          {errc::already_exists,
           fmt::format("node '{}' is already active, at {} on host '{}': stop it, or choose another IceGrid.Node.Name",
                       node, peer.node.address, peer.node.hello.facts.hostname)});
+  const auto& rival = pending_challenge->second.rival;
+  observer_.on_rival_refused(
+      node,
+      fmt::format("node '{}' runs on host '{}', and a second one on host '{}' ({}) was refused; give it another name",
+                  node, peer.node.hello.facts.hostname, rival.hello.facts.hostname, rival.address));
   challenges_.erase(pending_challenge);
 }
 
@@ -191,6 +197,15 @@ void node_sessions::send(const std::string& node, node_protocol::to_node message
 
 void node_sessions::broadcast(const node_protocol::to_node& message) {
   for (const auto& [name, peer] : sessions_) send(name, message);
+}
+
+void node_sessions::broadcast_members() {
+  for (const auto& [name, peer] : sessions_) send_members(peer.node);
+}
+
+void node_sessions::send_members(const connecting_node& node) {
+  if (shared_.replica.members.empty() || node.version() < node_protocol::version_with_members) return;
+  shared_.send(node.link, node_protocol::member_list{shared_.replica.members});
 }
 
 const descriptor::node_facts& node_sessions::facts_of(const std::string& node) const {

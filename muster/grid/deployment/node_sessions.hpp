@@ -36,6 +36,8 @@ class node_sessions {
     virtual void on_opened(const connecting_node& node) = 0;
     virtual void on_silence_changed(const std::string& node, bool is_silent) = 0;
     virtual void on_ended(const std::string& node) = 0;
+    /// A second process was refused because the node lives.
+    virtual void on_rival_refused(const std::string& node, const std::string& text) = 0;
   };
 
   node_sessions(shared_state& shared, observer& in_observer) : shared_{shared}, observer_{in_observer} {}
@@ -50,6 +52,7 @@ class node_sessions {
   /// The node must have a session.
   void send(const std::string& node, node_protocol::to_node message);
   void broadcast(const node_protocol::to_node& message);
+  void broadcast_members();
   /// Closes the link and ends its session.
   void close_link(node_protocol::link_id link, std::string_view reason);
   void close_all(std::string_view reason);
@@ -81,6 +84,7 @@ class node_sessions {
 
   [[nodiscard]] result<void> check_hello(const node_protocol::hello& hello) const;
   void open_session(connecting_node node);
+  void send_members(const connecting_node& node);
   void refuse(const connecting_node& node, error reason);
   void forget_link(node_protocol::link_id link, std::string_view reason);
   void end_session(const std::string& node, std::string_view reason);

@@ -63,6 +63,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
     for (const auto& node : nodes_named_in(replica.catalog)) grid_.expect(node);
   } else {
     if (nodes_need_new_status(previous.status, replica.status)) sessions_.broadcast(replica.status);
+    if (previous.members != replica.members) sessions_.broadcast_members();
     if (applications_changed) handle_applications_changed(previous);
   }
 }
@@ -124,6 +125,8 @@ void node_tracker::handle_message(node_protocol::link_id link, std::string addre
     }
   } else if (auto* data = std::get_if<node_protocol::agent_data>(&message)) {
     shared_.effects.for_agents.push_back({session_kind::data, link, *node, std::move(data->content)});
+  } else if (const auto* complaint = std::get_if<node_protocol::complaint>(&message)) {
+    grid_.handle_complaint(*node, complaint->text);
   } else if (std::holds_alternative<node_protocol::reload_notice>(message)) {
     grid_.expect(*node);
     sessions_.close_link(link, "it is being reloaded");
@@ -140,6 +143,7 @@ void node_tracker::handle_report(node_protocol::link_id link, const std::string&
     shared_.log(event{severity::warning, "node_refused"}.with("node", node).with("message", outcome.error().message));
     sessions_.close_link(link, outcome.error().message);
   } else if (is_first_report) {
+    grid_.handle_complaint(node, /*text=*/{});  // it may have joined this grid; otherwise it complains again
     requests_.handle_presence_changed(node);
   }
 }
@@ -163,6 +167,10 @@ void node_tracker::on_ended(const std::string& node) {
   assignments_.unsubscribe(node);
   grid_.handle_ended(node);
   requests_.handle_presence_changed(node);
+}
+
+void node_tracker::on_rival_refused(const std::string& node, const std::string& text) {
+  grid_.handle_rival(node, text);
 }
 
 // --- Callers ---

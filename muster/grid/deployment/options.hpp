@@ -44,6 +44,8 @@ struct options {
   duration member_lag_max{std::chrono::seconds{5}};
   /// For this long after a server has failed to start, locate requests prefer the other members of its replica group.
   duration failure_pause{std::chrono::seconds{5}};
+  /// A node's complaint, and the refusal of its rival, are shown for this long unless they recur.
+  duration note_lifetime{std::chrono::seconds{60}};
 
   std::size_t nodes_max{10'000};
   /// The most servers that one node may report. It also limits how many removed servers and services the master

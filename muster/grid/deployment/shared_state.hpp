@@ -22,6 +22,7 @@ struct replica_state {
   node_protocol::replica_status status{};
   bool is_serving{false};  ///< false while the replica starts or stops
   bool accepts_changes{false};
+  std::vector<node_protocol::member> members{};  ///< for the `member_list`; empty unless this replica is the master
 };
 
 /// The inputs that all parts of the `node_tracker` read, and the effects that they produce.

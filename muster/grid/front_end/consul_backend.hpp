@@ -34,6 +34,9 @@ class consul_backend {
   virtual void confirm(const api::responder& done) = 0;
   /// Reads the files that define services again.
   virtual void reload(const api::responder& done) = 0;
+  /// Carries out a request of Muster's own interface that is for the master. `sender` is an administrator.
+  virtual void administer(const api::credentials& sender, const std::string& user, api::request asked,
+                          const api::responder& done) = 0;
   /// The request may be lost, so the door repeats it while a caller waits.
   virtual void start_service(const services::wake_request& wanted) = 0;
 

@@ -54,6 +54,12 @@ void consul_door::take(const std::shared_ptr<os::http_exchange>& exchange, api::
 void consul_door::serve(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
                         const std::string& user, const consul::routed_request& routed) {
   if (routed.is_reload) return backend_.reload(responder_of(exchange));
+  if (!routed.node_to_forget.empty()) {
+    return backend_.administer(sender, user, {"DELETE", "/api/v1/nodes/" + api::percent_encode(routed.node_to_forget)},
+                               [done = responder_of(exchange)](const api::response& answer) {
+                                 done(answer.status == 200 ? api::response{} : answer);
+                               });
+  }
   if (routed.edit_from) {
     // From here on, an edit uses nothing that belongs to the strand.
     return exchange->read_body(

@@ -49,6 +49,16 @@ void replica_backend::reload(const api::responder& done) {
   done(consul::refusal_of({errc::unsupported, "only an agent has files that define services"}));
 }
 
+void replica_backend::administer(const api::credentials& sender, const std::string& user, api::request asked,
+                                 const api::responder& done) {
+  const auto state = replica_.service.current();
+  if (state->role == replication::role::master) {
+    return api::handle(replica_, api::requester_of(user, sender), api::right::admin, asked, done);
+  }
+  const auto understood = state->check_master_runs(api::needs_of(asked).since);
+  understood ? to_master_(sender, asked, done) : done(api::to_response(understood.error()));
+}
+
 void replica_backend::edit(const api::credentials& sender, const std::string& user, api::request asked,
                            const catalog::service_edit& wanted, const api::responder& done) {
   if (replica_.service.current()->role == replication::role::slave) return forward(sender, asked, wanted, done);

@@ -42,6 +42,11 @@ struct store_drained {
   bool is_drained{true};
 };
 
+/// Stores durably to which grid the node belongs. This action has no server.
+struct store_grid {
+  bytes content;  ///< an encoded `known_grid`
+};
+
 /// Starts the server's process.
 struct spawn_process {
   shared_plan plan;
@@ -72,7 +77,7 @@ struct host_action {
   std::string server;
   std::uint64_t ticket{0};
   std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration,
-               store_drained>
+               store_drained, store_grid>
       content;
 };
 
@@ -85,7 +90,7 @@ struct start_facts {
 };
 
 struct action_done {
-  std::string server;
+  std::string server{};
   std::uint64_t ticket{0};
   std::optional<error> failure{};
   std::int32_t pid{0};  ///< the server's process after `spawn_process` and `note_registration`

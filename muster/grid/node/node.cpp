@@ -5,7 +5,7 @@
 namespace muster::grid_node {
 
 node::node(options settings, const std::vector<found_server>& directories, prng& random, instant now)
-    : shared_{std::move(settings), random, now}, sessions_{shared_} {
+    : shared_{std::move(settings), random, now} {
   if (shared_.settings.is_drained) shared_.drained_at = now;
   for (const auto& directory : directories) {
     servers_.try_emplace(directory.id, directory, shared_);
@@ -34,6 +34,11 @@ void node::handle_closed(link_id link, const std::string& reason, instant now) {
   if (std::erase(notified_links_, link) == 0) sessions_.handle_closed(link, reason);
 }
 
+void node::handle_grid_changed(const uuid& database, instant now) {
+  shared_.now = now;
+  if (grid_.database() != database) grid_.join(database);
+}
+
 void node::handle_message(link_id link, node_protocol::to_node message, instant now) {
   shared_.now = now;
   if (!sessions_.has_link(link)) return;
@@ -58,6 +63,8 @@ void node::receive(link_id link, const node_protocol::refusal& message) {
 void node::receive(link_id link, const node_protocol::welcome& message) { sessions_.handle(link, message); }
 
 void node::receive(link_id link, const node_protocol::replica_status& message) { sessions_.handle(link, message); }
+
+void node::receive(link_id link, const node_protocol::member_list& message) { sessions_.handle(link, message); }
 
 void node::receive(link_id link, const node_protocol::ping& message) {
   sessions_.handle(link, message);
@@ -208,9 +215,10 @@ void node::pass_to_server(const Input& input, instant now) {
 }
 
 void node::handle_action_done(const action_done& done, instant now) {
+  shared_.now = now;
+  if (grid_.handle(done)) return;
   const auto drain = drains_.extract(done.ticket);
   if (!drain) return pass_to_server(done, now);
-  shared_.now = now;
   const auto& [command, requester] = drain.mapped();
   if (!done.failure) set_drained(command);
   shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
@@ -261,6 +269,7 @@ ready node::poll_ready(instant now) {
   shared_.now = now;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
   if (reload_deadline_ == instant_never) sessions_.advance();
+  grid_.store();
   for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();

@@ -28,6 +28,8 @@ class node {
   void handle_message(link_id link, node_protocol::to_node message, instant now);
   /// The link has closed, or could not be opened.
   void handle_closed(link_id link, const std::string& reason, instant now);
+  /// The replica in the node's own process has returned to its former grid, and takes the node along.
+  void handle_grid_changed(const uuid& database, instant now);
   /// Sets the load that the next `hello` and `pong` report.
   void handle_load(const node_protocol::load_averages& load) noexcept { load_ = load; }
   /// `wall_clock` is the time since 1970 at `now`. It only stamps conditions.
@@ -87,6 +89,7 @@ class node {
   void receive(link_id link, const node_protocol::removal_notice& message);
   void receive(link_id link, node_protocol::update_notice& message);
   void receive(link_id link, node_protocol::agent_data& message);
+  void receive(link_id link, const node_protocol::member_list& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);
@@ -105,7 +108,8 @@ class node {
   [[nodiscard]] bool may_end() const;
 
   context shared_;
-  replica_sessions sessions_;
+  own_grid grid_{shared_};
+  replica_sessions sessions_{shared_, grid_};
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;

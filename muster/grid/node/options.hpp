@@ -1,11 +1,15 @@
 #pragma once
 
 #include <chrono>
+#include <optional>
+#include <string>
+#include <vector>
 
 #include "muster/base/instant.hpp"
 #include "muster/base/uuid.hpp"
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/protocol/known_grid.hpp"
 
 namespace muster::grid_node {
 
@@ -25,6 +29,9 @@ struct options {
   bool is_drained{false};                 ///< as `store_drained` has last stored it
   bool is_agent{false};                   ///< an agent shares the node's sessions; see `ready::for_agent`
   bool runs_programs{true};               ///< only for reports; the driver enforces it
+  /// As `store_grid` has last stored it. Nothing if the node is new, or if the operator has sent it to another grid.
+  std::optional<node_protocol::known_grid> grid{};
+  std::vector<std::string> locator_addresses{};  ///< see `known_grid::configured`
 };
 
 }  // namespace muster::grid_node

@@ -4,6 +4,8 @@
 #include <tuple>
 #include <utility>
 
+#include <fmt/ranges.h>
+
 namespace muster::grid_node {
 namespace {
 
@@ -26,8 +28,9 @@ std::string endpoints_of(const catalog::encoded_proxy& proxy) { return catalog::
 
 }  // namespace
 
-replica_sessions::replica_sessions(context& shared)
+replica_sessions::replica_sessions(context& shared, own_grid& grid)
     : shared_{shared},
+      grid_{grid},
       search_backoff_{retry_delay_first},
       search_at_{shared.now},
       warn_at_{shared.now + no_session_warning_delay} {}
@@ -39,7 +42,7 @@ void replica_sessions::handle_replica_found(const catalog::encoded_proxy& intern
   if (peer == nullptr) return;
   peer->is_found = true;
   // Any process on the network can answer a discovery, so only a starting node lets the answer choose its grid.
-  if (origin == found_by::configuration || (origin == found_by::discovery && !database_)) peer->is_named = true;
+  if (origin == found_by::configuration || (origin == found_by::discovery && !has_assignment())) peer->is_named = true;
 }
 
 void replica_sessions::handle_closed(link_id link, const std::string& reason) {
@@ -64,9 +67,9 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
     return close(peer,
                  fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
   }
-  if (is_stranger(peer, message.status)) return dismiss(peer, message.status.log_position.database);
+  if (is_stranger(message.status) && !follow_stranger(peer, message)) return;
   // Decide now, because a stranger may answer at an address that this replica lists before the node has a source.
-  if (!database_ && peer.is_named) database_ = message.status.log_position.database;
+  if (!grid_.database() && peer.is_named) grid_.join(message.status.log_position.database);
   peer.is_open = true;
   peer.version = message.version;
   peer.name = message.replica;
@@ -83,12 +86,15 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
                                          .with("replica", peer.name)
                                          .with("message", "it does not show the services of agents; upgrade it"));
   }
+  if (complained_about_.erase(peer.name) != 0) complain(/*text=*/{});
   handle_traffic(link);
   handle(link, message.status);
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::replica_status& message) {
   const auto old_status = std::exchange(replica_of(link).status, message);
+  if (!message.is_master) replica_of(link).members.clear();
+  learn_replicas_from(replica_of(link));
   for (const auto& address : message.replicas) {
     if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
     // The listed replica has just become active, so earlier failures to connect to it no longer matter.
@@ -100,6 +106,11 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
       search_soon();
     }
   }
+}
+
+void replica_sessions::handle(link_id link, const node_protocol::member_list& message) {
+  replica_of(link).members = message.replicas;
+  learn_replicas_from(replica_of(link));
 }
 
 void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
@@ -156,8 +167,7 @@ void replica_sessions::advance() {
   }
   choose_source();
   for (auto& [endpoints, peer] : replicas_) {
-    const auto database = peer.status.log_position.database;
-    if (peer.is_open && database_ && database != *database_) dismiss(peer, database);
+    if (peer.is_open && is_stranger(peer.status)) dismiss(peer, peer.status.log_position.database);
   }
   search_if_due();
 }
@@ -178,26 +188,8 @@ void replica_sessions::close(replica& peer, const std::string& reason) {
   shared_.tell_agent({node_protocol::session_event::kind::closed, shared_.effects.closed_links.back()});
   peer.is_open = peer.is_named = false;
   peer.status = {};
+  peer.members.clear();
   peer.deadline = shared_.now + peer.retry_backoff.next(retry_delay_max, shared_.random);
-}
-
-/// A master of another database may be the node's own grid, set up anew. But an address proves nothing about which grid
-/// answers there, unless the operator has named it.
-bool replica_sessions::is_stranger(const replica& peer, const node_protocol::replica_status& status) const {
-  if (!database_ || status.log_position.database == *database_) return false;
-  const auto is_own_master = [&](const auto& entry) {
-    return entry.second.status.is_master && entry.second.status.log_position.database == *database_;
-  };
-  return !status.is_master || !peer.is_named || std::ranges::any_of(replicas_, is_own_master);
-}
-
-void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
-  shared_.effects.strangers.insert(endpoints_of(peer.internal_proxy));
-  close(peer,
-        fmt::format("it has database {}, and this node's grid has {}; the node changes its grid only for a master "
-                    "that Ice.Default.Locator names, or when it starts",
-                    other_database, *database_));
-  peer.is_found = peer.is_just_lost = false;
 }
 
 void replica_sessions::close_all() {
@@ -227,25 +219,89 @@ void replica_sessions::search_if_due() {
       "the node has no session yet and keeps trying; check Ice.Default.Locator and that a registry is running"));
 }
 
+// --- The node's grid, and strangers ---
+
+bool replica_sessions::is_stranger(const node_protocol::replica_status& status) const {
+  const auto database = grid_.database();
+  return database && status.log_position.database != *database;
+}
+
+/// People start afresh by emptying all replicas. But one emptied replica must not take the node from the others, even
+/// while those are down. And an address proves nothing about which grid answers there, unless the operator has named
+/// it.
+bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welcome& message) {
+  const auto& database = message.status.log_position.database;
+  grid_.note_stranger(message.status);
+  auto keepers = grid_.replicas_not_replaced(message.replica, database);
+  for (const auto& [endpoints, other] : replicas_) {
+    if (other.is_open && !is_stranger(other.status) && std::ranges::count(keepers, other.name) == 0) {
+      keepers.push_back(other.name);
+    }
+  }
+  if (peer.is_named && keepers.empty()) {
+    grid_.join(database);
+    return true;
+  }
+  if (peer.is_named) {
+    const auto& facts = shared_.settings.facts;
+    const auto text = fmt::format(
+        "node '{0}' stays with database {1} of replica '{2}', but its locator also leads to '{3}' with database {4}; "
+        "if "
+        "'{3}' has lost its data, start it once with --initdb-from-replica {5}; to move the node instead, stop it and "
+        "run `muster nodes leave {6}` on its machine",
+        facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, keepers.front(),
+        facts.data_directory);
+    if (message.version >= node_protocol::version_with_members) {
+      shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
+    }
+    complain(text);
+    if (complained_about_.size() < replicas_max && complained_about_.insert(message.replica).second) {
+      shared_.effects.events.push_back(event{severity::error, "other_grid"}.with("message", text));
+    }
+  }
+  dismiss(peer, database);
+  return false;
+}
+
+void replica_sessions::complain(const std::string& text) {
+  for (const auto link : open_links()) {
+    if (version_of(link) < node_protocol::version_with_members) continue;
+    shared_.effects.messages.push_back({link, node_protocol::complaint{text}});
+  }
+}
+
+void replica_sessions::dismiss(replica& peer, const uuid& other_database) {
+  shared_.effects.strangers.insert(endpoints_of(peer.internal_proxy));
+  close(peer, fmt::format("it has database {}, and this node's grid has {}", other_database, *grid_.database()));
+  peer.is_found = peer.is_just_lost = false;
+}
+
+void replica_sessions::learn_replicas_from(const replica& peer) {
+  if (!grid_.database()) return;
+  if (is_stranger(peer.status)) return grid_.note_stranger(peer.status);
+  if (!peer.members.empty() && may_be_source(peer)) grid_.set_replicas(peer.members);
+  grid_.add_replicas(peer.status.replicas);
+}
+
 // --- The source: the replica that tells this node which servers to run ---
 
 bool replica_sessions::may_be_source(const replica& peer) const {
-  if (!peer.is_open || is_stranger(peer, peer.status)) return false;
+  if (!peer.is_open || is_stranger(peer.status)) return false;
   const auto may_name_grid = [](const auto& entry) { return entry.second.is_named && entry.second.link.has_value(); };
-  if (!database_ && !peer.is_named && shared_.now < master_wait_deadline_ &&
+  if (!grid_.database() && !peer.is_named && shared_.now < master_wait_deadline_ &&
       std::ranges::any_of(replicas_, may_name_grid)) {
     return false;
   }
   const auto& position = peer.status.log_position;
   if (peer.status.is_master) {
-    // Accept a master even if it is behind the node's last assignment: its database may be new, or from a backup. But
+    // Accept a master even if it is behind the node's last assignment: its database may be from a backup. But
     // if another replica reports a later term of the same database, this master has been deposed.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
       const auto& other_position = entry.second.status.log_position;
       return other_position.database == position.database && other_position.term > position.term;
     });
   }
-  if (applied_position_ && applied_position_->database == database_) {
+  if (applied_position_ && applied_position_->database == grid_.database()) {
     return std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
   }
   // A starting node waits briefly for links that are still opening, because one may lead to the master.
@@ -256,7 +312,7 @@ bool replica_sessions::may_be_source(const replica& peer) const {
 void replica_sessions::choose_source() {
   const auto rank = [&](const replica& peer) {
     const auto& position = peer.status.log_position;
-    const bool is_preferred = database_ ? position.database == *database_ : peer.is_named;
+    const bool is_preferred = grid_.database() || peer.is_named;
     return std::tuple{peer.status.is_master, is_preferred, position.term, position.serial, peer.link == source_};
   };
   const replica* best = nullptr;
@@ -264,7 +320,10 @@ void replica_sessions::choose_source() {
     if (may_be_source(peer) && (best == nullptr || rank(peer) > rank(*best))) best = &peer;
   }
   const auto new_source = best != nullptr ? best->link : std::nullopt;
-  if (best != nullptr) database_ = best->status.log_position.database;
+  if (best != nullptr && !grid_.database()) {
+    grid_.join(best->status.log_position.database);
+    learn_replicas_from(*best);
+  }
   if (new_source == source_) return;
   if (source_) shared_.effects.messages.push_back({*source_, node_protocol::subscription{/*is_wanted=*/false}});
   if (new_source) shared_.effects.messages.push_back({*new_source, node_protocol::subscription{/*is_wanted=*/true}});

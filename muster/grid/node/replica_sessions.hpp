@@ -3,11 +3,13 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
 #include "muster/grid/node/backoff.hpp"
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/own_grid.hpp"
 
 namespace muster::grid_node {
 
@@ -16,7 +18,7 @@ namespace muster::grid_node {
 /// another database. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
-  explicit replica_sessions(context& shared);
+  replica_sessions(context& shared, own_grid& grid);
 
   /// The driver has found a replica; see `ready::wants_search`.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin);
@@ -29,6 +31,7 @@ class replica_sessions {
   void handle(link_id link, const node_protocol::refusal& message);
   void handle(link_id link, const node_protocol::welcome& message);
   void handle(link_id link, const node_protocol::replica_status& message);
+  void handle(link_id link, const node_protocol::member_list& message);
   void handle(link_id link, const node_protocol::ping& message);
   /// Returns whether the node must carry out this assignment. If so, records the assignment's log position.
   [[nodiscard]] bool accept(link_id link, const node_protocol::assignment& message);
@@ -66,7 +69,8 @@ class replica_sessions {
     std::string name{};
     duration session_timeout{};
     node_protocol::replica_status status{};
-    std::string logged_failure{};  ///< the same failure is logged only once
+    std::vector<node_protocol::member> members{};  ///< the last `member_list` of this session
+    std::string logged_failure{};                  ///< the same failure is logged only once
   };
 
   [[nodiscard]] const replica* find(link_id link) const;
@@ -76,7 +80,11 @@ class replica_sessions {
   [[nodiscard]] bool is_worth_trying(const std::string& endpoints, const replica& peer) const;
   [[nodiscard]] bool is_listed_by_a_replica(const std::string& endpoints) const;
   void close(replica& peer, const std::string& reason);
-  [[nodiscard]] bool is_stranger(const replica& peer, const node_protocol::replica_status& status) const;
+  [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
+  /// Changes the node's grid if it may. Otherwise dismisses the stranger, and returns false.
+  [[nodiscard]] bool follow_stranger(replica& peer, const node_protocol::welcome& message);
+  void complain(const std::string& text);
+  void learn_replicas_from(const replica& peer);
   void dismiss(replica& peer, const uuid& other_database);
   void search_soon();
   void search_if_due();
@@ -84,13 +92,14 @@ class replica_sessions {
   void choose_source();
 
   context& shared_;
+  own_grid& grid_;
   std::map<std::string, replica> replicas_;  ///< by the text of their internal endpoints
   std::uint64_t last_link_{0};
   backoff search_backoff_;
   instant search_at_;
   std::optional<instant> warn_at_;  ///< when to log a warning if there is still no session
 
-  std::optional<uuid> database_;  ///< of the grid that the node belongs to
+  std::set<std::string> complained_about_;  ///< the names of strangers
   std::optional<link_id> source_;
   /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
   /// arrive before that one belong to an earlier subscription, and are ignored.

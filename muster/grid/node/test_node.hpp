@@ -9,6 +9,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/node/node.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 
 namespace muster::grid_node {
 
@@ -38,12 +39,13 @@ class test_node {
 
   /// Opens a session with the replica at `port`, which is the master by default. Sets `link` to the new connection.
   link_id connect(std::uint8_t port, node_protocol::replica_status status = {.is_master = true},
-                  duration session_timeout = {}, found_by origin = found_by::configuration) {
+                  duration session_timeout = {}, found_by origin = found_by::configuration, std::string name = {}) {
     core.handle_replica_found(proxy_at(port), origin, now);
     turn();
     link = new_links.back().link;
     core.handle_connected(link, now);
-    receive(node_protocol::welcome{.session_timeout = session_timeout, .status = std::move(status)});
+    receive(node_protocol::welcome{
+        .replica = std::move(name), .session_timeout = session_timeout, .status = std::move(status)});
     return link;
   }
   void receive(node_protocol::to_node message) {
@@ -142,6 +144,7 @@ class test_node {
   node core;
   link_id link;              ///< the connection that `receive`, `ask`, `outcome` and `reported` use
   std::string failing_step;  ///< the name of an action that should fail, such as "spawn"
+  std::optional<node_protocol::known_grid> stored_grid;
   std::vector<remote_call> calls;
   std::vector<new_link> new_links;
   std::vector<link_id> closed_links;
@@ -149,6 +152,13 @@ class test_node {
 
  private:
   void perform(const host_action& action) {
+    if (const auto* store = std::get_if<store_grid>(&action.content)) {
+      const bool fails = failing_step == "store grid";
+      if (!fails) stored_grid = node_protocol::decode_known_grid(store->content).value();
+      return core.handle_action_done(
+          {.ticket = action.ticket, .failure = fails ? std::optional{error{errc::storage_full, "full"}} : std::nullopt},
+          now);
+    }
     std::string step = std::array{"install", "erase", "store", "spawn", "", ""}[action.content.index()];
     action_done done{.server = action.server, .ticket = action.ticket, .pid = 4711};
     if (const auto* signal = std::get_if<signal_process>(&action.content)) {

@@ -94,6 +94,14 @@ void administration::forget_replica(const requester& caller, const std::string& 
       });
 }
 
+void administration::forget_agent(const requester& caller, const std::string& name, done answer) const {
+  if (const auto allowed = may_change(); !allowed) return answer(refuse(allowed.error()));
+  ports_.service.retire_agent(
+      name, [audited = with_audit({caller, "forget_agent", name}, std::move(answer))](const result<void>& outcome) {
+        outcome ? audited({}) : audited(refuse(outcome.error()));
+      });
+}
+
 administration::done administration::with_audit(audit_record record, done answer) const {
   return [&audit = ports_.service.audit(), record = std::move(record),
           answer = std::move(answer)](const admin_result<void>& outcome) {

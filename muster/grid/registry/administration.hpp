@@ -166,6 +166,8 @@ class administration : public std::enable_shared_from_this<administration> {
 
   /// See `service::retire_replica`.
   void forget_replica(const requester& caller, const std::string& name, done answer) const;
+  /// See `service::retire_agent`.
+  void forget_agent(const requester& caller, const std::string& name, done answer) const;
   /// See `service::promote_replica`.
   void promote_replica(const requester& caller, const std::string& name, bool force, done answer) const;
   void pause_takeover(const requester& caller, bool pauses, done answer) const;

@@ -5,8 +5,11 @@
 namespace muster::registry {
 
 agent_registry::agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints,
-                               const ports& dependencies)
-    : ports_{dependencies}, hub_{settings}, facts_{.arbiter_endpoints = std::move(arbiter_endpoints)} {}
+                               roster_file file, const ports& dependencies)
+    : ports_{dependencies},
+      hub_{settings},
+      roster_{settings, std::move(file), ports_.wall_clock_ms, hub_, ports_.log},
+      facts_{.arbiter_endpoints = std::move(arbiter_endpoints)} {}
 
 void agent_registry::publish() {
   hub_.handle_tick(ports_.strand.now());
@@ -22,6 +25,8 @@ void agent_registry::serve() {
     const node_protocol::to_node data = node_protocol::agent_data{std::move(content)};
     for (const auto link : links) ports_.nodes.send_to_agent(link, data);
   }
+  roster_.follow(effects.presence, *state, ports_.strand.now());
+  ports_.publisher.set_lost_agents(roster_.lost());
   for (auto& wanted : effects.wakes) ports_.waker.wake(std::move(wanted));
   for (auto& [link, content] : effects.tunnel) {
     auto* call = std::get_if<agents::http_call>(&content);

@@ -11,6 +11,7 @@
 #include "muster/base/executor.hpp"
 #include "muster/grid/registry/node_registry.hpp"
 #include "muster/grid/registry/publisher.hpp"
+#include "muster/grid/registry/roster_keeper.hpp"
 #include "muster/grid/registry/waker.hpp"
 #include "muster/grid/services/agents/hub.hpp"
 
@@ -33,9 +34,10 @@ class agent_registry {
     registry::publisher& publisher;
     node_registry& nodes;
     registry::waker& waker;
+    std::function<std::int64_t()> wall_clock_ms;
   };
 
-  agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints,
+  agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints, roster_file file,
                  const ports& dependencies);
 
   /// Call it before the replica starts. `take` must not block.
@@ -51,6 +53,7 @@ class agent_registry {
   /// Sends the agents what the published state has changed.
   void serve();
 
+  [[nodiscard]] roster_keeper& roster() noexcept { return roster_; }
   [[nodiscard]] bool awaits_agents() const noexcept { return hub_.reports().awaits_agents(); }
   [[nodiscard]] instant next_deadline() const noexcept { return hub_.next_deadline(); }
 
@@ -63,6 +66,7 @@ class agent_registry {
 
   const ports ports_;
   agents::hub hub_;
+  roster_keeper roster_;
   agents::grid_facts facts_;
   // `facts_` follows from these.
   catalog::token_map tokens_;

@@ -134,6 +134,12 @@ void catalog_machine::publish() {
   steps_.clear();
 }
 
+bool catalog_machine::has_user_data() const {
+  const auto& services = published_.services();
+  return !published_.applications().empty() || !published_.adapters().empty() || !published_.objects().empty() ||
+         !services.instances.empty() || !services.external_hosts.empty() || published_.tokens().size() > 1;
+}
+
 void catalog_machine::discard() {
   staged_ = published_;
   steps_.clear();

@@ -43,6 +43,7 @@ class catalog_machine final : public replication::state_machine {
                                             std::vector<replication::row_write>& rows) override;
   void publish() override;
   void discard() override;
+  [[nodiscard]] bool has_user_data() const override;
   [[nodiscard]] std::unique_ptr<replication::snapshot_source> capture() const override;
   [[nodiscard]] std::unique_ptr<replication::snapshot_sink> begin_install() override;
   void install(std::unique_ptr<replication::snapshot_sink> sink) override;

@@ -15,6 +15,7 @@ deployment::replica_state to_replica_state(const published_state& state, const r
   for (const auto& endpoints : state.replicas->replicas) {
     replica.status.replicas.push_back({endpoints.published.name, endpoints.published.internal});
   }
+  if (state.accepts_changes) replica.members = *state.members;
   return replica;
 }
 

@@ -37,6 +37,8 @@ struct published_state {
   locator::view view;
   deployment::grid_state nodes;
   std::shared_ptr<const replica_list> replicas;  ///< never null
+  /// This replica and those that it remembers. Never null while it accepts changes.
+  std::shared_ptr<const std::vector<node_protocol::member>> members;
   replication::role role{replication::role::slave};
   /// True once this replica has a copy of the data and has finished starting up. Until then it must not answer locate
   /// requests: its checks at start-up may still end the process, and `--initdb-from-replica` may still replace the

@@ -59,6 +59,8 @@ void publisher::republish() {
   state->is_serving = driver_.is_serving();
   state->accepts_changes = replica.accepts_changes();
   state->is_cut_off = replica.is_cut_off();
+  update_members();
+  state->members = members_;
   if (state->role == replication::role::master) {
     // A read-only master counts as the master. One that has stepped down, or may have been replaced, does not.
     if (state->accepts_changes || replica.current_phase() == replication::phase::read_only) state->master_name = name_;
@@ -86,6 +88,21 @@ void publisher::republish() {
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
   current_.store(std::move(state), std::memory_order_release);
+}
+
+void publisher::update_members() {
+  if (members_ && known_replicas_ == driver_.replica().known_replicas()) return;
+  known_replicas_ = driver_.replica().known_replicas();
+  std::vector<node_protocol::member> members{
+      {{name_, own_endpoints_.published.internal}, own_endpoints_.published.client}};
+  for (const auto& known : known_replicas_) {
+    const auto endpoints = decode_replica_endpoints(known.endpoints);
+    if (!endpoints || known.name == name_) continue;
+    members.push_back({{known.name, endpoints->published.internal}, endpoints->published.client});
+  }
+  // The core keeps its list in the order of the last change.
+  std::ranges::sort(members, {}, [](const auto& one) { return one.address.name; });
+  members_ = std::make_shared<const std::vector<node_protocol::member>>(std::move(members));
 }
 
 void publisher::republish_if_trouble_changed() {
@@ -128,8 +145,8 @@ void publisher::update_problems() {
   if (is_examined_) return;
   const auto state = current();
   // Nodes connect only to a replica that serves, so until then it cannot judge its applications.
-  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_, replica_views(),
-                                    state->services};
+  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_,
+                                    examined_replicas(), state->services, lost_agents_};
   for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
   if (!state->problems.is_same_as(tracker_.current())) republish();
   is_examined_ = true;
@@ -144,7 +161,9 @@ std::vector<problems::replica_view> publisher::replica_views() const {
        .condition = own_endpoints_.condition,
        .driven_rollouts = own_endpoints_.driven_rollouts,
        .pauses_removal = own_endpoints_.pauses_removal,
-       .lacks_master = state->master_name.empty(),
+       // A slave with a full disk has left its master, which is no sign that the master is gone.
+       .lacks_master = state->master_name.empty() &&
+                       !(state->role == replication::role::slave && driver_.replica().has_storage_trouble()),
        .trouble = trouble_}};
   for (const auto& replica : replicas_->replicas) {
     if (replica.published.name == name_) continue;
@@ -165,8 +184,31 @@ std::vector<problems::replica_view> publisher::replica_views() const {
   return views;
 }
 
+std::vector<problems::replica_view> publisher::examined_replicas() const {
+  using enum problems::replica_presence;
+  auto views = replica_views();
+  const auto* master = replicas_->find(current()->master_name);
+  if (master == nullptr) return views;
+  for (const auto& [name, refusal] : master->slaves) {
+    const auto found = std::ranges::find(views, name, &problems::replica_view::name);
+    if (found != views.end()) {
+      found->refusal = refusal;
+    } else {
+      views.push_back({.name = name, .presence = refusal.empty() ? missing : active, .refusal = refusal});
+    }
+  }
+  return views;
+}
+
+void publisher::set_lost_agents(const agents::lost_agents& lost) {
+  if (lost.is_same_as(lost_agents_)) return;
+  lost_agents_ = lost;
+  is_examined_ = false;
+}
+
 void publisher::set_endpoints(replica_endpoints endpoints) {
   own_endpoints_ = std::move(endpoints);
+  members_.reset();
   set_replicas(replica_set_);
 }
 

@@ -48,6 +48,7 @@ class publisher {
   void set_nodes(const deployment::grid_state& nodes);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   void set_agents(const catalog::named_map<catalog::hosted>& agents);
+  void set_lost_agents(const agents::lost_agents& lost);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
   void confirm_services();
   /// For a master whose strand is stuck, so from any thread: leads clients to the replica that has taken over. Does
@@ -63,6 +64,9 @@ class publisher {
  private:
   /// Returns nothing if this replica has never met a master.
   [[nodiscard]] std::optional<replica_endpoints> endpoints_of_last_master() const;
+  /// `replica_views`, and what the master says about its slaves.
+  [[nodiscard]] std::vector<problems::replica_view> examined_replicas() const;
+  void update_members();
 
   std::string instance_name_;
   std::string name_;
@@ -80,6 +84,9 @@ class publisher {
   deployment::grid_state nodes_;
   std::shared_ptr<const services::cluster_state> cluster_;
   catalog::named_map<catalog::hosted> agents_;
+  agents::lost_agents lost_agents_;
+  std::shared_ptr<const std::vector<node_protocol::member>> members_;
+  std::vector<replication::replica_info> known_replicas_;  ///< those from which `members_` was made
   services::view_builder services_;
   bool knows_services_{false};
   application_problems problems_;

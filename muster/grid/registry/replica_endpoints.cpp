@@ -10,6 +10,36 @@ namespace {
 
 constexpr std::uint8_t endpoints_version = 1;
 
+void put_members(byte_writer& out, const replica_endpoints& endpoints) {
+  out.size(endpoints.slaves.size());
+  for (const auto& [name, refusal] : endpoints.slaves) {
+    out.string(name);
+    out.string(refusal);
+  }
+  const auto& roster = endpoints.roster;
+  out.size(static_cast<std::uint64_t>(roster.started_ms));
+  out.size(roster.lost.size());
+  for (const auto& [name, since_ms] : roster.lost) {
+    out.string(name);
+    out.size(static_cast<std::uint64_t>(since_ms));
+  }
+  out.size(roster.forgotten.size());
+  for (const auto& name : roster.forgotten) out.string(name);
+}
+
+void get_members(byte_reader& in, replica_endpoints& out) {
+  for (auto left = in.count(); left != 0 && !in.failed(); --left) {
+    auto& refusal = out.slaves[std::string{in.string()}];
+    refusal = in.string();
+  }
+  out.roster.started_ms = static_cast<std::int64_t>(in.size());
+  for (auto left = in.count(); left != 0 && !in.failed(); --left) {
+    auto& since_ms = out.roster.lost[std::string{in.string()}];
+    since_ms = static_cast<std::int64_t>(in.size());
+  }
+  for (auto left = in.count(); left != 0 && !in.failed(); --left) out.roster.forgotten.emplace_back(in.string());
+}
+
 }  // namespace
 
 bytes encode(const replica_endpoints& endpoints) {
@@ -31,7 +61,9 @@ bytes encode(const replica_endpoints& endpoints) {
     out.u8(endpoints.pauses_removal ? 1 : 0);
     out.string(endpoints.url);
     for (const auto& user : endpoints.rollout_users) out.string(user);
-    if (endpoints.refuses_changes) out.u8(1);
+    const bool has_members = !endpoints.slaves.empty() || endpoints.roster.started_ms != 0;
+    if (endpoints.refuses_changes || has_members) out.u8(endpoints.refuses_changes ? 1 : 0);
+    if (has_members) put_members(out, endpoints);
   }
   return std::move(out).take();
 }
@@ -62,6 +94,7 @@ result<replica_endpoints> decode_replica_endpoints(byte_view input) {
     endpoints.rollout_users.emplace_back(in.string());
   }
   endpoints.refuses_changes = in.u8() != 0;
+  get_members(in, endpoints);
   return endpoints;
 }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <string>
 #include <vector>
 
@@ -7,6 +8,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/locator/well_known.hpp"
 #include "muster/grid/node/protocol/condition.hpp"
+#include "muster/grid/services/agents/roster.hpp"
 
 namespace muster::registry {
 
@@ -24,6 +26,10 @@ struct replica_endpoints {
   /// Who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
   bool refuses_changes{false};  ///< a master that cannot acknowledge any now; release 0.2.0 does not say
+  // Releases before 0.4.0 send neither of these.
+  /// The slaves that a master remembers or refuses, by name, with the reason of a refusal.
+  std::map<std::string, std::string> slaves{};
+  agents::roster_summary roster{};
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

@@ -47,6 +47,7 @@ service::service(const service_options& options, const ports& dependencies, std:
       peers_{dependencies.peers},
       listener_{dependencies.listener},
       on_services_changed_{dependencies.on_services_changed},
+      on_other_database_{dependencies.on_other_database},
       audit_{dependencies.strand, dependencies.audit},
       observers_{options.observer_queue_max,
                  {dependencies.strand, dependencies.log, dependencies.metrics,
@@ -80,7 +81,8 @@ service::service(const service_options& options, const ports& dependencies, std:
       waker_{dependencies.strand, publisher_, nodes_, dependencies.log},
       agents_{options.services,
               options.arbiter_endpoints,
-              {dependencies.strand, dependencies.log, publisher_, nodes_, waker_}},
+              dependencies.roster,
+              {dependencies.strand, dependencies.log, publisher_, nodes_, waker_, dependencies.wall_clock_ms}},
       accepts_deployments_{options.accepts_deployments},
       old_sessions_end_{instant{} + options.nodes.session_timeout} {}
 
@@ -121,6 +123,7 @@ void service::stop(std::function<void()> done) {
     nodes_.close();
     driver_.replica().handle_stop(strand_.now());
     turn();
+    agents_.roster().save();
     is_stopped_ = true;
     done();
   });
@@ -155,6 +158,7 @@ void service::turn() {
   nodes_.turn(current(), driver_.replica().history());
   allocations_->turn();
   follow_services();
+  announce_members(now);
   publisher_.update_problems();
   if (starts_serving) {
     has_started_serving_ = true;
@@ -170,6 +174,9 @@ void service::turn() {
 void service::follow_role(instant now) {
   const auto& replica = driver_.replica();
   last_contact_ = replica.accepts_changes() ? now : std::max(last_contact_.load(), replica.last_contact());
+  if (const auto database = replica.history().database; driver_.is_serving() && database != served_database_) {
+    if (!std::exchange(served_database_, database).is_none()) on_other_database_(database);
+  }
   if (awaits_founding_ != replica.awaits_founding()) {
     awaits_founding_ = !awaits_founding_;
     listener_.on_awaits_founding(awaits_founding_);
@@ -204,6 +211,24 @@ void service::follow_services() {
   const auto state = current();
   const auto index = state->knows_services ? state->services.index : 0;
   if (std::exchange(announced_index_, index) != index) on_services_changed_();
+}
+
+void service::announce_members(instant now) {
+  const auto& replica = driver_.replica();
+  std::map<std::string, std::string> slaves;
+  if (replica.accepts_changes()) {
+    slaves = replica.recent_refusals(now);
+    for (const auto& known : replica.known_replicas()) {
+      if (known.name != name_) slaves.try_emplace(known.name);
+    }
+  }
+  const auto& roster = agents_.roster().summary();
+  if (slaves == publisher_.own_endpoints().slaves && roster == publisher_.own_endpoints().roster) return;
+  auto endpoints = publisher_.own_endpoints();
+  endpoints.slaves = std::move(slaves);
+  endpoints.roster = roster;
+  announce(endpoints);
+  strand_.post([] {});  // the next turn sends it
 }
 
 void service::serve_observers() {
@@ -388,6 +413,22 @@ void service::retire_replica(const std::string& name, std::function<void(const r
     driver_.replica().forget_replica(known, strand_.now());
     publisher_.republish();
     strand_.post([done] { done({}); });  // the end of this turn stores the change
+  });
+}
+
+void service::retire_agent(const std::string& name, std::function<void(const result<void>&)> done) {
+  strand_.post([this, name, done = std::move(done)] {
+    const auto state = current();
+    const auto* node = state->nodes.activity.nodes.find(name);
+    if (node != nullptr && node->presence == locator::node_presence::responsive) {
+      return done(fail(errc::conflict, "node '{}' is running; stop it first", name));
+    }
+    for (const auto& server : state->view.state.servers()) {
+      if (server.entry.node != name) continue;
+      return done(
+          fail(errc::conflict, "server '{}' is deployed on node '{}'; move or remove it first", server.id(), name));
+    }
+    strand_.post([done, outcome = agents_.roster().forget(name)] { done(outcome); });  // this turn publishes it
   });
 }
 

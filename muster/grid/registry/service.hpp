@@ -79,6 +79,9 @@ class service {
     /// Called on the strand when `published_state::services` has changed, or is there for the first time.
     std::function<void()> on_services_changed{[] {}};
     arbiter::port* arbiter{nullptr};  ///< destroy it after the strand has stopped, and before the service
+    roster_file roster{};
+    /// Called on the strand when the replica has given up its database for another one.
+    std::function<void(uuid)> on_other_database{[](uuid) {}};
   };
 
   using change_done = replication_driver::change_done;
@@ -156,6 +159,8 @@ class service {
   }
   /// Makes the master stop missing a slave. Fails with `not_found`, or with `conflict` while the slave is connected.
   void retire_replica(const std::string& name, std::function<void(const result<void>&)> done);
+  /// Makes all replicas stop missing an agent. Fails with `not_found`, or with `conflict` while the agent answers.
+  void retire_agent(const std::string& name, std::function<void(const result<void>&)> done);
 
   /// Shuts down the named replica. Fails with `not_found` unless it is this replica or an active slave.
   void shut_down_replica(const requester& caller, const std::string& name, std::function<void(result<void>)> done);
@@ -190,6 +195,8 @@ class service {
   [[nodiscard]] change_done after_turn(change_done done);
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
+  /// Tells the other replicas which slaves and agents this one misses.
+  void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();
   void announce(const replica_endpoints& endpoints);
@@ -200,6 +207,7 @@ class service {
   transport& peers_;
   listener& listener_;
   std::function<void()> on_services_changed_;
+  std::function<void(uuid)> on_other_database_;
 
   audit_trail audit_;
   observer_registry observers_;
@@ -219,6 +227,7 @@ class service {
   instant old_sessions_end_;
   std::uint64_t announced_index_{0};  ///< of the services
 
+  uuid served_database_;
   bool had_database_{false};         ///< at the start
   bool has_started_serving_{false};  ///< `listener::on_serving` has been called
   bool awaits_founding_{false};

@@ -61,15 +61,14 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
   return std::nullopt;
 }
 
-void log_shipper::refuse(peer_id from, const open& received, objection cause) {
+void log_shipper::refuse(peer_id from, const open& received, objection cause, instant now) {
   const bool is_temporary = cause.reason == refusal::not_master || cause.reason == refusal::not_ready;
   if (!is_temporary) {
     constexpr std::size_t remembered_max = 64;
     if (reported_refusals_.size() >= remembered_max && !reported_refusals_.contains(received.from.name)) {
       reported_refusals_.clear();
     }
-    if (auto& reported = reported_refusals_[received.from.name]; reported != cause.message) {
-      reported = cause.message;
+    if (std::exchange(reported_refusals_[received.from.name], {cause.message, now}).message != cause.message) {
       shared_.report(event_kind::slave_refused, received.from.name, cause.message);
     }
   }
@@ -77,6 +76,15 @@ void log_shipper::refuse(peer_id from, const open& received, objection cause) {
                              .reason = cause.reason,
                              .message = std::move(cause.message),
                              .from = shared_.describe_self()});
+}
+
+std::map<std::string, std::string> log_shipper::recent_refusals(instant now) const {
+  std::map<std::string, std::string> out;
+  for (const auto& [name, refused_one] : reported_refusals_) {
+    // A refused replica that still runs has asked again by then.
+    if (now < refused_one.repeated_at + 3 * shared_.options.retry_delay_max) out.emplace(name, refused_one.message);
+  }
+  return out;
 }
 
 void log_shipper::handle_open(peer_id from, const open& received, instant now) {
@@ -95,7 +103,7 @@ void log_shipper::handle_open(peer_id from, const open& received, instant now) {
   }
   const follow_verdict verdict = check_follow(received.from, shared_.describe_self());
   if (auto cause = reason_to_refuse(received, verdict)) {
-    refuse(from, received, *std::move(cause));
+    refuse(from, received, *std::move(cause), now);
     return;
   }
   admit(from, received, verdict, now);
@@ -147,13 +155,14 @@ void log_shipper::admit(peer_id from, const open& received, const follow_verdict
 }
 
 void log_shipper::answer_open(slave_session& slave) {
+  const replica_set known{.replicas = shared_.journal.meta().known_replicas};
   shared_.send(slave.peer,
                opened{.attempt = slave.attempt,
                       .session = slave.id,
                       .version = slave.version,
                       .plan = slave.plan,
                       .from = shared_.describe_self(),
-                      .replicas = shared_.replica_set},
+                      .replicas = slave.purpose == open_purpose::copy ? known : shared_.replica_set},
                slave.version);
 }
 

@@ -13,6 +13,9 @@ void discovery::begin(shared_state& shared, instant now, duration timeout) {
   answers_.clear();
   shared.effects.discovery = discover{.question = {.round = round_, .from = shared.describe_self()},
                                       .known_replicas = shared.journal.meta().known_replicas};
+  for (const auto& known : shared.journal.meta().known_replicas) {
+    shared.effects.discovery->question.remembered.push_back(known.name);
+  }
 }
 
 void discovery::handle_description(peer_id from, const description& received, instant now) {

@@ -22,6 +22,11 @@ void follower::start(instant now) {
   search(now);
 }
 
+void follower::copy_from_caller(const discovery::answer& caller, instant now) {
+  copies_from_caller_ = true;
+  open_session(caller, now);
+}
+
 void follower::stop() {
   end_session(refusal::session_unwanted, fmt::format("replica '{}' is shutting down", shared_.options.name));
   stage_ = stage::stopped;
@@ -45,6 +50,9 @@ void follower::back_off(instant now) {
 }
 
 void follower::search(instant now) {
+  if (copies_from_caller_) {
+    return copy_failed(fmt::format("'{}' has not sent its database", copy_from_), /*is_final=*/true, now);
+  }
   stage_ = stage::searching;
   set_phase(phase::searching);
   // A takeover waits for the first search after the master's end, so that one does not wait for silent replicas.
@@ -104,7 +112,7 @@ std::optional<discovery::answer> follower::choose_master(instant now) {
   }
   if (masters.empty()) {
     replicas_without_master_ = discovery_.descriptions();
-    set_replica_set_from_discovery();
+    set_replica_set_from_discovery(now);
     const std::string text =
         self.history.has_database()
             ? fmt::format("no master answers; '{}' serves its own copy with {} changes", self.name, self.history.last)
@@ -167,11 +175,17 @@ std::optional<discovery::answer> follower::choose_copy_source(instant now) {
   return std::nullopt;
 }
 
-void follower::set_replica_set_from_discovery() {
+void follower::set_replica_set_from_discovery(instant now) {
   std::vector<replica_info> serving{{shared_.options.name, shared_.options.endpoints}};
   for (const auto& answer : discovery_.answers()) {
     if (answer.replica.history.has_database() && answer.replica.history.database == shared_.history().database) {
       serving.push_back({answer.replica.name, answer.replica.endpoints});
+      // No master reports new endpoints now, and a slave's locator leads the next search to further replicas.
+      const auto& known = shared_.journal.meta().known_replicas;
+      if (answer.replica.role == role::slave &&
+          std::ranges::count(known, answer.replica.name, &replica_info::name) != 0) {
+        shared_.journal.remember_replica(serving.back(), now);
+      }
     }
   }
   std::ranges::sort(serving, {}, &replica_info::name);
@@ -239,6 +253,9 @@ void follower::handle_opened(peer_id from, const opened& received, instant now) 
         fmt::format("'{}' follows master '{}' in term {}, and catches up from change {} {}", shared_.options.name,
                     received.from.name, received.from.history.terms.current(), verdict.fork,
                     received.plan == catch_up_plan::log ? "using the master's log" : "using a snapshot"));
+  } else {
+    replicas_of_copy_ = received.replicas.replicas;
+    replicas_of_copy_.push_back({received.from.name, received.from.endpoints});
   }
   shared_.phase = copy_from_.empty() ? phase::catching_up : phase::copying;
   shared_.trouble.clear();

@@ -33,6 +33,9 @@ class follower {
   follower(shared_state& shared, std::string copy_from) : shared_{shared}, copy_from_{std::move(copy_from)} {}
 
   void start(instant now);
+  /// In place of `start`, with `copy_from`: makes one attempt, over the connection that `caller` has opened. The copy
+  /// is stored as that of a slave, whatever role is configured.
+  void copy_from_caller(const discovery::answer& caller, instant now);
 
   void handle_description(peer_id from, const description& received, instant now);
   void handle_discovery_complete(std::uint64_t round, instant now);
@@ -79,6 +82,8 @@ class follower {
   [[nodiscard]] bool is_writing() const noexcept { return is_saving_tail_ || pending_write_ != write_kind::nothing; }
   /// With `copy_from`: the outcome of the copy, once it has ended.
   [[nodiscard]] const std::optional<result<void>>& copy_outcome() const noexcept { return copy_outcome_; }
+  /// With `copy_from`: the source, and the replicas that it remembers.
+  [[nodiscard]] const std::vector<replica_info>& replicas_of_copy() const noexcept { return replicas_of_copy_; }
 
  private:
   enum class stage : std::uint8_t {
@@ -117,7 +122,7 @@ class follower {
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
   [[nodiscard]] bool is_copy_source(const self_description& other) const;
-  void set_replica_set_from_discovery();
+  void set_replica_set_from_discovery(instant now);
   void open_session(const discovery::answer& upstream, instant now);
   /// Checks `received` and fills in `verdict`. If the check fails, ends the session and returns false.
   [[nodiscard]] bool accept(const opened& received, follow_verdict& verdict, instant now);
@@ -154,6 +159,8 @@ class follower {
   std::string copy_from_;  // the name of the replica to copy; empty for a slave that follows a master
   std::optional<result<void>> copy_outcome_;
   unsigned copy_failures_{0};
+  bool copies_from_caller_{false};
+  std::vector<replica_info> replicas_of_copy_;
 
   stage stage_{stage::stopped};
   instant due_{};

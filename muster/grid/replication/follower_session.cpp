@@ -45,7 +45,7 @@ durable_meta follower::meta_as_slave() const {
   durable_meta out = shared_.journal.meta();
   out.last_role = role::slave;
   out.disk = copy_from_.empty() && !upstream_.replica.disk.is_none() ? shared_.disk : uuid{};
-  if (shared_.options.has_arbiter) out.appointed = shared_.appointment_as(role::slave);
+  if (shared_.options.has_arbiter || copies_from_caller_) out.appointed = shared_.appointment_as(role::slave);
   return out;
 }
 

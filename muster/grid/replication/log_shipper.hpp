@@ -67,12 +67,18 @@ class log_shipper {
   [[nodiscard]] std::vector<listed_replica> listable_slaves(serial needed) const;
   /// Whether the last attempt of the slave with this name was refused.
   [[nodiscard]] bool has_refused(const std::string& name) const { return reported_refusals_.contains(name); }
+  /// See `replica::recent_refusals`.
+  [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
   /// The connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> peer_of(std::string_view name) const;
 
  private:
   using sessions = std::map<session_id, slave_session>;
 
+  struct reported_refusal {
+    std::string message;
+    instant repeated_at;
+  };
   struct objection {
     refusal reason{};
     std::string message;
@@ -80,7 +86,7 @@ class log_shipper {
 
   /// Why this replica refuses the session; nothing if it accepts.
   [[nodiscard]] std::optional<objection> reason_to_refuse(const open& received, const follow_verdict& verdict) const;
-  void refuse(peer_id from, const open& received, objection cause);
+  void refuse(peer_id from, const open& received, objection cause, instant now);
   void admit(peer_id from, const open& received, const follow_verdict& verdict, instant now);
 
   [[nodiscard]] slave_session* find(session_id id, peer_id from);
@@ -122,7 +128,7 @@ class log_shipper {
   /// callers do not wait for such a slave while it catches up. `delay_join` adds a slave.
   std::map<std::string, instant> join_not_before_;
   /// The last refusal that was logged, by slave name. A refused slave keeps retrying, but a repeat is not logged.
-  std::map<std::string, std::string> reported_refusals_;
+  std::map<std::string, reported_refusal> reported_refusals_;
 };
 
 }  // namespace muster::replication

@@ -1,5 +1,6 @@
 #include "muster/grid/replication/message_codec.hpp"
 
+#include <algorithm>
 #include <limits>
 #include <string>
 #include <type_traits>
@@ -255,7 +256,8 @@ void get(byte_reader& in, closed& out) {
   out.message = std::string{in.string()};
 }
 
-// The id of the sender's disk is an optional field at the end of a handshake message, where release 0.1.0 ignores it.
+// A handshake message ends with optional fields, which older releases ignore: the id of the sender's disk, and in a
+// `describe` then the names that it remembers.
 
 template <typename Message>
 concept handshake_message = requires(Message content) {
@@ -264,16 +266,29 @@ concept handshake_message = requires(Message content) {
 &&!std::is_same_v<Message, opened>;
 
 template <typename Message>
-void put_disk(byte_writer& out, const Message& content) {
+void put_optional_fields(byte_writer& out, const Message& content) {
   if constexpr (handshake_message<Message>) {
     if (!content.from.disk.is_none()) out.id(content.from.disk);
   }
 }
 
+void put_optional_fields(byte_writer& out, const describe& content) {
+  if (content.remembered.empty()) return put_optional_fields<describe>(out, content);
+  out.id(content.from.disk);
+  out.size(content.remembered.size());
+  for (const auto& name : content.remembered) out.string(name);
+}
+
 template <typename Message>
-void get_disk(byte_reader rest, Message& out) {
+void get_optional_fields(byte_reader rest, Message& out) {
   if constexpr (handshake_message<Message>) {
     if (const uuid disk = rest.id(); !rest.failed()) out.from.disk = disk;
+  }
+  if constexpr (std::is_same_v<Message, describe>) {
+    for (auto left = std::min(rest.count(), replica_set_size_max); left != 0 && !rest.failed(); --left) {
+      out.remembered.emplace_back(rest.string());
+    }
+    if (rest.failed()) out.remembered.clear();
   }
 }
 
@@ -290,7 +305,7 @@ bytes encode(const message& content, std::uint8_t session_version) {
   std::visit(
       [&](const auto& fields) {
         put(out, fields);
-        put_disk(out, fields);
+        put_optional_fields(out, fields);
       },
       content);
   return std::move(out).take();
@@ -312,7 +327,7 @@ result<message> decode(byte_view input) {
   message out;
   if (!get_alternative(in, kind, out, [](byte_reader& from, auto& fields) {
         get(from, fields);
-        get_disk(from, fields);
+        get_optional_fields(from, fields);
       })) {
     return fail(errc::incompatible, "a replication message of kind {} in version {} is not known here", kind, version);
   }

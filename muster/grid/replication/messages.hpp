@@ -95,6 +95,7 @@ struct self_description {
 struct describe {
   std::uint64_t round{0};  ///< numbers the sender's searches for other replicas; the answer repeats it
   self_description from;
+  std::vector<std::string> remembered{};  ///< the names of the sender's known replicas; releases before 0.4.0 send none
   friend bool operator==(const describe&, const describe&) = default;
 };
 
@@ -163,7 +164,7 @@ struct opened {
   std::uint8_t version{1};
   catch_up_plan plan{catch_up_plan::log};
   self_description from;
-  replica_set replicas;
+  replica_set replicas;  ///< for a copy, from 0.4.0 on: the replicas that the sender remembers
   friend bool operator==(const opened&, const opened&) = default;
 };
 

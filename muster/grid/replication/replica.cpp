@@ -7,6 +7,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/replication/follower.hpp"
+#include "muster/grid/replication/homecoming.hpp"
 #include "muster/grid/replication/leader.hpp"
 #include "muster/grid/replication/log_shipper.hpp"
 #include "muster/grid/replication/shared_state.hpp"
@@ -321,6 +322,7 @@ class replica::state {
   void dispatch(peer_id from, const describe& received, instant now) {
     shared_.send(from, description{.round = received.round, .from = shared_.describe_self()});
     observe(received.from, now);
+    if (succession_.check_idle()) homecoming_.handle_describe(from, received, now);
   }
 
   void dispatch(peer_id from, const description& received, instant now) {
@@ -391,7 +393,10 @@ class replica::state {
   /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
   void proceed(instant now) {
     if (is_halted()) return;
-    if (copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none) {
+    const bool has_copy_ended = copier_ && copier_->copy_outcome() && shared_.current_step_owner == step_owner::none;
+    if (has_copy_ended && homecoming_.is_copying()) {
+      homecoming_.finish(now);
+    } else if (has_copy_ended) {
       const result<void> outcome = *copier_->copy_outcome();
       copier_.reset();
       if (!outcome) {
@@ -448,11 +453,12 @@ class replica::state {
   shared_state shared_;
   log_shipper shipper_;
   starter starter_;
-  std::optional<follower> copier_;  ///< exists only while --initdb-from-replica copies a database, before the start
+  std::optional<follower> copier_;  ///< exists only while --initdb-from-replica or `homecoming_` copies a database
   std::optional<leader> leader_;
   std::optional<follower> follower_;  ///< a promotion only stops it, because its numbers of attempts must keep rising
   std::optional<arbitration> arbitration_;
   succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
+  homecoming homecoming_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
   instant last_input_time_{};
   bool is_stopped_{false};
 
@@ -546,6 +552,10 @@ const std::vector<replica_info>& replica::known_replicas() const noexcept {
 std::optional<peer_id> replica::master_peer() const { return state_->master_peer(); }
 bool replica::is_active_slave(peer_id peer) const { return state_->shipper().is_active(peer); }
 std::optional<peer_id> replica::slave_peer(std::string_view name) const { return state_->shipper().peer_of(name); }
+std::map<std::string, std::string> replica::recent_refusals(instant now) const {
+  return state_->shipper().recent_refusals(now);
+}
+bool replica::has_storage_trouble() const noexcept { return !state_->shared().storage_trouble.empty(); }
 status replica::status() const { return state_->status(); }
 const std::string& replica::trouble() const noexcept { return state_->trouble(); }
 

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -47,9 +48,10 @@ struct stored_state {
 ///   (caught-up) slave. The master waits for a slave only up to a time limit.
 /// - `history().terms` names the term of each change. A term is the period of one master, and a serial is the number of
 ///   a change. Within a term, no serial is used twice.
-/// - This replica replaces its history only in three cases. First, the new history continues the old one. Second, the
+/// - This replica replaces its history only in four cases. First, the new history continues the old one. Second, the
 ///   new history lacks only changes that no other replica is known to have stored (see `history::replicated`), and this
-///   replica has saved them to a file. Third, the operator asked for `initdb_from_replica`.
+///   replica has saved them to a file. Third, the operator asked for `initdb_from_replica`. Fourth, it has no user's
+///   change, and a replica of its former grid has called it (see `homecoming`).
 class replica {
  public:
   /// `machine` must hold the rows of the store that `stored` was loaded from. `machine` and `random` must outlive the
@@ -135,6 +137,10 @@ class replica {
   [[nodiscard]] bool is_active_slave(peer_id peer) const;
   /// On a master: the connection to the active slave with this name.
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
+  /// On a master: why it refuses the replicas that keep asking to follow it, by their names.
+  [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
+  /// The store has refused the last change, usually because the disk is full.
+  [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;
   /// The problem that an operator must solve; empty if there is none. Cheaper than reading `status().trouble`.
   [[nodiscard]] const std::string& trouble() const noexcept;

@@ -58,6 +58,9 @@ class state_machine {
   /// Called when the batch has failed: resets the staged state to the published one.
   virtual void discard() = 0;
 
+  /// Whether the published state has anything but what a new grid makes for itself.
+  [[nodiscard]] virtual bool has_user_data() const { return true; }
+
   /// The published state, to be sent to another replica.
   [[nodiscard]] virtual std::unique_ptr<snapshot_source> capture() const = 0;
   /// Returns an empty sink for a snapshot. At most one sink exists at a time; destroy it to abandon the snapshot.

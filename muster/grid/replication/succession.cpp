@@ -24,7 +24,7 @@ result<void> succession::check_request(const std::string& successor) const {
     return fail(errc::not_found, "'{}' is not an active slave of master '{}'", successor, name);
   }
   if (shared_.options.role == role::master || !own_.follower || shared_.phase == phase::storing_role ||
-      !shared_.history().has_database()) {
+      shared_.phase == phase::copying || !shared_.history().has_database()) {
     return fail(errc::unavailable, "replica '{}' is starting, is read-only or has stepped down", name);
   }
   if (const auto master = own_.follower->current_master()) {

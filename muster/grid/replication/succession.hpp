@@ -39,6 +39,8 @@ class succession {
   void proceed(instant now);
   /// Ends the request in progress, because something else has changed the role or stopped the replica.
   void interrupt();
+  /// Fails with `conflict` during a change of roles.
+  [[nodiscard]] result<void> check_idle() const;
 
   [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
   /// A master that hands over, or may have been replaced, takes no new changes.
@@ -57,7 +59,6 @@ class succession {
     starting,
   };
 
-  [[nodiscard]] result<void> check_idle() const;
   [[nodiscard]] result<void> check_request(const std::string& successor) const;
   void begin_promotion(mandate source, instant now);
   /// A master that cannot store changes begins to hand over, if a slave in sync may have room.

@@ -65,6 +65,7 @@ class key_value_machine final : public state_machine {
   }
   void publish() override { published = staged; }
   void discard() override { staged = published; }
+  [[nodiscard]] bool has_user_data() const override { return !published.empty(); }
 
   std::unique_ptr<snapshot_source> capture() const override { return std::make_unique<source>(published); }
   std::unique_ptr<snapshot_sink> begin_install() override { return std::make_unique<sink>(); }

@@ -254,6 +254,8 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      ""},
     {"Muster.Registry.Agents.RemoveAfter", seconds, "600", 1, int_max, supported,
      "How long the instances of a silent agent stay listed as critical.", ""},
+    {"Muster.Registry.Agents.ForgetAfter", seconds, "3600", 1, int_max, supported,
+     "How long an agent that went without a farewell is a problem.", ""},
     {"Muster.Registry.AdapterCheck.Interval", seconds, "0", 0, seconds_per_day, supported,
      "So often the master connects to each dynamically registered adapter. After three failures it withdraws the "
      "adapter from its group. With 0 it does not check.",

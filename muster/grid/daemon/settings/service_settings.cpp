@@ -77,6 +77,7 @@ result<service_settings> read_service_settings(value_reader& reader) {
   out->is_exclusive = reader.boolean("Muster.Registry.Services.Exclusive");
   out->accepts_agents = reader.boolean("Muster.Registry.Agents");
   out->agent_remove_after = reader.seconds("Muster.Registry.Agents.RemoveAfter");
+  out->agent_forget_after = reader.seconds("Muster.Registry.Agents.ForgetAfter");
   const auto has_caller =
       read_networks(reader, "Muster.Registry.Services.CheckNetworks", "caller", out->check_networks);
   if (!has_caller) return fail(has_caller.error());

@@ -33,6 +33,7 @@ struct service_settings {
   bool accepts_agents{false};
   std::chrono::seconds agent_remove_after{600};  ///< how long a silent agent stays listed
   bool pauses_removal{true};  ///< while most checks are silent; an agent is too close to its checks to doubt them
+  std::chrono::seconds agent_forget_after{3600};  ///< how long a lost agent is a problem
 
   friend bool operator==(const service_settings&, const service_settings&) = default;
 };

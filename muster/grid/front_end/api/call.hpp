@@ -113,6 +113,7 @@ void remove_token(const call& asked);
 // node_routes.cpp
 void list_nodes(const call& asked);
 void describe_node(const call& asked);
+void forget_node(const call& asked);
 void drain_node(const call& asked);
 void resume_node(const call& asked);
 // server_routes.cpp

@@ -70,6 +70,10 @@ void describe_node(const call& asked) {
   asked.answer(out);
 }
 
+void forget_node(const call& asked) {
+  asked.replica.administration->forget_agent(asked.caller, asked.name, asked.then(list_nodes));
+}
+
 void drain_node(const call& asked) {
   const auto delay = parse_delay(asked.parameter("delay", "5s"));
   if (!delay) return asked.refuse(delay.error());

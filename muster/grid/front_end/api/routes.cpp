@@ -49,6 +49,7 @@ constexpr auto routes = std::to_array<route>({
     {"POST", "/api/v1/takeover/resume", {right::admin, route_kind::promotion}, resume_takeover},
     {"GET", "/api/v1/nodes", for_readers, list_nodes},
     {"GET", "/api/v1/nodes/*", for_readers, describe_node},
+    {"DELETE", "/api/v1/nodes/*", {right::admin, route_kind::change, "0.4"}, forget_node},
     {"POST", "/api/v1/nodes/*/drain", for_admins, drain_node, {"delay", "force"}},
     {"POST", "/api/v1/nodes/*/resume", for_admins, resume_node},
     {"GET", "/api/v1/servers", for_readers, list_servers, {"id", "node", "app", "group"}},

@@ -89,6 +89,7 @@ constexpr route_row read_row(std::string_view path, decltype(route_row::write) w
 }
 
 constexpr std::string_view reload_path = "agent/reload";
+constexpr std::string_view force_leave_path = "agent/force-leave/";
 constexpr std::string_view key_path = "kv/";
 
 /// The first match counts.
@@ -106,6 +107,7 @@ constexpr auto route_rows = std::to_array<route_row>({
     {"catalog/register", {}, register_in_catalog},
     {"catalog/deregister", {}, deregister_in_catalog},
     {reload_path},
+    {force_leave_path, {"prune"}},
     read_row("agent/self", agent_self, extent::own),
     read_row("agent/members", agent_members, extent::members, index_scope::none, {"wan", "segment", "filter"}),
     read_row("agent/services", agent_services, extent::own, index_scope::all, {"filter"}),
@@ -219,6 +221,11 @@ tl::expected<routed_request, api::response> route(const api::request& asked, std
     return tl::unexpected{refusal_of_body(own.error())};
   }
   routed_request out{.token = std::string{given.value("token")}};
+  if (row->path == force_leave_path) {
+    out.right = api::right::admin;
+    out.node_to_forget = std::move(given.name);
+    return out;
+  }
   if (row->write == nullptr) {
     out.right = api::right::register_services;
     out.is_reload = row->path == reload_path;

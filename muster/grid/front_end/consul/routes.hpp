@@ -21,6 +21,7 @@ struct routed_request {
   /// Empty for a read.
   std::function<result<catalog::service_edit>(std::string_view body)> edit_from{};
   bool is_reload{false};
+  std::string node_to_forget{};  ///< set for `force-leave`
 };
 
 /// The error is the answer to send.

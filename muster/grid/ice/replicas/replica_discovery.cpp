@@ -10,6 +10,7 @@
 #include <fmt/format.h>
 
 #include "muster/grid/ice/replicas/replica_transport.hpp"
+#include "muster/grid/replication/homecoming.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 
@@ -138,8 +139,10 @@ class replica_transport::discovery_round {
     if (!own_history.has_database() || !is_other_grid) return false;
     const trail& way = trails_[key];
     if (way.is_configured && way.recorded.empty()) return false;
-    // A replica without a database has only just started.
-    if (sender.history.has_database()) strangers_[key] = sender.history.database;
+    // A replica without a database has only just started. One that has lost its disk must be called until it is back.
+    const bool may_come_home = transport_->options_.keeps_role && replication::is_newly_founded(sender.history) &&
+                               std::ranges::count(way.recorded, sender.name, &replication::replica_info::name) != 0;
+    if (sender.history.has_database() && !may_come_home) strangers_[key] = sender.history.database;
     return true;
   }
 
@@ -152,7 +155,8 @@ class replica_transport::discovery_round {
         if (!way.is_configured) transport_->service_->forget_replica(replica);
         log_once(fmt::format("replica '{}'", replica.name),
                  fmt::format("database {} answers at its address{}", database,
-                             way.is_configured ? "; take that out of Ice.Default.Locator" : ", which is forgotten"));
+                             way.is_configured ? "; unless it has lost its data, take that out of Ice.Default.Locator"
+                                               : ", which is forgotten"));
       }
     }
   }

@@ -99,6 +99,22 @@ result<void> node_directory::store_drained(bool is_drained) const { return store
 
 bool node_directory::is_drained() const { return ::faccessat(state.fd(), "drained", F_OK, 0) == 0; }
 
+result<void> node_directory::store_grid(const bytes& content) const {
+  return save_file(state.path_of("grid"), content);
+}
+
+result<bytes> node_directory::read_grid() const {
+  constexpr std::size_t grid_bytes_max = 1U << 20U;
+  return read_file(state.path_of("grid"), grid_bytes_max);
+}
+
+result<void> node_directory::forget_grid() const {
+  for (const char* name : {"services/grid", "grid"}) {
+    if (::unlinkat(state.fd(), name, 0) != 0 && errno != ENOENT) return state.failure("delete", name);
+  }
+  return sync_directory(state.path());
+}
+
 void node_directory::store_adoption(const std::string& server, const bytes& content) const {
   // The content follows its size, so one write replaces it, and a kill never leaves the file empty.
   byte_writer out;

@@ -28,6 +28,12 @@ struct node_directory {
   [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
   [[nodiscard]] result<void> store_drained(bool is_drained) const;
   [[nodiscard]] bool is_drained() const;
+  /// The file `muster/grid` has an encoded `known_grid`.
+  [[nodiscard]] result<void> store_grid(const bytes& content) const;
+  /// Fails with `not_found` if the node belongs to no grid.
+  [[nodiscard]] result<bytes> read_grid() const;
+  /// Also deletes the servers that an agent has noted, through which it would find that grid again.
+  [[nodiscard]] result<void> forget_grid() const;
   /// If it cannot write the record, it deletes the old one.
   void store_adoption(const std::string& server, const bytes& content) const;
   [[nodiscard]] bytes read_adoption(const std::string& server) const;

@@ -32,6 +32,7 @@ std::string lane_of(const grid_node::spawn_process& action) { return "spawn as "
 std::string lane_of(const grid_node::erase_data&) { return "erase"; }
 std::string lane_of(const grid_node::store_enabled&) { return "sync"; }  // waits for fsync
 std::string lane_of(const grid_node::store_drained&) { return "sync"; }
+std::string lane_of(const grid_node::store_grid&) { return "sync"; }
 std::string lane_of(const grid_node::signal_process&) { return process_lane; }
 std::string lane_of(const grid_node::note_registration&) { return process_lane; }
 
@@ -64,7 +65,7 @@ class server_host::parts {
   const std::filesystem::path& data_directory() const { return node_.path; }
   const std::filesystem::path& output_directory() const { return output_dir_; }
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
-  [[nodiscard]] bool is_drained() const { return node_.is_drained(); }
+  [[nodiscard]] const node_directory& files() const { return node_; }
 
   result<void> start(std::uint64_t output_bytes_max) {
     if (output_bytes_max != 0 && !output_dir_.empty()) {
@@ -163,7 +164,8 @@ class server_host::parts {
   }
 
   grid_node::action_done execute(const grid_node::host_action& action) {
-    const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content);
+    const bool has_server = !std::holds_alternative<grid_node::store_drained>(action.content) &&
+                            !std::holds_alternative<grid_node::store_grid>(action.content);
     auto outcome = has_server ? check_file_name(action.server) : result<void>{};
     if (outcome) outcome = std::visit([&](const auto& content) { return run(action.server, content); }, action.content);
     grid_node::action_done done{.server = action.server, .ticket = action.ticket};
@@ -199,6 +201,10 @@ class server_host::parts {
 
   result<void> run(const std::string& /*server*/, const grid_node::store_drained& action) const {
     return node_.store_drained(action.is_drained);
+  }
+
+  [[nodiscard]] result<void> run(const std::string& /*server*/, const grid_node::store_grid& action) const {
+    return node_.store_grid(action.content);
   }
 
   result<void> run(const std::string& server, const grid_node::signal_process& action) {
@@ -326,7 +332,7 @@ server_host::~server_host() = default;
 const std::filesystem::path& server_host::data_directory() const { return parts_->data_directory(); }
 const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
 const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
-bool server_host::is_drained() const { return parts_->is_drained(); }
+const node_directory& server_host::files() const { return parts_->files(); }
 
 void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }
 

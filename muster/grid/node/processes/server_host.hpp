@@ -7,6 +7,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/grid/node/host.hpp"
+#include "muster/grid/node/processes/node_directory.hpp"
 
 namespace muster::os {
 
@@ -51,7 +52,8 @@ class server_host {
   [[nodiscard]] const std::filesystem::path& output_directory() const;
   /// The servers as `open` found them, sorted by id.
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
-  [[nodiscard]] bool is_drained() const;
+  /// For what the node has stored about itself.
+  [[nodiscard]] const node_directory& files() const;
 
   /// Queues the action and returns immediately.
   void perform(grid_node::host_action action);

@@ -97,6 +97,13 @@ result<Message> read_message(byte_view input) {
   return message;
 }
 
+template <typename Record>
+result<Record> read_stored_record(byte_view input) {
+  auto record = read_message<Record>(input);
+  if (record && record->format != Record{}.format) return fail(errc::incompatible, "the record has a later format");
+  return record;
+}
+
 }  // namespace
 
 bytes encode(const to_replica& message) { return write_message(message); }
@@ -109,13 +116,9 @@ bytes encode_inspection(const inspection& message) { return write_message(messag
 result<inspection> decode_inspection(byte_view input) { return read_message<inspection>(input); }
 
 bytes encode_running_server(const running_server& server) { return write_message(server); }
+result<running_server> decode_running_server(byte_view input) { return read_stored_record<running_server>(input); }
 
-result<running_server> decode_running_server(byte_view input) {
-  auto server = read_message<running_server>(input);
-  if (server && server->format != running_server{}.format) {
-    return fail(errc::incompatible, "the record has a later format");
-  }
-  return server;
-}
+bytes encode_known_grid(const known_grid& grid) { return write_message(grid); }
+result<known_grid> decode_known_grid(byte_view input) { return read_stored_record<known_grid>(input); }
 
 }  // namespace muster::node_protocol

@@ -2,6 +2,7 @@
 
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/node/protocol/known_grid.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 #include "muster/grid/node/protocol/running_server.hpp"
 
@@ -22,5 +23,8 @@ namespace muster::node_protocol {
 
 [[nodiscard]] bytes encode_running_server(const running_server& server);
 [[nodiscard]] result<running_server> decode_running_server(byte_view input);
+
+[[nodiscard]] bytes encode_known_grid(const known_grid& grid);
+[[nodiscard]] result<known_grid> decode_known_grid(byte_view input);
 
 }  // namespace muster::node_protocol

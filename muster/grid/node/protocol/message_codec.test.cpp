@@ -122,6 +122,19 @@ TEST(wire, version_5_appends_ports_to_a_report) {
   EXPECT_EQ(received.runs_programs, true);
 }
 
+TEST(wire, version_6_adds_the_member_list_and_the_complaint) {
+  expect_golden_bytes<to_node>("nodes-6", {{"member_list", member_list{{{{"a"}}}}}}, decode_to_node);
+  expect_golden_bytes<to_replica>("nodes-6", {{"complaint", complaint{"t"}}}, decode_to_replica);
+}
+
+TEST(a_known_grid, is_stored_in_format_1) {
+  const known_grid grid{.configured = {"h:1"}, .replicas = {{{"a"}}}};
+  const auto stored = tests::golden("nodes-6")["known_grid"];
+  EXPECT_EQ(encode_known_grid(grid), stored);
+  EXPECT_EQ(decode_known_grid(stored).value(), grid);
+  EXPECT_FALSE(decode_known_grid(encode_known_grid({.format = 2})));
+}
+
 TEST(a_running_server, is_stored_in_format_1) {
   const running_server server{1, {.id = "s"}, {.id = "t"}, {{"f", {{"P", "v"}}}}, 2, {}, {{"a", {}}}, 3, 4, "c", true};
   const auto stored = tests::golden("nodes-4")["running_server"];

@@ -23,7 +23,7 @@
 namespace muster::node_protocol {
 
 inline constexpr std::uint32_t version_oldest = 1;
-inline constexpr std::uint32_t version_newest = 5;
+inline constexpr std::uint32_t version_newest = 6;
 /// From this version on, a node restarts a server whose properties change unless an `update_notice` says otherwise, and
 /// answers assignments in any order.
 inline constexpr std::uint32_t version_with_restarts = 3;
@@ -31,6 +31,8 @@ inline constexpr std::uint32_t version_with_restarts = 3;
 inline constexpr std::uint32_t version_with_conditions = 4;
 /// From this version on, a session also carries `agent_data`, and reports carry chosen ports.
 inline constexpr std::uint32_t version_with_agents = 5;
+/// From this version on, a master sends its `member_list`, and a node its `complaint`.
+inline constexpr std::uint32_t version_with_members = 6;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -51,6 +53,14 @@ struct replica_address {
   catalog::encoded_proxy internal{};  ///< carries the replica's internal endpoints; the rest of the proxy is unused
 
   friend bool operator==(const replica_address&, const replica_address&) = default;
+};
+
+/// A replica that belongs to the grid, whether it runs or not.
+struct member {
+  replica_address address{};
+  catalog::encoded_proxy client{};  ///< carries the endpoints of its locator; null if they are unknown
+
+  friend bool operator==(const member&, const member&) = default;
 };
 
 /// In the order of `IceGrid::ServerState`.
@@ -155,7 +165,14 @@ struct agent_data {
   bytes content{};
 };
 
-using to_replica = std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data>;
+/// The node's configuration leads to a replica of another grid. The node tells that replica and those of its own grid,
+/// and repeats it while it is true. Needs `version_with_members`.
+struct complaint {
+  std::string text{};  ///< for the operator, with the remedy; empty if the cause has gone
+};
+
+using to_replica =
+    std::variant<hello, report, pong, subscription, applied, reply, reload_notice, agent_data, complaint>;
 
 // --- From a replica to a node ---
 
@@ -310,7 +327,13 @@ struct request {
   command content{};
 };
 
+/// The master and the replicas that it remembers. It sends this after `welcome`, and when the list changes. Needs
+/// `version_with_members`.
+struct member_list {
+  std::vector<member> replicas{};
+};
+
 using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
-                             agent_data>;
+                             agent_data, member_list>;
 
 }  // namespace muster::node_protocol

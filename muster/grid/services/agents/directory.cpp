@@ -39,6 +39,7 @@ result<void> directory::handle_report(const std::string& agent, machine_report r
     known.host = *std::move(report.host);
     shown.host = with_presence(known.host, !known.is_silent);
   }
+  if (report.is_whole) note_presence(agent, known);
   show_instances(agent, std::move(report), shown);
   shown_.put(agent, std::move(shown));
   if (is_new && awaits_agents()) quiet_at_ = std::clamp(now + arrival_gap_max, quiet_at_, wait_ends_at_);
@@ -75,7 +76,21 @@ void directory::restore(const std::string& agent, instant now) {
 }
 
 void directory::handle_farewell(const std::string& agent) {
-  if (const auto found = agents_.find(agent); found != agents_.end()) found->second.is_leaving = true;
+  const auto found = agents_.find(agent);
+  if (found == agents_.end()) return;
+  found->second.is_leaving = true;
+  note_presence(agent, found->second);
+}
+
+void directory::forget(const std::string& agent) {
+  if (const auto found = agents_.find(agent); found != agents_.end() && found->second.is_silent) remove(agent);
+}
+
+void directory::note_presence(const std::string& agent, const entry& known) {
+  // A server is missed as a replica.
+  const bool is_gone = known.is_leaving || known.host.role == catalog::host_role::server;
+  const auto otherwise = known.is_silent ? presence::lost : presence::heard;
+  presence_changes_.push_back({agent, is_gone ? presence::gone : otherwise});
 }
 
 void directory::handle_silence(const std::string& agent, bool is_silent, instant now) {
@@ -123,6 +138,7 @@ instant directory::next_deadline() const noexcept {
 void directory::set_silent(const std::string& agent, entry& known, bool is_silent, instant now) {
   if (std::exchange(known.is_silent, is_silent) == is_silent) return;
   is_silent ? ++silent_count_ : --silent_count_;
+  note_presence(agent, known);
   set_deadline(agent, known, is_silent ? now + remove_after_ : instant_never);
   shown_.put(agent, {with_presence(known.host, !is_silent), shown_.get(agent)->instances});
   events_.push_back((is_silent ? event{severity::warning, "agent_failed"} : event{severity::info, "agent_returned"})

@@ -11,6 +11,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/service_tables.hpp"
 #include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/services/agents/roster.hpp"
 
 namespace muster::agents {
 
@@ -31,6 +32,8 @@ class directory {
   void handle_silence(const std::string& agent, bool is_silent, instant now);
   void handle_closed(const std::string& agent, instant now);
   void handle_tick(instant now);
+  /// Removes the agent's instances now, if it is silent.
+  void forget(const std::string& agent);
 
   /// Begins the wait for the agents that were alive before this replica's start. All of them look for it by `from`.
   void await_agents(instant from);
@@ -41,6 +44,7 @@ class directory {
   [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
   [[nodiscard]] std::size_t agents_heard() const noexcept { return agents_.size() - silent_count_; }
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
+  [[nodiscard]] std::vector<presence_change> poll_presence() { return std::exchange(presence_changes_, {}); }
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:
@@ -58,6 +62,7 @@ class directory {
   void show_instances(const std::string& agent, machine_report report, catalog::hosted& shown);
   void set_silent(const std::string& agent, entry& known, bool is_silent, instant now);
   void set_deadline(const std::string& agent, entry& known, instant deadline);
+  void note_presence(const std::string& agent, const entry& known);
   void remove(const std::string& agent);
 
   duration remove_after_;
@@ -70,6 +75,7 @@ class directory {
   instant quiet_at_{instant_never};
   instant wait_ends_at_{};
   std::vector<event> events_;
+  std::vector<presence_change> presence_changes_;
 };
 
 }  // namespace muster::agents

@@ -88,6 +88,7 @@ void hub::end_session(const std::string& agent, const session& ended, instant no
 
 hub::ready hub::poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now) {
   for (auto& entry : directory_.poll_events()) ready_.events.push_back(std::move(entry));
+  ready_.presence = directory_.poll_presence();
   for (auto& message : feed_.poll_messages(view, facts)) ready_.messages.push_back(std::move(message));
   for (auto& [link, answer] : std::exchange(answers_, {})) {
     ready_.messages.push_back({{link}, encode(std::move(answer))});

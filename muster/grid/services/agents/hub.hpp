@@ -31,6 +31,7 @@ class hub {
     std::vector<outgoing> messages;
     std::vector<tunnel_event> tunnel;
     std::vector<services::wake_request> wakes;
+    std::vector<presence_change> presence;
   };
 
   explicit hub(const config::service_settings& settings)
@@ -43,6 +44,7 @@ class hub {
   /// The answer is sent after the changes that the next view shows, so its caller can read what it has written.
   void handle_answer(link_id link, http_answer answer) { answers_.emplace_back(link, std::move(answer)); }
   void handle_tick(instant now) { directory_.handle_tick(now); }
+  void forget(const std::string& agent) { directory_.forget(agent); }
 
   [[nodiscard]] const directory& reports() const noexcept { return directory_; }
   [[nodiscard]] ready poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now);

@@ -40,6 +40,7 @@ findings examine_replica(const replica_view& replica) {
   };
   if (replica.lacks_master) add(kind::no_master, "reaches no master, so nothing can be changed");
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
+  if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing) {
     add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");
@@ -71,7 +72,7 @@ findings examine_application(const catalog::application& application, const std:
   return out;
 }
 
-findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid) {
+findings examine_node(std::string_view name, bool is_needed, bool is_lost, const deployment::grid_state& grid) {
   findings out;
   const auto* activity = grid.activity.nodes.find(name);
   if (activity != nullptr && activity->presence == node_presence::silent) {
@@ -81,7 +82,13 @@ findings examine_node(std::string_view name, bool is_needed, const deployment::g
   } else if (activity == nullptr && is_needed) {
     out.push_back({kind::node_never_connected,
                    fmt::format("node '{}' has servers, but has not connected since this replica started", name)});
+  } else if (is_lost) {
+    out.push_back(
+        {kind::agent_missing,
+         fmt::format("agent '{}' has gone without a farewell; if it is retired, use `muster nodes forget`", name)});
   }
+  if (const auto* text = grid.complaints.get(name)) out.push_back({kind::other_grid, *text});
+  if (const auto* text = grid.rivals.get(name)) out.push_back({kind::name_conflict, *text});
   if (const auto* node = grid.nodes.find(name); node != nullptr && node->condition) {
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
   }

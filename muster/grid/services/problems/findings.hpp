@@ -20,16 +20,18 @@ struct replica_view {
   node_protocol::daemon_condition condition{};
   std::vector<std::uint64_t> driven_rollouts{};  ///< the row keys of their applications
   bool pauses_removal{false};
-  // A replica knows these only of itself.
+  // A replica knows these two only of itself.
   bool lacks_master{false};
   std::string trouble{};
+  std::string refusal{};  ///< why the master refuses a replica of this name
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);
 [[nodiscard]] findings examine_application(const catalog::application& application,
                                            const std::vector<replica_view>& replicas);
-/// A node `is_needed` if servers are deployed on it. Any other may be absent.
-[[nodiscard]] findings examine_node(std::string_view name, bool is_needed, const deployment::grid_state& grid);
+/// A node `is_needed` if servers are deployed on it. Any other may be absent, unless it is an agent that `is_lost`.
+[[nodiscard]] findings examine_node(std::string_view name, bool is_needed, bool is_lost,
+                                    const deployment::grid_state& grid);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
 [[nodiscard]] findings examine_service(const services::service& service);
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,

@@ -14,12 +14,16 @@ namespace muster::problems {
 enum class kind : std::uint8_t {
   no_master,
   replica_in_trouble,
+  replica_refused,
   slave_missing,
   slave_behind,
   application_invalid,
   rollout_interrupted,
   node_down,
   node_never_connected,
+  agent_missing,
+  other_grid,
+  name_conflict,
   disk_filling,
   certificate_expiring,
   installation_failed,
@@ -32,9 +36,10 @@ enum class kind : std::uint8_t {
 };
 
 inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master", "replica_in_trouble", "slave_missing", "slave_behind", "application_invalid", "rollout_interrupted",
-     "node_down", "node_never_connected", "disk_filling", "certificate_expiring", "installation_failed",
-     "server_start_failed", "server_crashing", "server_check_failed", "group_unavailable", "removal_paused",
+    {"no_master",           "replica_in_trouble",  "replica_refused",     "slave_missing",        "slave_behind",
+     "application_invalid", "rollout_interrupted", "node_down",           "node_never_connected", "agent_missing",
+     "other_grid",          "name_conflict",       "disk_filling",        "certificate_expiring", "installation_failed",
+     "server_start_failed", "server_crashing",     "server_check_failed", "group_unavailable",    "removal_paused",
      "service_unavailable"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::service_unavailable) + 1);
 

@@ -28,10 +28,14 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for (const auto& name : rolling_) {
     set_findings("application", name, examine_application(*state_.stored.find_application(name), state_.replicas));
   }
-  for_each_changed(previous.grid.activity.nodes, grid.activity.nodes,
-                   [&](auto name, const auto*) { nodes.emplace(name); });
+  const auto add_node = [&](auto name, const auto*) { nodes.emplace(name); };
+  for_each_changed(previous.grid.activity.nodes, grid.activity.nodes, add_node);
+  for_each_changed(previous.grid.complaints, grid.complaints, add_node);
+  for_each_changed(previous.grid.rivals, grid.rivals, add_node);
+  for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
   for (const auto& name : nodes) {
-    set_findings("node", name, examine_node(name, groups_of_node_.contains(name), grid));
+    const bool is_lost = state_.lost_agents.get(name) != nullptr;
+    set_findings("node", name, examine_node(name, groups_of_node_.contains(name), is_lost, grid));
     add_groups(groups_of_node_, name);
   }
   for_each_changed(previous.grid.servers, grid.servers, [&](auto id, const auto* server) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "muster/base/event.hpp"
+#include "muster/grid/services/agents/roster.hpp"
 #include "muster/grid/services/problems/findings.hpp"
 
 namespace muster::problems {
@@ -17,6 +18,7 @@ struct observed_state {
   deployment::grid_state grid;
   std::vector<replica_view> replicas;
   services::view services{};
+  agents::lost_agents lost_agents{};
 };
 
 /// Keeps the list of problems. Sans-IO, and owned by one strand.

@@ -1,0 +1,32 @@
+#include <filesystem>
+
+#include "apps/commands/operate/commands.hpp"
+#include "apps/commands/operate/terminal.hpp"
+#include "muster/grid/node/processes/node_directory.hpp"
+
+namespace muster::apps::operate {
+
+result<int> leave_grid(const command_line& line) {
+  const std::filesystem::path given{line.name};
+  // An agent keeps its node's folder below its own.
+  for (const auto& folder : {given, given / "node"}) {
+    std::error_code failure;
+    if (!std::filesystem::exists(folder / "muster" / "lock", failure)) {
+      if (failure) return fail(errc::io_error, "cannot read '{}': {}", folder.string(), failure.message());
+      continue;
+    }
+    const auto node = os::node_directory::open(folder);
+    if (!node && node.error().code == errc::locked) {
+      return fail(errc::locked, "a node runs in '{}'; stop it first", folder.string());
+    }
+    if (const auto forgotten = node.and_then(&os::node_directory::forget_grid); !forgotten) {
+      return fail(forgotten.error());
+    }
+    fmt::print("{}: belongs to no grid, and joins the one that its locator names when it starts\n",
+               printable(line.name));
+    return 0;
+  }
+  return fail(errc::not_found, "'{}' is not the data folder of a node or an agent", line.name);
+}
+
+}  // namespace muster::apps::operate

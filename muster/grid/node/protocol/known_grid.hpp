@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include "muster/base/uuid.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
+
+namespace muster::node_protocol {
+
+/// The grid to which a node belongs, as the node stores it. The order of the members is the stored format.
+struct known_grid {
+  std::uint32_t format{1};
+  uuid database{};
+  std::vector<std::string> configured{};  ///< "HOST:PORT" for each endpoint of the node's `Ice.Default.Locator`
+  std::vector<member> replicas{};
+
+  friend bool operator==(const known_grid&, const known_grid&) = default;
+};
+
+}  // namespace muster::node_protocol

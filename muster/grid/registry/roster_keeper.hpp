@@ -1,0 +1,54 @@
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <vector>
+#include "muster/base/event.hpp"
+#include "muster/grid/registry/published_state.hpp"
+#include "muster/grid/services/agents/hub.hpp"
+#include "muster/grid/services/agents/roster.hpp"
+
+namespace muster::registry {
+
+/// Where the roster outlasts the process.
+struct roster_file {
+  bytes content{};  ///< as it was found at the start
+  std::function<result<void>(const bytes&)> save{[](const bytes&) { return result<void>{}; }};
+};
+
+/// Drives the `agents::roster`: passes it what this replica and the others know, and saves it. It belongs to the
+/// replica's strand.
+class roster_keeper {
+ public:
+  roster_keeper(const config::service_settings& settings, roster_file file, std::function<std::int64_t()> wall_clock_ms,
+                agents::hub& hub, event_log& log);
+
+  /// Call it in each turn.
+  void follow(const std::vector<agents::presence_change>& changes, const published_state& state, instant now);
+  /// Fails with `not_found` unless an active replica misses the agent.
+  [[nodiscard]] result<void> forget(const std::string& agent);
+  /// `follow` calls it once a second while the roster changes, and otherwise once a minute.
+  void save();
+
+  [[nodiscard]] const agents::lost_agents& lost() const noexcept { return roster_.lost(); }
+  [[nodiscard]] const agents::roster_summary& summary() const noexcept { return summary_; }
+
+ private:
+  const bool accepts_agents_;
+  const roster_file file_;
+  const std::function<std::int64_t()> wall_clock_ms_;
+  agents::hub& hub_;
+  event_log& log_;
+  agents::roster roster_;
+  agents::roster_summary summary_;
+  std::shared_ptr<const replica_list> replicas_;  ///< the roster has had their summaries
+  bool has_waited_{false};
+  std::uint64_t summarised_version_{0};
+  std::uint64_t saved_version_{roster_.version()};
+  instant saved_at_{};
+  std::string logged_failure_;
+};
+
+}  // namespace muster::registry

@@ -1,0 +1,68 @@
+#include "muster/grid/replication/homecoming.hpp"
+
+#include <algorithm>
+#include <utility>
+#include <vector>
+
+namespace muster::replication {
+
+bool homecoming::is_call_of_former_grid(const describe& received) const {
+  const auto& options = own_.shared.options;
+  if (!options.keeps_role || options.has_arbiter || options.force || options.read_only) return false;
+  const auto& own = own_.shared.history();
+  const auto& other = received.from.history;
+  return own.has_database() && other.has_database() && other.database != own.database && other.database != given_up_ &&
+         std::ranges::count(received.remembered, options.name) != 0 && is_newly_founded(own) &&
+         !own_.shared.machine.has_user_data();
+}
+
+bool homecoming::is_idle() const {
+  const auto& shared = own_.shared;
+  if (own_.copier || shared.current_step_owner != step_owner::none || shared.phase == phase::storing_role) return false;
+  if (shared.options.role == role::slave) return own_.follower && !own_.follower->is_writing();
+  return shared.phase == phase::serving && own_.leader->unanswered_count() == 0;
+}
+
+void homecoming::handle_describe(peer_id from, const describe& received, instant now) {
+  if (!is_call_of_former_grid(received) || !is_idle()) return;
+  auto& shared = own_.shared;
+  const auto text = fmt::format("'{}' returns to the grid of '{}'", shared.options.name, received.from.name);
+  if (own_.leader) {
+    own_.leader->stop(phase::copying, refusal::not_master, {errc::not_master, text}, now);
+    own_.leader.reset();
+  } else {
+    own_.follower->stop();
+    own_.shipper.close_all(refusal::not_ready, text);
+  }
+  former_role_ = std::exchange(shared.options.role, role::slave);
+  source_ = received.from.name;
+  own_.copier.emplace(shared, received.from.name).copy_from_caller({from, received.from}, now);
+  left_ = shared.history().database;
+}
+
+void homecoming::finish(instant now) {
+  const auto outcome = *own_.copier->copy_outcome();
+  auto& shared = own_.shared;
+  const auto source = *std::exchange(source_, std::nullopt);
+  if (outcome) {
+    given_up_ = left_;
+    for (const auto& known : std::vector{shared.journal.meta().known_replicas})
+      shared.journal.forget_replica(known, now);
+    for (const auto& replica : own_.copier->replicas_of_copy()) {
+      if (replica.name != shared.options.name) shared.journal.remember_replica(replica, now);
+    }
+    shared.report(event_kind::became_slave, shared.options.name,
+                  fmt::format("'{}' had an empty database, and '{}' remembers it, so it has copied that replica's "
+                              "database and runs as a slave",
+                              shared.options.name, source));
+  } else {
+    shared.options.role = former_role_;
+    shared.report(
+        event_kind::apply_failed, source,
+        fmt::format("'{}' keeps its empty database for now: {}", shared.options.name, outcome.error().message));
+  }
+  own_.copier.reset();
+  own_.starter.start(now);
+}
+
+}  // namespace muster::replication

@@ -1,0 +1,50 @@
+#pragma once
+
+#include <optional>
+
+#include "muster/grid/replication/follower.hpp"
+#include "muster/grid/replication/leader.hpp"
+#include "muster/grid/replication/log_shipper.hpp"
+#include "muster/grid/replication/shared_state.hpp"
+#include "muster/grid/replication/starter.hpp"
+
+namespace muster::replication {
+
+/// Whether a database has had no change but its first token, so that its replica may have lost its disk just now.
+[[nodiscard]] inline bool is_newly_founded(const history& own) noexcept { return own.last <= serial{1}; }
+
+/// Brings a replica that has lost its disk, and has founded an empty grid, back to its former grid as a slave. It knows
+/// no replica, but the others remember its name and call it. It copies the caller's database, and keeps its own
+/// until that copy is whole. Only a replica with `options::keeps_role` and without an arbiter does this.
+class homecoming {
+ public:
+  struct parts {
+    shared_state& shared;
+    log_shipper& shipper;
+    replication::starter& starter;
+    std::optional<replication::leader>& leader;
+    std::optional<replication::follower>& follower;
+    std::optional<replication::follower>& copier;
+  };
+
+  explicit homecoming(const parts& own) noexcept : own_{own} {}
+
+  /// Begins the copy if `received` is such a call. A call that comes at a busy moment is repeated within seconds.
+  void handle_describe(peer_id from, const describe& received, instant now);
+  [[nodiscard]] bool is_copying() const noexcept { return source_.has_value(); }
+  /// Call it when the copier has its outcome. Starts the replica as a slave, or in its former role after a failure.
+  void finish(instant now);
+
+ private:
+  [[nodiscard]] bool is_call_of_former_grid(const describe& received) const;
+  [[nodiscard]] bool is_idle() const;
+
+  const parts own_;
+  std::optional<std::string> source_;  ///< the caller's name
+  role former_role_{};
+  uuid left_;  ///< the database at the start of the copy
+  /// Another emptied replica may have followed this one into that database, and then remembers it too.
+  uuid given_up_;
+};
+
+}  // namespace muster::replication

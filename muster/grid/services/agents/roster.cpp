@@ -1,0 +1,129 @@
+#include "muster/grid/services/agents/roster.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include "muster/base/codec.hpp"
+
+namespace muster::agents {
+namespace {
+
+constexpr std::uint8_t roster_format = 1;
+/// Both kinds of agents together. A fleet that invents a name at each crash must not fill the memory.
+constexpr std::size_t roster_size_max = 40'000;
+/// An agent that has died around this replica's start is not lost at the other replicas at once.
+constexpr std::int64_t peer_word_period_ms = 60'000;
+constexpr std::int64_t sweep_interval_ms = 1000;
+
+}  // namespace
+
+// The format is a byte with its number, the time of writing, the number of agents, and for each its name and the time
+// of its loss, or 0.
+roster::roster(duration forget_after, byte_view stored, std::int64_t now_ms)
+    : forget_after_ms_{forget_after / std::chrono::milliseconds{1}}, started_ms_{now_ms} {
+  byte_reader in{stored};
+  if (in.u8() != roster_format) return;
+  stored_ms_ = static_cast<std::int64_t>(in.size());
+  std::map<std::string, std::int64_t> found;
+  for (auto left = std::min(in.count(), roster_size_max); left != 0 && !in.failed(); --left) {
+    auto& since_ms = found[std::string{in.string()}];
+    since_ms = static_cast<std::int64_t>(in.size());
+  }
+  if (in.failed()) return;
+  for (const auto& [agent, since_ms] : found) {
+    only_stored_.insert(agent);
+    if (since_ms == 0) present_.insert(agent);
+    if (since_ms != 0) lost_.put(agent, std::clamp<std::int64_t>(since_ms, 0, now_ms));
+  }
+}
+
+bytes roster::encode(std::int64_t now_ms) const {
+  byte_writer out;
+  out.u8(roster_format);
+  out.size(static_cast<std::uint64_t>(now_ms));
+  out.size(present_.size() + lost_.size());
+  for (const auto& agent : present_) {
+    out.string(agent);
+    out.size(0);
+  }
+  for (const auto& agent : lost_) {
+    out.string(agent.name);
+    out.size(static_cast<std::uint64_t>(std::max<std::int64_t>(agent.value, 1)));
+  }
+  return std::move(out).take();
+}
+
+void roster::handle(const presence_change& change, std::int64_t now_ms) {
+  const auto& agent = change.agent;
+  if (change.presence == presence::lost) return set_lost(agent, now_ms);
+  erase(agent);
+  if (change.presence == presence::gone) return;
+  present_.insert(agent);
+  std::erase_if(forgotten_, [&](const auto& entry) { return entry.first == agent; });
+  ++version_;
+}
+
+void roster::handle_wait_over(std::int64_t now_ms) {
+  for (const auto& agent : only_stored_) {
+    if (present_.erase(agent) == 0) continue;
+    lost_.put(agent, now_ms);
+    ++version_;
+  }
+}
+
+void roster::handle_peer(const roster_summary& peer, std::int64_t now_ms) {
+  if (peer.started_ms != 0 && peer.started_ms < started_ms_ && now_ms < started_ms_ + peer_word_period_ms) {
+    // Only a replica that has run all the time knows that the stored agents which it does not miss are well or gone.
+    if (peer.started_ms < stored_ms_ && peer.lost.size() < roster_summary::names_max) {
+      for (const auto& agent : std::exchange(only_stored_, {})) erase(agent);
+    }
+    for (const auto& [agent, since_ms] : peer.lost) {
+      const bool is_forgotten = std::ranges::count(forgotten_, agent, [](const auto& one) { return one.first; }) != 0;
+      if (is_forgotten || present_.contains(agent) || lost_.get(agent) != nullptr) continue;
+      set_lost(agent, std::clamp<std::int64_t>(since_ms, 0, now_ms));
+    }
+  }
+  for (const auto& agent : peer.forgotten) {
+    if (lost_.get(agent) != nullptr) erase(agent);
+  }
+}
+
+void roster::forget(const std::string& agent, std::int64_t now_ms) {
+  erase(agent);
+  if (forgotten_.size() == roster_summary::names_max) forgotten_.erase(forgotten_.begin());
+  forgotten_.emplace_back(agent, now_ms);
+}
+
+void roster::handle_tick(std::int64_t now_ms) {
+  // The wall clock may have been set back.
+  if (now_ms < next_sweep_ms_ && next_sweep_ms_ <= now_ms + sweep_interval_ms) return;
+  next_sweep_ms_ = now_ms + sweep_interval_ms;
+  const auto is_old = [&](std::int64_t time_ms) { return now_ms - time_ms >= forget_after_ms_; };
+  for (const auto before = lost_; const auto& agent : before) {
+    if (is_old(agent.value)) erase(agent.name);
+  }
+  version_ += std::erase_if(forgotten_, [&](const auto& entry) { return is_old(entry.second); });
+}
+
+roster_summary roster::summary() const {
+  roster_summary out{.started_ms = started_ms_};
+  for (const auto& agent : lost_) {
+    if (out.lost.size() == roster_summary::names_max) break;
+    out.lost.emplace(agent.name, agent.value);
+  }
+  for (const auto& [agent, time_ms] : forgotten_) out.forgotten.push_back(agent);
+  return out;
+}
+
+void roster::set_lost(const std::string& agent, std::int64_t since_ms) {
+  erase(agent);
+  if (present_.size() + lost_.size() < roster_size_max) lost_.put(agent, since_ms);
+}
+
+void roster::erase(const std::string& agent) {
+  present_.erase(agent);
+  only_stored_.erase(agent);
+  lost_.erase(agent);
+  ++version_;
+}
+
+}  // namespace muster::agents

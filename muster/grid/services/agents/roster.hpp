@@ -1,0 +1,76 @@
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
+#include "muster/grid/catalog/named_map.hpp"
+
+namespace muster::agents {
+
+enum class presence : std::uint8_t { heard, lost, gone };
+
+struct presence_change {
+  std::string agent;
+  agents::presence presence{};
+};
+
+/// By name: when each agent was lost, by the wall clock in ms.
+using lost_agents = catalog::named_map<std::int64_t>;
+
+/// What a replica tells the other replicas about its roster.
+struct roster_summary {
+  static constexpr std::size_t names_max = 64;
+
+  std::int64_t started_ms{0};  ///< of the replica's process; 0 if it keeps no roster
+  std::map<std::string, std::int64_t> lost{};
+  std::vector<std::string> forgotten{};  ///< an operator has lately removed these at this replica
+
+  friend bool operator==(const roster_summary&, const roster_summary&) = default;
+};
+
+/// The agents that belong to the grid, and which of them are *lost*: gone without a farewell. Unlike the `directory`,
+/// it outlasts the replica's process. Each replica watches the agents itself. Only after a restart does it take the
+/// word of a replica that has run for longer, because that one knows what has happened meanwhile. Sans-IO, and owned by
+/// one strand. All times are those of the wall clock.
+class roster {
+ public:
+  /// `stored` is an earlier result of `encode`. Anything else gives an empty roster.
+  roster(duration forget_after, byte_view stored, std::int64_t now_ms);
+
+  void handle(const presence_change& change, std::int64_t now_ms);
+  /// The replica has waited for the agents. The stored ones that it has not heard are lost.
+  void handle_wait_over(std::int64_t now_ms);
+  void handle_peer(const roster_summary& peer, std::int64_t now_ms);
+  /// An operator's order. It also holds for the other replicas.
+  void forget(const std::string& agent, std::int64_t now_ms);
+  /// Drops the agents that have been lost for `forget_after`.
+  void handle_tick(std::int64_t now_ms);
+
+  [[nodiscard]] const lost_agents& lost() const noexcept { return lost_; }
+  [[nodiscard]] roster_summary summary() const;
+  [[nodiscard]] bytes encode(std::int64_t now_ms) const;
+  /// Rises with each change of the agents.
+  [[nodiscard]] std::uint64_t version() const noexcept { return version_; }
+
+ private:
+  void set_lost(const std::string& agent, std::int64_t since_ms);
+  void erase(const std::string& agent);
+
+  std::int64_t forget_after_ms_;
+  std::int64_t started_ms_;
+  std::int64_t stored_ms_{0};  ///< when the stored roster was written
+  std::set<std::string> present_;
+  lost_agents lost_;
+  std::set<std::string> only_stored_;  ///< those of both sets of which this process has had no word
+  std::vector<std::pair<std::string, std::int64_t>> forgotten_;  ///< with the time; the newest is last
+  std::int64_t next_sweep_ms_{0};
+  std::uint64_t version_{1};
+};
+
+}  // namespace muster::agents

@@ -1,0 +1,120 @@
+"""A machine with `muster agent --server` loses its disk, and starts again with the same line."""
+
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from support.agents import AgentGrid
+from support.nodes import is_alive
+from support.services import wait_equal
+
+APPLICATION = f"""<icegrid><application name="app"><node name="n">
+  <server id="web-1" exe="/usr/bin/tail" activation="always">
+    <option>-f</option><option>--pid={os.getpid()}</option><option>/dev/null</option>
+    <property name="Muster.Ice" value="0"/>
+    <property name="Muster.Service.Name" value="web"/>
+    <property name="Muster.Service.Port" value="8080"/>
+  </server>
+</node></application></icegrid>"""
+
+
+class WipedFounderTest(unittest.TestCase):
+    def setUp(self):
+        self.grid = self.enterContext(AgentGrid())
+        folder = Path(self.grid.directory)
+        folder.chmod(0o755)  # As root, a node runs programs as nobody.
+        self.founder = self.add("a", "--server").start()
+        self.slave = self.add("b", "--server", self.founder).start()
+        self.agent = self.add("n", "--run-programs", self.founder).start()
+        self.token = self.founder.token
+        (folder / "app.xml").write_text(APPLICATION)
+        self.founder.muster("app", "add", folder / "app.xml", "--wait")
+        self.agent.wait_health({"n/web-1": "passing"})
+        self.pid = self.founder.api().get("/servers")[0]["pid"]
+
+    def add(self, name, *words):
+        folder = self.grid.certificate(name, *(["--server"] if "--server" in words else []))
+        return self.grid.add_agent(name, *words, "--tls", folder)
+
+    def wipe(self, machine):
+        machine.kill()
+        shutil.rmtree(machine.data)
+
+    def wait_roles(self, machine, **expected):
+        wait_equal(lambda: {one["name"]: one["role"] for one in machine.api().get("/replicas")}, expected)
+
+    def wait_problems(self, machine, *expected):
+        wait_equal(lambda: [one["kind"] for one in machine.api().get("/problems") if one["kind"] != "disk_filling"],
+                   list(expected))
+
+    def test_a_wiped_founder_stops_no_program_and_returns_as_a_slave(self):
+        self.wipe(self.founder)
+        self.founder.start(wait=False).wait_log("event=became_slave")
+        self.wait_roles(self.founder, a="slave", b="slave")
+        self.founder.wait_health({"n/web-1": "passing"})
+        self.wait_problems(self.slave, "no_master")
+        self.founder.kill()
+        self.founder.start()
+        self.wait_roles(self.founder, a="slave", b="slave")
+        self.founder.muster("replicas", "promote", "a", token=self.token)
+        self.wait_roles(self.slave, a="master", b="slave")
+        self.wait_problems(self.founder)
+        self.assertTrue(is_alive(self.pid))
+        self.founder.muster("app", "remove", "app", token=self.token)
+
+    def test_it_follows_the_slave_that_was_promoted_meanwhile(self):
+        self.wipe(self.founder)
+        self.wait_problems(self.slave, "no_master")
+        self.slave.muster("replicas", "promote", "b", token=self.token)
+        self.founder.start(wait=False).wait_log("event=slave_caught_up")
+        self.wait_problems(self.slave)
+        self.assertTrue(is_alive(self.pid))
+
+    def test_after_a_power_cut_it_starts_first_together_with_another_wiped_server(self):
+        third = self.add("c", "--server", self.founder).start()
+        self.wait_roles(self.slave, a="master", b="slave", c="slave")
+        for machine in (self.agent, self.slave):
+            machine.stop()
+        self.wipe(third)
+        self.wipe(self.founder)
+        self.founder.start()
+        third.start()
+        self.agent.start(wait=False).wait_log("event=other_grid")
+        self.slave.start(wait=False)
+        self.wait_roles(self.slave, a="slave", b="slave", c="slave")
+        for machine in (self.agent, self.founder, third):
+            machine.wait_health({"n/web-1": "passing"})
+
+    def test_its_agent_returns_too_although_a_new_server_has_joined_the_empty_grid(self):
+        self.slave.suspend()
+        self.wipe(self.founder)
+        self.founder.start()
+        self.add("new", "--server", self.founder).start()
+        self.founder.wait_log("event=session_opened replica=new")
+        self.slave.resume()
+        self.founder.wait_health({"n/web-1": "passing"})
+
+    def test_it_keeps_a_database_that_a_user_has_changed(self):
+        self.slave.suspend()
+        self.wipe(self.founder)
+        self.founder.start().muster("token", "create", "deployer")
+        self.slave.resume()
+        self.slave.wait_log("event=replica_passed_over")
+        self.wait_problems(self.founder, "other_grid", "other_grid")  # of b and of n
+        self.assertEqual(self.founder.muster("token", "list", "--quiet").split(), ["admin", "deployer"])
+        self.assertTrue(is_alive(self.pid))
+
+    def test_it_takes_no_database_from_a_replica_that_does_not_remember_its_name(self):
+        self.wipe(self.founder)
+        other = self.add("z", "--server")
+        for port in ("client_port", "server_port", "internal_port"):
+            setattr(other, port, getattr(self.founder, port))
+        other.start()
+        self.slave.wait_log("event=replica_passed_over")
+        self.wait_roles(other, z="master")
+        self.assertEqual(other.api().get("/applications"), [])
+
+
+if __name__ == "__main__":
+    unittest.main()
