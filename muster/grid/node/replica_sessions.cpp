@@ -246,9 +246,8 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
     const auto& facts = shared_.settings.facts;
     const auto text = fmt::format(
         "node '{0}' stays with database {1} of replica '{2}', but its locator also leads to '{3}' with database {4}; "
-        "if "
-        "'{3}' has lost its data, start it once with --initdb-from-replica {5}; to move the node instead, stop it and "
-        "run `muster nodes leave {6}` on its machine",
+        "if '{3}' has lost its data, start it once with --initdb-from-replica {5}; to move the node instead, stop it "
+        "and run `muster nodes leave {6}` on its machine",
         facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, keepers.front(),
         facts.data_directory);
     if (message.version >= node_protocol::version_with_members) {

@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <utility>
-#include <vector>
 
 namespace muster::replication {
 
@@ -46,8 +45,8 @@ void homecoming::finish(instant now) {
   const auto source = *std::exchange(source_, std::nullopt);
   if (outcome) {
     given_up_ = left_;
-    for (const auto& known : std::vector{shared.journal.meta().known_replicas})
-      shared.journal.forget_replica(known, now);
+    const auto& known = shared.journal.meta().known_replicas;
+    while (!known.empty()) shared.journal.forget_replica(replica_info{known.back()}, now);
     for (const auto& replica : own_.copier->replicas_of_copy()) {
       if (replica.name != shared.options.name) shared.journal.remember_replica(replica, now);
     }
