@@ -20,6 +20,7 @@ error no_programs() {
 std::vector<std::string> locator_addresses_of(const config::node_settings& settings) {
   std::vector<std::string> out;
   const auto locator = config::parse_proxy(settings.locator.default_locator).value_or(config::proxy_text{});
+  out.reserve(locator.endpoints.size());
   for (const auto& endpoint : locator.endpoints) {
     out.push_back(fmt::format("{}:{}", endpoint.host.value_or(""), endpoint.port));
   }
