@@ -40,7 +40,10 @@ foreach(released IN LISTS released_headers)
     string(REGEX MATCH "^(.*)\\|([^|]*)$" move "${move}")
     string(REGEX REPLACE "^muster/${CMAKE_MATCH_1}" "muster/${CMAKE_MATCH_2}" header ${header})
   endforeach()
-  file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/${released} CONTENT "#pragma once\n#include \"${header}\"\n")
+  # A generated header, such as that of a Slice file, is not in the source tree but has not moved.
+  if(NOT header STREQUAL released)
+    file(CONFIGURE OUTPUT ${MUSTER_FORWARDING_DIR}/${released} CONTENT "#pragma once\n#include \"${header}\"\n")
+  endif()
 endforeach()
 
 # Releases had the parsers of command lines among the settings. apps/ is not installed, so their headers are copied there.
