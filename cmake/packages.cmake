@@ -40,8 +40,9 @@ set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
 # libraries also needs those in dev_recommends.
 set(dev_depends pkg-config libssl-dev libfmt-dev libexpected-dev "libboost1.81-dev | libboost1.83-dev")
 set(dev_recommends
-    libzeroc-ice-dev libspdlog-dev liblmdb-dev libexpat1-dev libcrypt-dev libsystemd-dev libcurl4-openssl-dev
-    libre2-dev "prometheus-cpp-dev | libprometheus-cpp-dev" "libboost-json1.81-dev | libboost-json1.83-dev")
+    libzeroc-ice-dev libspdlog-dev liblmdb-dev libxxhash-dev libexpat1-dev libcrypt-dev libsystemd-dev
+    libcurl4-openssl-dev libre2-dev "prometheus-cpp-dev | libprometheus-cpp-dev"
+    "libboost-json1.81-dev | libboost-json1.83-dev")
 list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
 list(JOIN dev_recommends ", " CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS)
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION

@@ -71,7 +71,7 @@ result<configuration> load_configuration(property_arguments arguments) {
 
 /// Whether a master without IceGrid.InstanceName uses the instance name `Foo` when Ice.Default.Locator is
 /// `Foo/Locator`. IceGrid's master never does. Muster's master does in three cases, where clients may rely on `Foo`:
-/// - The database is about to be copied from another replica.
+/// - The database is about to be copied from another replica, perhaps because it is damaged.
 /// - The database records an instance name other than the default, as a promoted slave's does.
 /// - The database has data but records no instance name, because an earlier version of Muster wrote it.
 result<bool> takes_instance_name_from_locator(const config::property_map& properties,
@@ -81,6 +81,7 @@ result<bool> takes_instance_name_from_locator(const config::property_map& proper
   // The daemon may chdir to / before it opens the database.
   const auto database = os::measure_database(start.changes_directory ? "/" / path : path);
   if (!database && database.error().code == errc::not_found) return false;
+  if (!database && database.error().code == errc::corrupt) return true;
   if (!database) return fail(database.error());
   if (database->instance_name.empty()) return !database->state.empty();
   return database->instance_name != config::default_instance_name;

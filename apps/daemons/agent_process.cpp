@@ -19,7 +19,7 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
   return {std::bind_front(&front_end::http_door::take_screened, &collocated->door()),
-          collocated->pages().at("/metrics")};
+          collocated->pages().at("/metrics"), std::bind_front(&registry_process::has_lost_database, collocated)};
 }
 
 }  // namespace

@@ -107,10 +107,13 @@ void node_process::start() {
   if (registry_) {
     registry_->start();
     // An agent must report to the other replicas, even if its own cannot serve without a master.
-    const bool may_start_first = agent_ && communicator_->getDefaultLocator();
+    const bool may_start_first = (agent_ || registry_->has_lost_database()) && communicator_->getDefaultLocator();
     const bool starts_first = may_start_first && !lifetime_.wait(registry_ready_, own_replica_timeout);
     if (starts_first && !lifetime_.ends_within(/*timeout=*/{})) start_driver(/*collocated_locator=*/nullptr);
-    if (!lifetime_.wait(registry_ready_, install_timeout)) greet();
+    if (!lifetime_.wait(registry_ready_, install_timeout)) {
+      // A service manager must not end the programs of an agent whose replica waits for an operator.
+      starts_first && registry_->has_lost_database() ? notify_ready() : greet();
+    }
     if (!lifetime_.wait(registry_ready_)) return;
     const auto locator = use_collocated_locator();
     starts_first ? driver_.add_locator(locator, grid_node::found_by::configuration) : start_driver(locator);

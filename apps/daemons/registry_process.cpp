@@ -10,6 +10,7 @@
 
 #include "apps/common/application_file.hpp"
 #include "apps/daemons/console_pages.hpp"
+#include "apps/daemons/replica_database.hpp"
 #include "muster/arbiter/connect.hpp"
 #include "muster/grid/daemon/configured_hosts.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
@@ -18,6 +19,7 @@
 #include "muster/grid/daemon/settings/tls_endpoints.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
 #include "muster/grid/front_end/audit_log.hpp"
+#include "muster/grid/front_end/first_token.hpp"
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/admin/session_host.hpp"
@@ -27,7 +29,6 @@
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
-#include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 #include "muster/os/entropy.hpp"
@@ -127,25 +128,9 @@ result<void> registry_process::open_database() {
     return fail(cause.code, "IceGrid.Registry.LMDB.Path={}: {}", settings_.database.path, cause.message);
   }
   directory_.emplace(std::move(*directory));
-  os::lmdb_store::options options;
-  options.map_bytes = settings_.database.map_bytes;
-  options.map_limit_bytes = settings_.database.map_bytes_max;
-  options.warn_percent = settings_.database.map_warn_percent;
-  options.report = [this](const event& warning) { log_.write(warning); };
-  options.instance_name = settings_.instance_name;
-  auto store = os::lmdb_store::open(*directory_, std::move(options));
+  auto store = open_replica_database(*directory_, settings_, log_);
   if (!store) return fail(std::move(store).error());
-  store_ = std::move(*store);
-  if (store_->is_copy() && !settings_.start.read_only &&
-      (arbiter_ || os::starts_as_master(*store_, registry::to_replication_options(settings_)))) {
-    if (auto marked = os::mark_for_new_term(*store_); !marked) return marked;
-    log_.write(
-        event{severity::warning, "database_copied"}
-            .with("database", settings_.database.path)
-            .with("message", fmt::format("the database is a copy, as made by cp or rsync, so {}: other replicas may "
-                                         "have changes that were made after the copy was taken",
-                                         arbiter_ ? "it does not count as in sync" : "this master begins a new term")));
-  }
+  store_ = *std::move(store);
   tails_ = std::make_unique<tail_directory>(directory_->path());
   return {};
 }
@@ -309,6 +294,9 @@ void registry_process::start() {
   if (const auto message = certificate_.warning()) {
     log_.write(event{severity::warning, "certificate_lapsed"}.with("message", *message));
   }
+  if (has_lost_database()) {
+    log_.write(event{severity::error, "database_awaited"}.with("message", service_->current()->trouble));
+  }
   host_->start();
   service_->start();
   has_started_ = true;
@@ -464,8 +452,7 @@ std::string registry_process::locator() const {
 }
 
 bool registry_process::awaits_first_token() const {
-  const auto state = service_->current();
-  return !settings_.access.first_token_file.empty() && state->accepts_changes && state->view.state.tokens().empty();
+  return front_end::needs_first_token(*service_->current(), settings_.access.first_token_file);
 }
 
 void registry_process::pass_role_on() {

@@ -59,6 +59,9 @@ class registry_process final : public daemon_process {
   /// Whether this replica is about to store the first token of its grid.
   [[nodiscard]] bool awaits_first_token() const;
 
+  /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
+  [[nodiscard]] bool has_lost_database() const { return service_->current()->has_lost_database; }
+
   /// For an agent in this process. Call them after `open`.
   [[nodiscard]] os::http_routes pages();
   [[nodiscard]] front_end::http_door& door() { return *http_door_; }

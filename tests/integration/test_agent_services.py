@@ -9,13 +9,16 @@ import signal
 import socket
 import threading
 import unittest
+import uuid
 from pathlib import Path
 
 from support.agents import AgentGrid, health_of
 from support.certificates import Authority
+from support.damage import spoil
 from support.grid import wait_until
 from support.grpc_health import NOT_SERVING, SERVING, GrpcHealth
 from support.services import Agent, Web, ttl, wait_equal
+from support.stored import put_record
 
 
 class Watcher:
@@ -167,15 +170,20 @@ class ChecksTest(AgentTest):
         self.agent.kill()
         self.assertEqual(self.agent.start().health(), {"n/stays": "critical"})
 
-    def test_after_a_reboot_no_check_keeps_its_result(self):
+    def assert_results_are_void_after(self, accident):
         self.consul.register("w", Check={"TTL": "1h"})
         self.consul.put("check/pass/service:w")
         self.agent.stop()
-        boot_id = Path("/proc/sys/kernel/random/boot_id").read_bytes().strip()
-        [store] = [file for file in self.agent.data.rglob("*.mdb") if boot_id in file.read_bytes()]
-        store.write_bytes(store.read_bytes().replace(boot_id, b"0" * len(boot_id)))
+        accident(self.agent.data / "node/muster/services")
         self.assertEqual(self.agent.start().health(), {"n/w": "critical"})
         self.server.wait_health({"n/w": "critical"})
+
+    def test_after_a_reboot_no_check_keeps_its_result(self):
+        self.assert_results_are_void_after(lambda store: put_record(store, b"boot", str(uuid.uuid4()).encode()))
+
+    def test_no_check_keeps_its_result_if_damage_hides_whether_the_machine_has_rebooted(self):
+        boot_id = Path("/proc/sys/kernel/random/boot_id").read_text().strip()
+        self.assert_results_are_void_after(lambda store: spoil(store, boot_id))
 
     def test_a_check_of_the_node_counts_for_all_its_instances(self):
         for agent in (self.server, self.agent):

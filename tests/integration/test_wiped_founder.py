@@ -1,52 +1,16 @@
 """A machine with `muster agent --server` loses its disk, and starts again with the same line."""
 
-import os
 import shutil
 import unittest
-from pathlib import Path
 
-from support.agents import AgentGrid
+from support.founded_grid import FoundedGridTest
 from support.nodes import is_alive
-from support.services import wait_equal
-
-APPLICATION = f"""<icegrid><application name="app"><node name="n">
-  <server id="web-1" exe="/usr/bin/tail" activation="always">
-    <option>-f</option><option>--pid={os.getpid()}</option><option>/dev/null</option>
-    <property name="Muster.Ice" value="0"/>
-    <property name="Muster.Service.Name" value="web"/>
-    <property name="Muster.Service.Port" value="8080"/>
-  </server>
-</node></application></icegrid>"""
 
 
-class WipedFounderTest(unittest.TestCase):
-    def setUp(self):
-        self.grid = self.enterContext(AgentGrid())
-        folder = Path(self.grid.directory)
-        folder.chmod(0o755)  # As root, a node runs programs as nobody.
-        self.founder = self.add("a", "--server").start()
-        self.slave = self.add("b", "--server", self.founder).start()
-        self.agent = self.add("n", "--run-programs", self.founder).start()
-        self.token = self.founder.token
-        (folder / "app.xml").write_text(APPLICATION)
-        self.founder.muster("app", "add", folder / "app.xml", "--wait")
-        self.agent.wait_health({"n/web-1": "passing"})
-        self.pid = self.founder.api().get("/servers")[0]["pid"]
-
-    def add(self, name, *words):
-        folder = self.grid.certificate(name, *(["--server"] if "--server" in words else []))
-        return self.grid.add_agent(name, *words, "--tls", folder)
-
+class WipedFounderTest(FoundedGridTest):
     def wipe(self, machine):
         machine.kill()
         shutil.rmtree(machine.data)
-
-    def wait_roles(self, machine, **expected):
-        wait_equal(lambda: {one["name"]: one["role"] for one in machine.api().get("/replicas")}, expected)
-
-    def wait_problems(self, machine, *expected):
-        wait_equal(lambda: [one["kind"] for one in machine.api().get("/problems") if one["kind"] != "disk_filling"],
-                   list(expected))
 
     def test_a_wiped_founder_stops_no_program_and_returns_as_a_slave(self):
         self.wipe(self.founder)
@@ -61,7 +25,7 @@ class WipedFounderTest(unittest.TestCase):
         self.wait_roles(self.slave, a="master", b="slave")
         self.wait_problems(self.founder)
         self.assertTrue(is_alive(self.pid))
-        self.founder.muster("app", "remove", "app", token=self.token)
+        self.founder.muster("app", "remove", "web", token=self.token)
 
     def test_it_follows_the_slave_that_was_promoted_meanwhile(self):
         self.wipe(self.founder)

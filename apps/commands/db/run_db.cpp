@@ -30,6 +30,13 @@ int fail_db_command(std::string_view verb, const error& cause) {
   return 1;
 }
 
+os::damage_report warn_of_damage(std::string_view verb) {
+  return [verb](const error& damage) {
+    print_warning(fmt::format("muster db {}", verb),
+                  damage.message + "; the copy has all data, and leaves the damaged part out");
+  };
+}
+
 result<void> open_and_mark_for_new_term(const std::string& database) {
   const auto directory = os::data_directory::acquire(database);
   if (!directory) return fail(directory.error());
@@ -42,6 +49,7 @@ void print(const os::database_report& report) {
              report.commits, report.file_bytes, report.map_bytes);
   fmt::print("pages       {} used, {} free, {} lost, of {} bytes\n", report.pages_used, report.pages_free,
              report.pages_lost, report.page_bytes);
+  if (report.digest) fmt::print("digest      {:016x}\n", *report.digest);
   if (report.log_last != 0) fmt::print("log         changes {} to {}\n", report.log_first, report.log_last);
   for (const auto& table : report.tables) {
     fmt::print("{:<11} {} records, {} pages\n", table.name, table.records, table.pages);
@@ -75,7 +83,7 @@ result<std::size_t> apply_again(const grid_address& grid, std::span<const catalo
 int run(const config::backup_database& command) {
   // `become_reader` prepares this process to read a database that a running replica may be using.
   if (const auto ready = os::become_reader(command.database); !ready) return fail_db_command("backup", ready.error());
-  const auto size = os::backup_database(command.database, command.folder);
+  const auto size = os::backup_database(command.database, command.folder, warn_of_damage("backup"));
   if (!size) return fail_db_command("backup", size.error());
   fmt::print("{} bytes in {}\n", *size, command.folder);
   return 0;
@@ -83,7 +91,7 @@ int run(const config::backup_database& command) {
 
 int run(const config::restore_database& command) {
   const auto owner = os::owner_for(command.database);
-  const auto size = os::restore_database(command.folder, command.database);
+  const auto size = os::restore_database(command.folder, command.database, warn_of_damage("restore"));
   if (!size) return fail_db_command("restore", size.error());
   if (const auto marked = open_and_mark_for_new_term(command.database); !marked) {
     return fail_db_command("restore", marked.error());

@@ -161,6 +161,10 @@ result<bool> store_import(const config::import_database& command, const os::data
   if (!store) return fail(store.error());
   registry::database_content stored;
   if (auto loaded = (*store)->load(stored); !loaded) return fail(loaded.error());
+  if (stored.decoded_meta().lost) {
+    return fail(errc::conflict, "'{}' was damaged, and awaits another replica's data; import into a new directory",
+                command.database);
+  }
   if (stored.decoded_meta().last_role == replication::role::slave) {
     return fail(errc::conflict,
                 "'{}' is the database of a slave; import into the master's database, and the slaves will copy it",

@@ -74,7 +74,8 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
   const bool is_own = wanted && (std::holds_alternative<catalog::register_instance>((*wanted)->edits.front()) ||
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
-  collocated_.take ? collocated_.take(exchange, sender) : pass_on(exchange, sender);
+  const bool has_replica = collocated_.take && !collocated_.has_lost_database();
+  has_replica ? collocated_.take(exchange, sender) : pass_on(exchange, sender);
 }
 
 void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,

@@ -19,6 +19,7 @@ class agent_door {
     /// The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<os::http_response()> metrics{};
+    std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
   };
 
   agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,

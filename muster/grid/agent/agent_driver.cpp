@@ -33,7 +33,7 @@ result<void> agent_driver::open() {
                           .meta = options_.settings.meta,
                           .role = options_.is_server ? catalog::host_role::server : catalog::host_role::agent};
   if (auto valid = check_rules(own); !valid) return valid;
-  auto store = service_store::open(options_.directory);
+  auto store = service_store::open(options_.directory, ports_.log);
   const auto found = store ? store->load() : fail(store.error());
   if (!found) return fail(found.error());
   store_.emplace(*std::move(store));

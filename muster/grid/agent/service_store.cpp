@@ -5,6 +5,9 @@
 #include <chrono>
 #include <fstream>
 #include "muster/grid/catalog/service_codec.hpp"
+#include "muster/grid/replication/checksum.hpp"
+#include "muster/grid/replication/store/database_file.hpp"
+#include "muster/grid/replication/store/database_reader.hpp"
 #include "muster/os/file.hpp"
 
 namespace muster::agent_runtime {
@@ -15,7 +18,8 @@ namespace lmdb = os::lmdb;
 /// Only addresses are reserved. This holds the most instances, each of the largest size, twice.
 constexpr std::uint64_t store_map_bytes = std::uint64_t{8} << 30U;
 constexpr std::string_view boot_key = "boot";
-constexpr std::string_view instance_key_prefix = "i";
+constexpr std::string_view instance_key_prefix = "c";
+constexpr std::string_view unchecked_key_prefix = "i";
 
 constexpr std::string_view alive_file = "alive";
 /// A restart within this time keeps all results, because the replicas have kept them too.
@@ -27,12 +31,74 @@ std::string current_boot_id() {
   return id;
 }
 
+struct file_content {
+  std::map<std::string, bytes, std::less<>> sound_records;
+  bool needs_rewrite{false};
+  std::optional<error> damage;
+};
+
+/// Fails only for other reasons than damage.
+result<file_content> examine(const std::filesystem::path& file) {
+  file_content out;
+  const auto take = [&](const lmdb::page_reader::record& found) -> result<void> {
+    std::string key{found.key.begin(), found.key.end()};
+    const auto sealed = lmdb::sealed_value::split(found.value);
+    if (sealed && sealed->checksum == replication::named_checksum(key, sealed->content)) {
+      out.sound_records.emplace(std::move(key), bytes{sealed->content.begin(), sealed->content.end()});
+    } else if (key == boot_key && found.value.size() == current_boot_id().size()) {
+      out.sound_records.emplace(std::move(key), bytes{found.value.begin(), found.value.end()});
+      out.needs_rewrite = true;
+    } else if (key.starts_with(unchecked_key_prefix) && catalog::decode_registration(found.value)) {
+      out.sound_records.emplace(key.replace(0, 1, instance_key_prefix), bytes{found.value.begin(), found.value.end()});
+      out.needs_rewrite = true;
+    } else {
+      out.damage = error{errc::corrupt, "a record has a wrong checksum"};
+    }
+    return {};
+  };
+  const auto read = lmdb::page_reader::open(file).and_then([&](lmdb::page_reader pages) {
+    out.needs_rewrite = pages.has_hidden_commit();
+    const auto walked = pages.read(pages.header().main, /*flags=*/0, take);
+    if (pages.has_met_free_page()) out.sound_records.clear();  // they may be outdated
+    return walked.and_then([&] { return pages.check_free_list(); });
+  });
+  if (read || read.error().code == errc::not_found) return out;
+  if (read.error().code != errc::corrupt) return fail(read.error());
+  out.damage = read.error();
+  return out;
+}
+
+/// Afterwards the file exists, has checksums and is whole.
+result<void> prepare_file(const std::filesystem::path& directory, event_log& log) {
+  const auto file = directory / "data.mdb";
+  const auto found = examine(file);
+  if (!found) return fail(found.error());
+  std::error_code missing;
+  const auto file_bytes = std::filesystem::file_size(file, missing);
+  if (!missing && !found->damage && !found->needs_rewrite) return {};
+  const auto kept_as = found->damage ? os::unused_file_name(directory, "damaged") : std::filesystem::path{};
+  constexpr std::uint64_t growth_max = 4;
+  auto fresh = os::database_file::begin(directory, missing ? 0 : growth_max * file_bytes);
+  if (!fresh) return fail(fresh.error());
+  const auto written =
+      fresh->write_named(/*table=*/nullptr, found->sound_records).and_then([&] { return fresh->finish(kept_as); });
+  if (!written) return fail(written.error());
+  if (!found->damage) return {};
+  log.write(event{severity::error, "services_damaged"}.with(
+      "message", fmt::format("{}; it is kept as '{}', and the agent goes on with the {} instances that are whole; "
+                             "register the others again",
+                             os::damage_in(file, found->damage->message).value().message, kept_as.filename().string(),
+                             found->sound_records.size() - found->sound_records.count(boot_key))));
+  return {};
+}
+
 }  // namespace
 
-result<service_store> service_store::open(const std::filesystem::path& directory) {
+result<service_store> service_store::open(const std::filesystem::path& directory, event_log& log) {
   std::error_code failure;
   std::filesystem::create_directories(directory, failure);
   if (failure) return os::storage_failure(failure.value(), fmt::format("cannot create '{}'", directory.string()));
+  if (auto prepared = prepare_file(directory, log); !prepared) return fail(prepared.error());
   auto database = lmdb::environment::open(directory, {.map_bytes = store_map_bytes, .without_lock_file = true});
   if (!database) return fail(database.error());
   ::fcntl(database->file(), F_SETFD, FD_CLOEXEC);  // the checks' headers may hold secrets
@@ -51,18 +117,21 @@ result<agents::stored_services> service_store::read() {
   lmdb::cursor position;
   if (status == 0) status = position.open(reading.get(), table);
   agents::stored_services out;
+  bool is_from_this_boot = false;  // also if damage took the record that tells
   MDB_val key{};
   MDB_val value{};
   for (auto step = MDB_FIRST; status == 0 && (status = position.move(key, value, step)) == 0; step = MDB_NEXT) {
+    const auto content = lmdb::sealed_value::split(lmdb::view_of(value)).value_or(lmdb::sealed_value{}).content;
     if (lmdb::text_of(key) == boot_key) {
-      out.is_from_earlier_boot = lmdb::text_of(value) != boot_id_;
+      is_from_this_boot = lmdb::text_of(lmdb::value_of(content)) == boot_id_;
       continue;
     }
-    auto record = catalog::decode_registration(lmdb::view_of(value));
+    auto record = catalog::decode_registration(content);
     if (!record) return fail(record.error().code, "{}: {}", action, record.error().message);
     out.records.push_back(*std::move(record));
   }
   if (status != MDB_NOTFOUND) return lmdb::failure(status, action);
+  out.is_from_earlier_boot = !is_from_this_boot;
   return out;
 }
 
@@ -102,16 +171,16 @@ result<void> service_store::store(const std::vector<agents::stored_change>& chan
   MDB_dbi table = 0;
   int status = database_.begin_write(writing);
   if (status == 0) status = mdb_dbi_open(writing.get(), nullptr, 0, &table);
-  const auto write = [&](std::string_view name, std::optional<MDB_val> value) {
+  const auto write = [&](std::string_view name, const std::optional<bytes>& value) {
     if (status != 0) return;
     auto key = lmdb::value_of(name);
-    status = value ? mdb_put(writing.get(), table, &key, &*value, 0) : mdb_del(writing.get(), table, &key, nullptr);
+    status = value
+                 ? lmdb::sealed_value{*value, replication::named_checksum(name, *value)}.put(writing.get(), table, key)
+                 : mdb_del(writing.get(), table, &key, nullptr);
     if (status == MDB_NOTFOUND) status = 0;
   };
-  write(boot_key, lmdb::value_of(boot_id_));
-  for (const auto& [id, value] : changes) {
-    write(std::string{instance_key_prefix} + id, value ? std::optional{lmdb::value_of(*value)} : std::nullopt);
-  }
+  write(boot_key, bytes{boot_id_.begin(), boot_id_.end()});
+  for (const auto& [id, value] : changes) write(std::string{instance_key_prefix} + id, value);
   if (status == 0) status = writing.commit();
   if (status == 0) return {};
   return lmdb::failure(status, fmt::format("the agent cannot write to '{}'", directory_.string()));

@@ -4,6 +4,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "muster/base/event.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/services/agents/local_services.hpp"
 
@@ -11,13 +12,14 @@ namespace muster::agent_runtime {
 
 /// An agent's registrations on its disk, in LMDB. One thread may use it at a time. The caller has locked the directory.
 ///
-/// The key `boot` has the id of the boot in which the file was last written. Each other key is `i` and an instance's
-/// id, and has that instance in the format of the database's rows. The time of the empty file `alive`
-/// tells how long the agent has not run.
+/// The key `boot` has the id of the boot in which the file was last written. Each other key is `c` and an instance's
+/// id, and has that instance in the format of the database's rows. Each value ends with its checksum. Release 0.3.0
+/// wrote no checksums, and `i` instead of `c`. The time of the empty file `alive` tells how long the agent has not run.
 class service_store {
  public:
-  /// Creates the directory and the file if they are missing.
-  [[nodiscard]] static result<service_store> open(const std::filesystem::path& directory);
+  /// Creates the directory and the file if they are missing. It keeps a damaged file aside, goes on with the sound
+  /// registrations, and says so in the log.
+  [[nodiscard]] static result<service_store> open(const std::filesystem::path& directory, event_log& log);
 
   /// Voids the results of checks that have gone stale while the agent did not run.
   /// Fails with `corrupt` or `incompatible` unless all of it can be read.

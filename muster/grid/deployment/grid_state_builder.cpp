@@ -54,7 +54,8 @@ void grid_state_builder::expect(const std::string& node) {
 
 void grid_state_builder::handle_opened(const connecting_node& node) {
   nodes_.emplace(node.name(), connected_node{node.hello.facts, node.address, sanitize_load(node.hello.load)});
-  expect(node.name());
+  // A node that refuses this replica calls again and again. Awaiting it each time would keep the services unknown.
+  if (current_.complaints.get(node.name()) == nullptr) expect(node.name());
 }
 
 result<void> grid_state_builder::handle_report(const std::string& node, node_protocol::report report) {

@@ -85,7 +85,7 @@ void node_sessions::open_session(connecting_node node) {
   if (sessions_.empty()) next_ping_ = shared_.now + ping_interval();
   node_names_[node.link] = name;
   shared_.send(node.link, node_protocol::welcome{node.version(), shared_.settings.replica_name,
-                                                 shared_.settings.session_timeout, shared_.replica.status});
+                                                 shared_.settings.session_timeout, status_for(node)});
   send_members(node);
   if (shared_.settings.logs_nodes) {
     shared_.log(event{severity::info, "node_up"}.with("node", name).with("address", node.address));
@@ -195,8 +195,14 @@ void node_sessions::send(const std::string& node, node_protocol::to_node message
   shared_.send(peer.node.link, std::move(message));
 }
 
-void node_sessions::broadcast(const node_protocol::to_node& message) {
-  for (const auto& [name, peer] : sessions_) send(name, message);
+node_protocol::replica_status node_sessions::status_for(const connecting_node& node) const {
+  auto status = shared_.replica.status;
+  if (node.version() < node_protocol::version_with_members) status.terms.clear();
+  return status;
+}
+
+void node_sessions::broadcast_status() {
+  for (const auto& [name, peer] : sessions_) send(name, status_for(peer.node));
 }
 
 void node_sessions::broadcast_members() {

@@ -51,7 +51,7 @@ class node_sessions {
 
   /// The node must have a session.
   void send(const std::string& node, node_protocol::to_node message);
-  void broadcast(const node_protocol::to_node& message);
+  void broadcast_status();
   void broadcast_members();
   /// Closes the link and ends its session.
   void close_link(node_protocol::link_id link, std::string_view reason);
@@ -84,6 +84,7 @@ class node_sessions {
 
   [[nodiscard]] result<void> check_hello(const node_protocol::hello& hello) const;
   void open_session(connecting_node node);
+  [[nodiscard]] node_protocol::replica_status status_for(const connecting_node& node) const;
   void send_members(const connecting_node& node);
   void refuse(const connecting_node& node, error reason);
   void forget_link(node_protocol::link_id link, std::string_view reason);

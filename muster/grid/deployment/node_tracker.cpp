@@ -23,7 +23,7 @@ bool stays_master_in_term(const replica_state& previous, const replica_state& cu
 bool nodes_need_new_status(const node_protocol::replica_status& previous,
                            const node_protocol::replica_status& current) {
   return previous.is_master != current.is_master || !is_same_term(previous.log_position, current.log_position) ||
-         previous.replicas != current.replicas;
+         previous.replicas != current.replicas || previous.terms != current.terms;
 }
 
 name_set nodes_named_in(const catalog::state& state) {
@@ -62,7 +62,7 @@ void node_tracker::handle_replica_state(replica_state current, instant now) {
     // This replica has just begun to serve. Give each node some time to connect and send its first report.
     for (const auto& node : nodes_named_in(replica.catalog)) grid_.expect(node);
   } else {
-    if (nodes_need_new_status(previous.status, replica.status)) sessions_.broadcast(replica.status);
+    if (nodes_need_new_status(previous.status, replica.status)) sessions_.broadcast_status();
     if (previous.members != replica.members) sessions_.broadcast_members();
     if (applications_changed) handle_applications_changed(previous);
   }

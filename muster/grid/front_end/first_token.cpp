@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <utility>
 
 #include "muster/base/trim.hpp"
@@ -28,6 +29,11 @@ result<std::string> read_or_create_token(const std::string& file) {
   return os::create_new_file(file, token + '\n', os::secret_file_mode).map([&] { return token; });
 }
 
+bool has_known_token(const std::string& file, const catalog::state& stored) {
+  const auto token = parse_first_token(os::read_text_file(file, first_token_bytes_max).value_or(""));
+  return token && stored.tokens().get(os::hash_of_token(*token)) != nullptr;
+}
+
 }  // namespace
 
 std::optional<std::string> parse_first_token(std::string_view text) {
@@ -36,6 +42,12 @@ std::optional<std::string> parse_first_token(std::string_view text) {
   const bool is_word = std::ranges::all_of(token, [](char c) { return c > ' ' && c <= '~'; });
   if (!is_word || token.size() < size_min || text.size() > first_token_bytes_max) return std::nullopt;
   return std::string{token};
+}
+
+bool needs_first_token(const registry::published_state& state, const std::string& file) {
+  const auto& stored = state.view.state;
+  return !file.empty() && state.accepts_changes &&
+         (stored.tokens().empty() || (state.is_just_restored && !has_known_token(file, stored)));
 }
 
 void first_token::start() {
@@ -48,12 +60,23 @@ void first_token::attempt() {
     const bool is_starting = strand_.now() - started_at_ < std::chrono::seconds{10};
     return attempt_in(is_starting ? first_token_poll_at_start : first_token_retry_delay);
   }
-  if (!state->view.state.tokens().empty()) return;
+  const auto& file = replica_.first_token_file;
+  if (name_.empty() && !state->view.state.tokens().empty()) {
+    if (!needs_first_token(*state, file)) return;
+    name_ = fmt::format("{}-{}", first_token_name, state->term.number);
+    // The token in the file may have been revoked, or belong to another grid.
+    std::error_code ignored;
+    auto kept_as = file + ".old";
+    for (int number = 2; std::filesystem::exists(kept_as, ignored); ++number) {
+      kept_as = fmt::format("{}.old-{}", file, number);
+    }
+    std::filesystem::rename(file, kept_as, ignored);
+  }
   if (!state->accepts_changes) return attempt_in(first_token_retry_delay);
-  const auto token = read_or_create_token(replica_.first_token_file);
+  const auto token = read_or_create_token(file);
   if (!token) return handle_outcome(fail(token.error()));
   replica_.administration->add_token(
-      {.user = "muster"}, {std::string{first_token_name}, "admin", os::hash_of_token(*token)},
+      {.user = "muster"}, {name_.empty() ? std::string{first_token_name} : name_, "admin", os::hash_of_token(*token)},
       [this](const registry::admin_result<void>& outcome) {
         strand_.post([this, outcome] { outcome ? handle_outcome({}) : handle_outcome(fail(outcome.error().cause)); });
       });

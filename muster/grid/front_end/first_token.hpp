@@ -16,8 +16,12 @@ inline constexpr std::size_t first_token_bytes_max = 512;
 /// The token in the text of a first token's file: one word of at least 32 ASCII characters.
 [[nodiscard]] std::optional<std::string> parse_first_token(std::string_view text);
 
-/// Gives a database without tokens its first one, whenever this replica is the master. The token is in
-/// `backend::first_token_file` before its hash is proposed, so no crash leaves a grid with a token that is lost.
+/// Whether this master has a database without tokens, or a restored one that does not know the token in `file`.
+[[nodiscard]] bool needs_first_token(const registry::published_state& state, const std::string& file);
+
+/// Gives a database without tokens its first one, whenever this replica is the master. A restored one gets a further
+/// token if the operator has none. The token is in `backend::first_token_file` before its hash is proposed, so no crash
+/// leaves a grid with a token that is lost.
 ///
 /// It runs on `strand`, which must stop before this object is destroyed.
 class first_token {
@@ -37,6 +41,7 @@ class first_token {
   os::strand& strand_;
   event_log& log_;
   const instant started_at_{strand_.now()};
+  std::string name_;  ///< of the token for a restored database, once that is known to need one
   std::string logged_failure_;
 };
 

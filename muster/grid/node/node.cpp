@@ -10,6 +10,7 @@ node::node(options settings, const std::vector<found_server>& directories, prng&
   for (const auto& directory : directories) {
     servers_.try_emplace(directory.id, directory, shared_);
     found_on_disk_.insert(directory.id);
+    if (!directory.adoption.empty() && directory.pid != 0) sessions_.note_running_servers();
     advance(directory.id);
   }
 }

@@ -72,6 +72,30 @@ void own_grid::add_replicas(const std::vector<node_protocol::replica_address>& a
   }
 }
 
+const node_protocol::known_history& own_grid::history() const {
+  static const node_protocol::known_history unknown;
+  return current_ ? current_->history : unknown;
+}
+
+void own_grid::set_history(const node_protocol::replica_status& source, bool concerns_servers) {
+  auto& known = current_->history;
+  const auto serial = source.terms.empty() ? 0 : source.log_position.serial;
+  if (known.terms != source.terms || (concerns_servers && serial != stored_serial_)) is_stored_ = false;
+  known = {source.terms, serial};
+}
+
+std::vector<std::string> own_grid::replicas_apart_from(const std::string& name,
+                                                       const node_protocol::replica_status& status) const {
+  std::vector<std::string> out;
+  for (const auto& known : current_->replicas) {
+    const auto& other = known.address.name;
+    if (other != name && std::ranges::count(status.replicas, other, &node_protocol::replica_address::name) == 0) {
+      out.push_back(other);
+    }
+  }
+  return out;
+}
+
 void own_grid::note_stranger(const node_protocol::replica_status& status) {
   for (const auto& known : current_->replicas) {
     const auto takes_its_place = [&](const auto& other) { return is_in_place_of(other, known.address); };
@@ -96,6 +120,7 @@ std::vector<std::string> own_grid::replicas_not_replaced(const std::string& stra
 void own_grid::store() {
   if (is_stored_ || ticket_ || shared_.now < retry_at_) return;
   is_stored_ = true;
+  stored_serial_ = history().serial;
   ticket_ = ++shared_.last_ticket;
   shared_.effects.actions.push_back({/*server=*/{}, *ticket_, store_grid{node_protocol::encode_known_grid(*current_)}});
 }

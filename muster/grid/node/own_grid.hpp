@@ -29,6 +29,15 @@ class own_grid {
   void set_replicas(const std::vector<node_protocol::member>& all);
   void add_replicas(const std::vector<node_protocol::replica_address>& active);
 
+  /// Empty until a source has shown one.
+  [[nodiscard]] const node_protocol::known_history& history() const;
+  /// The source has shown its history. A busy grid must not cost a write at each ping, so the serial is stored only if
+  /// it `concerns_servers` of this node.
+  void set_history(const node_protocol::replica_status& source, bool concerns_servers);
+  /// The names of the grid's replicas other than `name` and the active ones in its `status`.
+  [[nodiscard]] std::vector<std::string> replicas_apart_from(const std::string& name,
+                                                             const node_protocol::replica_status& status) const;
+
   /// A replica of another database has answered. It also speaks for the active replicas that it lists.
   void note_stranger(const node_protocol::replica_status& status);
   /// The names of the grid's replicas that have not answered with `other_database`. `stranger` has that database, and
@@ -46,6 +55,7 @@ class own_grid {
   std::optional<node_protocol::known_grid> current_;
   std::map<std::string, uuid> replaced_;  ///< by name: the other database that has answered in a replica's place
   bool is_stored_{true};
+  std::uint64_t stored_serial_{0};
   std::optional<std::uint64_t> ticket_;  ///< of the write that is under way
   instant retry_at_{};
   std::string logged_failure_;

@@ -6,6 +6,8 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/grid/node/standing.hpp"
+
 namespace muster::grid_node {
 namespace {
 
@@ -67,12 +69,15 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
     return close(peer,
                  fmt::format("it chose version {} of the protocol, which this node does not support", message.version));
   }
+  peer.version = message.version;
+  peer.name = message.replica;
   if (is_stranger(message.status) && !follow_stranger(peer, message)) return;
+  peer.status = message.status;
+  if (dismiss_if_outdated_copy(peer)) return;
+  peer.status = {};
   // Decide now, because a stranger may answer at an address that this replica lists before the node has a source.
   if (!grid_.database() && peer.is_named) grid_.join(message.status.log_position.database);
   peer.is_open = true;
-  peer.version = message.version;
-  peer.name = message.replica;
   peer.session_timeout = message.session_timeout;
   peer.retry_backoff.reset();
   peer.logged_failure.clear();
@@ -95,6 +100,7 @@ void replica_sessions::handle(link_id link, const node_protocol::replica_status&
   const auto old_status = std::exchange(replica_of(link).status, message);
   if (!message.is_master) replica_of(link).members.clear();
   learn_replicas_from(replica_of(link));
+  learn_history_from(replica_of(link), /*concerns_servers=*/false);
   for (const auto& address : message.replicas) {
     if (std::ranges::find(old_status.replicas, address) != old_status.replicas.end()) continue;
     // The listed replica has just become active, so earlier failures to connect to it no longer matter.
@@ -116,6 +122,7 @@ void replica_sessions::handle(link_id link, const node_protocol::member_list& me
 void replica_sessions::handle(link_id link, const node_protocol::ping& message) {
   shared_.tell_agent({node_protocol::session_event::kind::pinged, link});
   replica_of(link).status.log_position = message.log_position;
+  learn_history_from(replica_of(link), /*concerns_servers=*/false);
 }
 
 bool replica_sessions::accept(link_id link, const node_protocol::assignment& message) {
@@ -130,8 +137,9 @@ bool replica_sessions::accept(link_id link, const node_protocol::assignment& mes
   if (awaits_complete_assignment_ && !message.is_complete) return false;
   awaits_complete_assignment_ = false;
   if (applied_position_ && applied_position_->database != message.log_position.database) latest_term_ = 0;
-  latest_term_ = std::max(latest_term_, message.log_position.term);
+  latest_term_ = std::max(latest_term_, chosen_term_of(peer.status));
   applied_position_ = message.log_position;
+  learn_history_from(peer, /*concerns_servers=*/true);
   if (shared_.settings.traces_replicas) {
     shared_.effects.events.push_back(event{severity::info, "servers_assigned"}
                                          .with("replica", peer.name)
@@ -159,6 +167,7 @@ void replica_sessions::advance() {
     } else if (is_worth_trying(endpoints, peer)) {
       peer.is_found = peer.is_just_lost = false;
       peer.link = link_id{++last_link_};
+      peer.serial_at_link = grid_.history().serial;
       peer.deadline = shared_.now + handshake_timeout;
       shared_.effects.new_links.push_back({*peer.link, peer.internal_proxy});
     } else {
@@ -168,6 +177,7 @@ void replica_sessions::advance() {
   choose_source();
   for (auto& [endpoints, peer] : replicas_) {
     if (peer.is_open && is_stranger(peer.status)) dismiss(peer, peer.status.log_position.database);
+    if (peer.is_open) dismiss_if_outdated_copy(peer);
   }
   search_if_due();
 }
@@ -246,20 +256,50 @@ bool replica_sessions::follow_stranger(replica& peer, const node_protocol::welco
     const auto& facts = shared_.settings.facts;
     const auto text = fmt::format(
         "node '{0}' stays with database {1} of replica '{2}', but its locator also leads to '{3}' with database {4}; "
-        "if '{3}' has lost its data, start it once with --initdb-from-replica {5}; to move the node instead, stop it "
-        "and run `muster nodes leave {6}` on its machine",
+        "if '{3}' has lost its data, start it once with --initdb-from-replica {5} and a locator or --join that "
+        "names '{5}'; to move the node instead, stop it and run `muster nodes leave {6}` on its machine",
         facts.name, *grid_.database(), fmt::join(keepers, "', '"), message.replica, database, keepers.front(),
         facts.data_directory);
-    if (message.version >= node_protocol::version_with_members) {
-      shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
-    }
-    complain(text);
-    if (complained_about_.size() < replicas_max && complained_about_.insert(message.replica).second) {
-      shared_.effects.events.push_back(event{severity::error, "other_grid"}.with("message", text));
-    }
+    complain_about(peer, text);
   }
   dismiss(peer, database);
   return false;
+}
+
+std::vector<std::string> replica_sessions::keepers_beside(const replica& peer) const {
+  auto keepers = grid_.replicas_apart_from(peer.name, peer.status);
+  // The original of a copy has the same name.
+  const auto* source = source_ && source_ != peer.link ? find(*source_) : nullptr;
+  if (keepers.empty() && source != nullptr && source->status.is_master) keepers.push_back(source->name);
+  return keepers;
+}
+
+bool replica_sessions::dismiss_if_outdated_copy(replica& peer) {
+  const auto& known = grid_.history();
+  const auto found = standing_of(peer.status, known);
+  const bool has_gone_back = found == standing::behind && peer.status.is_master && !peer.is_open &&
+                             peer.status.terms.back().id == known.terms.back().id &&
+                             peer.status.log_position.serial < peer.serial_at_link;
+  if (found != standing::diverged && !has_gone_back) return false;
+  const auto keepers = keepers_beside(peer);
+  if (keepers.empty()) return false;
+  complain_about(peer, fmt::format("node '{0}' stays with replica '{1}', because '{2}' runs on a restored or cloned "
+                                   "database that lacks later changes; stop that copy, or give those changes up and "
+                                   "restart it with --force",
+                                   shared_.settings.facts.name, fmt::join(keepers, "', '"), peer.name));
+  close(peer, "it runs on a restored or cloned database that lacks later changes");
+  peer.deadline = shared_.now + retry_delay_max;
+  return true;
+}
+
+void replica_sessions::complain_about(const replica& peer, const std::string& text) {
+  if (!peer.is_open && peer.version >= node_protocol::version_with_members) {
+    shared_.effects.messages.push_back({*peer.link, node_protocol::complaint{text}});
+  }
+  complain(text);
+  if (complained_about_.size() < replicas_max && complained_about_.insert(peer.name).second) {
+    shared_.effects.events.push_back(event{severity::error, "other_grid"}.with("message", text));
+  }
 }
 
 void replica_sessions::complain(const std::string& text) {
@@ -282,6 +322,13 @@ void replica_sessions::learn_replicas_from(const replica& peer) {
   grid_.add_replicas(peer.status.replicas);
 }
 
+void replica_sessions::learn_history_from(const replica& peer, bool concerns_servers) {
+  if (peer.link != source_ || awaits_complete_assignment_ || !may_be_source(peer)) return;
+  if (peer.status.is_master || standing_of(peer.status, grid_.history()) != standing::behind) {
+    grid_.set_history(peer.status, concerns_servers);
+  }
+}
+
 // --- The source: the replica that tells this node which servers to run ---
 
 bool replica_sessions::may_be_source(const replica& peer) const {
@@ -292,14 +339,20 @@ bool replica_sessions::may_be_source(const replica& peer) const {
     return false;
   }
   const auto& position = peer.status.log_position;
+  const auto found = standing_of(peer.status, grid_.history());
+  const bool is_outdated = found != standing::current;
   if (peer.status.is_master) {
-    // Accept a master even if it is behind the node's last assignment: its database may be from a backup. But
-    // if another replica reports a later term of the same database, this master has been deposed.
+    // A master that is behind has a database from a backup. That is the operator's wish if no other replica is left.
+    if (is_outdated && !keepers_beside(peer).empty()) return false;
+    // If another replica reports a later term of the same database, this master has been deposed.
     return std::ranges::none_of(replicas_, [&](const auto& entry) {
-      const auto& other_position = entry.second.status.log_position;
-      return other_position.database == position.database && other_position.term > position.term;
+      const auto& other = entry.second.status;
+      return other.log_position.database == position.database && chosen_term_of(other) > chosen_term_of(peer.status) &&
+             other.log_position.term > position.term;
     });
   }
+  // After a power cut, old plans are better than none. But they must not replace those of running servers.
+  if (is_outdated && (applied_position_ ? found == standing::diverged : has_running_servers_)) return false;
   if (applied_position_ && applied_position_->database == grid_.database()) {
     return std::tie(position.term, position.serial) >= std::tie(applied_position_->term, applied_position_->serial);
   }
@@ -312,7 +365,11 @@ void replica_sessions::choose_source() {
   const auto rank = [&](const replica& peer) {
     const auto& position = peer.status.log_position;
     const bool is_preferred = grid_.database() || peer.is_named;
-    return std::tuple{peer.status.is_master, is_preferred, position.term, position.serial, peer.link == source_};
+    const bool is_source = peer.link == source_;
+    // A second master in the same chosen term is a copy, or has been replaced by one. They settle that themselves.
+    const bool stays = is_source && peer.status.is_master;
+    return std::tuple{peer.status.is_master, is_preferred, chosen_term_of(peer.status), stays, position.term,
+                      position.serial,       is_source};
   };
   const replica* best = nullptr;
   for (const auto& [endpoints, peer] : replicas_) {

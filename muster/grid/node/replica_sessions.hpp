@@ -15,10 +15,13 @@ namespace muster::grid_node {
 
 /// A grid node's sessions with the replicas. This class finds the replicas, keeps one link to each, and chooses the
 /// *source*: the replica that tells the node which servers to run. It closes the links to *strangers*, the replicas of
-/// another database. docs/internals/protocols/nodes.md has the rules.
+/// another database, and to outdated copies of its own. docs/internals/protocols/nodes.md has the rules.
 class replica_sessions {
  public:
   replica_sessions(context& shared, own_grid& grid);
+
+  /// Some servers have kept running while the node restarted.
+  void note_running_servers() noexcept { has_running_servers_ = true; }
 
   /// The driver has found a replica; see `ready::wants_search`.
   void handle_replica_found(const catalog::encoded_proxy& internal_proxy, found_by origin);
@@ -64,6 +67,8 @@ class replica_sessions {
     std::optional<link_id> link{};
     /// With a link, the time when the link times out. Without one, the time of the next attempt to connect.
     instant deadline{};
+    /// The serial that the node knew when it opened the link. No master's `welcome` can rightly be older.
+    std::uint64_t serial_at_link{0};
     bool is_open{false};
     std::uint32_t version{0};
     std::string name{};
@@ -83,6 +88,13 @@ class replica_sessions {
   [[nodiscard]] bool is_stranger(const node_protocol::replica_status& status) const;
   /// Changes the node's grid if it may. Otherwise dismisses the stranger, and returns false.
   [[nodiscard]] bool follow_stranger(replica& peer, const node_protocol::welcome& message);
+  /// The replicas that may have the changes which this one lacks. Without any, it is all that is left of the grid.
+  [[nodiscard]] std::vector<std::string> keepers_beside(const replica& peer) const;
+  /// Closes the link to a restored or cloned copy that lacks changes, unless it is all that is left.
+  bool dismiss_if_outdated_copy(replica& peer);
+  void learn_history_from(const replica& peer, bool concerns_servers);
+  /// Tells `peer`, the node's other replicas and the log.
+  void complain_about(const replica& peer, const std::string& text);
   void complain(const std::string& text);
   void learn_replicas_from(const replica& peer);
   void dismiss(replica& peer, const uuid& other_database);
@@ -104,8 +116,9 @@ class replica_sessions {
   /// The node has subscribed to a source, whose first assignment will list all servers. Partial assignments that
   /// arrive before that one belong to an earlier subscription, and are ignored.
   bool awaits_complete_assignment_{false};
+  bool has_running_servers_{false};
   std::optional<node_protocol::position> applied_position_;
-  std::uint64_t latest_term_{0};  ///< the highest term of any assignment accepted from the current database
+  std::uint64_t latest_term_{0};  ///< the highest `chosen_term_of` any source in the current database
   /// Until then, a starting node does not choose a slave as its source while a link is still opening. That link may
   /// lead to the master.
   std::optional<instant> master_wait_deadline_;

@@ -26,6 +26,9 @@ struct ready;
 
 namespace muster::registry {
 
+/// See `node_protocol::replica_status::terms`.
+[[nodiscard]] std::vector<node_protocol::term_start> terms_for_nodes(const replication::history& history);
+
 /// Manages the node daemons for this replica: their sessions, the servers assigned to them, and requests to them. Any
 /// thread may call it.
 ///
@@ -110,6 +113,7 @@ class node_registry {
   boost::unordered_flat_map<std::uint64_t, rollout_done> rollouts_;  ///< by ticket
   std::uint64_t last_ticket_{0};  ///< a ticket is the id of a request; the tracker's answer carries it
   bool publishes_steps_{false};
+  bool was_term_replicated_{false};  ///< the published state does not show it
 };
 
 }  // namespace muster::registry

@@ -56,6 +56,8 @@ struct published_state {
   replication::phase phase{replication::phase::asking};
   replication::term term;
   replication::serial serial;
+  bool has_lost_database{false};  ///< see `replication::durable_meta::lost`
+  bool is_just_restored{false};   ///< see `replica::is_just_restored`
   /// A message for the operator: what is wrong and what to do. Empty while all is well.
   std::string trouble;
   problems::problem_map problems;

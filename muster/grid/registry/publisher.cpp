@@ -72,6 +72,8 @@ void publisher::republish() {
   state->phase = replica.current_phase();
   state->term = replica.history().terms.current();
   state->serial = replica.history().last;
+  state->has_lost_database = replica.has_lost_database();
+  state->is_just_restored = replica.is_just_restored();
   state->trouble = trouble_ = replica.trouble();
   state->problems = tracker_.current();
   // Unlike the problems, the services do not wait for the end of the turn: a caller must find what it has registered.
@@ -187,15 +189,18 @@ std::vector<problems::replica_view> publisher::replica_views() const {
 std::vector<problems::replica_view> publisher::examined_replicas() const {
   using enum problems::replica_presence;
   auto views = replica_views();
-  const auto* master = replicas_->find(current()->master_name);
-  if (master == nullptr) return views;
-  for (const auto& [name, refusal] : master->slaves) {
+  const auto view_of = [&](const std::string& name, problems::replica_presence if_unknown) -> auto& {
     const auto found = std::ranges::find(views, name, &problems::replica_view::name);
-    if (found != views.end()) {
-      found->refusal = refusal;
-    } else {
-      views.push_back({.name = name, .presence = refusal.empty() ? missing : active, .refusal = refusal});
-    }
+    return found != views.end() ? *found : views.emplace_back(problems::replica_view{name, if_unknown});
+  };
+  // Both sides of a dispute know of it. A slave with a master shows the master's side, so that all say the same.
+  const auto* master = replicas_->find(current()->master_name);
+  if (master != nullptr) {
+    for (const auto& [name, refusal] : master->slaves)
+      view_of(name, refusal.empty() ? missing : active).refusal = refusal;
+  }
+  for (const auto& [name, text] : (master != nullptr ? *master : own_endpoints_).disputes) {
+    view_of(name, active).dispute = text;
   }
   return views;
 }

@@ -10,12 +10,23 @@ namespace {
 
 constexpr std::uint8_t endpoints_version = 1;
 
-void put_members(byte_writer& out, const replica_endpoints& endpoints) {
-  out.size(endpoints.slaves.size());
-  for (const auto& [name, refusal] : endpoints.slaves) {
+void put_texts(byte_writer& out, const std::map<std::string, std::string>& by_name) {
+  out.size(by_name.size());
+  for (const auto& [name, text] : by_name) {
     out.string(name);
-    out.string(refusal);
+    out.string(text);
   }
+}
+
+void get_texts(byte_reader& in, std::map<std::string, std::string>& by_name) {
+  for (auto left = in.count(); left != 0 && !in.failed(); --left) {
+    auto& text = by_name[std::string{in.string()}];
+    text = in.string();
+  }
+}
+
+void put_members(byte_writer& out, const replica_endpoints& endpoints) {
+  put_texts(out, endpoints.slaves);
   const auto& roster = endpoints.roster;
   out.size(static_cast<std::uint64_t>(roster.started_ms));
   out.size(roster.lost.size());
@@ -25,19 +36,18 @@ void put_members(byte_writer& out, const replica_endpoints& endpoints) {
   }
   out.size(roster.forgotten.size());
   for (const auto& name : roster.forgotten) out.string(name);
+  if (!endpoints.disputes.empty()) put_texts(out, endpoints.disputes);
 }
 
 void get_members(byte_reader& in, replica_endpoints& out) {
-  for (auto left = in.count(); left != 0 && !in.failed(); --left) {
-    auto& refusal = out.slaves[std::string{in.string()}];
-    refusal = in.string();
-  }
+  get_texts(in, out.slaves);
   out.roster.started_ms = static_cast<std::int64_t>(in.size());
   for (auto left = in.count(); left != 0 && !in.failed(); --left) {
     auto& since_ms = out.roster.lost[std::string{in.string()}];
     since_ms = static_cast<std::int64_t>(in.size());
   }
   for (auto left = in.count(); left != 0 && !in.failed(); --left) out.roster.forgotten.emplace_back(in.string());
+  get_texts(in, out.disputes);
 }
 
 }  // namespace
@@ -61,7 +71,8 @@ bytes encode(const replica_endpoints& endpoints) {
     out.u8(endpoints.pauses_removal ? 1 : 0);
     out.string(endpoints.url);
     for (const auto& user : endpoints.rollout_users) out.string(user);
-    const bool has_members = !endpoints.slaves.empty() || endpoints.roster.started_ms != 0;
+    const bool has_members =
+        !endpoints.slaves.empty() || endpoints.roster.started_ms != 0 || !endpoints.disputes.empty();
     if (endpoints.refuses_changes || has_members) out.u8(endpoints.refuses_changes ? 1 : 0);
     if (has_members) put_members(out, endpoints);
   }

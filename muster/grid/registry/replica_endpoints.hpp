@@ -26,10 +26,11 @@ struct replica_endpoints {
   /// Who has begun or resumed each of `driven_rollouts`, in the same order. Release 0.2.0 sends none.
   std::vector<std::string> rollout_users{};
   bool refuses_changes{false};  ///< a master that cannot acknowledge any now; release 0.2.0 does not say
-  // Releases before 0.4.0 send neither of these.
+  // Releases before 0.4.0 send none of these.
   /// The slaves that a master remembers or refuses, by name, with the reason of a refusal.
   std::map<std::string, std::string> slaves{};
   agents::roster_summary roster{};
+  std::map<std::string, std::string> disputes{};  ///< see `replica::open_disputes`
 };
 
 /// The first byte is the version of the format. A later version may add fields at the end; older readers ignore them.

@@ -40,6 +40,7 @@ severity severity_of(replication::event_kind kind) {
     case refused_by_master:
     case other_master_seen:
     case tail_not_saved:
+    case data_differs:
     case refused_master: return severity::error;
     case startup_unanswered:
     case start_forced:
@@ -85,6 +86,7 @@ result<void> replication_driver::load(const replication::options& options, hooks
   if (auto loaded = store_.load(visitor); !loaded) return loaded;
   if (auto built = machine_.finish_load(); !built) return built;
 
+  visitor.stored.digest = store_.digest();
   auto replica = replication::replica::make(options, std::move(visitor.stored), machine_, random_, now);
   if (!replica) return fail(std::move(replica).error());
   replica_ = std::move(*replica);
@@ -206,6 +208,7 @@ void replication_driver::persist(replication::commit commit) {
   const auto outcome = store_.commit(std::move(commit));
   const auto end_time = strand_.now();
   if (outcome && changes != 0) metrics_.count_commit(changes, end_time - start_time);
+  replica_->set_digest(store_.digest());
   replica_->handle_committed(outcome, end_time);
 }
 

@@ -223,8 +223,11 @@ void service::announce_members(instant now) {
     }
   }
   const auto& roster = agents_.roster().summary();
-  if (slaves == publisher_.own_endpoints().slaves && roster == publisher_.own_endpoints().roster) return;
-  auto endpoints = publisher_.own_endpoints();
+  auto disputes = replica.open_disputes(now);
+  const auto& announced = publisher_.own_endpoints();
+  if (slaves == announced.slaves && roster == announced.roster && disputes == announced.disputes) return;
+  auto endpoints = announced;
+  endpoints.disputes = std::move(disputes);
   endpoints.slaves = std::move(slaves);
   endpoints.roster = roster;
   announce(endpoints);

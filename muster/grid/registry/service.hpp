@@ -195,7 +195,7 @@ class service {
   [[nodiscard]] change_done after_turn(change_done done);
   void propose_here(const catalog::change& change, change_done done);
   void follow_services();
-  /// Tells the other replicas which slaves and agents this one misses.
+  /// Tells the other replicas which slaves and agents this one misses, and whose data it disputes.
   void announce_members(instant now);
   void follow_role(instant now);
   void publish_batch();

@@ -1,6 +1,6 @@
 muster_folder(TOGETHER BUSY THREADS store DEPENDS os
     ALONE store/durability.test.cpp store/lmdb_store.test.cpp
-    LIBRARIES PkgConfig::LMDB
+    LIBRARIES PkgConfig::LMDB PkgConfig::XXHASH
     TEST_LIBRARIES muster_test_support)
 muster_golden(replication_test)
 

@@ -53,6 +53,17 @@ std::optional<log_shipper::objection> log_shipper::reason_to_refuse(const open& 
     }
     if (is_name_taken) return objection{refusal::duplicate_name, duplicate_name_message(received.from.name)};
     if (verdict.refused) return objection{*verdict.refused, verdict.message};
+    // A master that has returned from a snapshot of its disk uses serials twice, and the terms do not show it.
+    const auto& slave = received.from;
+    const auto own_change = shared_.journal.log().checksum_of(slave.history.last);
+    if (!verdict.has_tail && own_change && slave.evidence.last_change.value_or(*own_change) != *own_change) {
+      return objection{refusal::lost_acknowledged,
+                       fmt::format("slave '{0}' and master '{1}' hold different changes under the number {2}, so one "
+                                   "disk has returned to an older state. To keep the slave's, stop '{1}' and promote "
+                                   "'{0}' with --force. To discard them, start the slave once with "
+                                   "--initdb-from-replica {1}",
+                                   slave.name, self.name, slave.history.last)};
+    }
   }
   if (sessions_.size() >= shared_.options.sessions_max) {
     return objection{refusal::not_ready, fmt::format("replica '{}' already serves {} replicas, which is its limit",

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "muster/base/invariant.hpp"
+#include "muster/grid/replication/checksum.hpp"
 
 namespace muster::replication {
 
@@ -36,6 +37,11 @@ void change_log::copy_after(serial after, std::size_t bytes_max, std::vector<log
     copied_bytes += entry_bytes;
     out.push_back(entries_[i]);
   }
+}
+
+std::optional<std::uint64_t> change_log::checksum_of(serial number) const noexcept {
+  if (number < first() || number > last_) return std::nullopt;
+  return change_checksum(number, entries_[number.value() - first().value()].change.view());
 }
 
 void change_log::append(log_entry entry) {

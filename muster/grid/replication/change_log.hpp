@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <deque>
 #include <limits>
+#include <optional>
 #include <vector>
 
 #include "muster/base/result.hpp"
@@ -30,6 +31,9 @@ class change_log {
 
   /// Whether the log holds all changes after `after`.
   [[nodiscard]] bool reaches_back_to(serial after) const noexcept { return next(after) >= first(); }
+
+  /// Nothing unless the log holds that change.
+  [[nodiscard]] std::optional<std::uint64_t> checksum_of(serial number) const noexcept;
 
   /// Appends the changes after `after` to `out`: at most `count_max` changes and `bytes_max` bytes. The first change
   /// is copied even if it exceeds `bytes_max`. `reaches_back_to(after)` must be true.

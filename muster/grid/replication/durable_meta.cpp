@@ -10,9 +10,9 @@ namespace muster::replication {
 
 namespace {
 
-// Version 2 adds `previous_terms` and `abandoned` at the end. Version 3 adds `appointed` and `disk`. `encode` writes
-// the lowest version that holds all that is set.
-constexpr std::uint8_t meta_version = 3;
+// Version 2 adds `previous_terms` and `abandoned` at the end. Version 3 adds `appointed` and `disk`, and version
+// 4 `lost`. `encode` writes the lowest version that holds all that is set.
+constexpr std::uint8_t meta_version = 4;
 
 enum class role_byte : std::uint8_t { none = 0, master = 1, slave = 2 };
 
@@ -25,9 +25,9 @@ role_byte to_byte(const std::optional<role>& value) {
 
 bytes encode(const durable_meta& meta) {
   byte_writer out;
-  const bool needs_version_3 = meta.appointed || !meta.disk.is_none();
+  const bool needs_version_3 = meta.appointed || !meta.disk.is_none() || meta.lost;
   const bool needs_version_2 = meta.previous_terms || meta.abandoned || needs_version_3;
-  out.u8(needs_version_3 ? 3 : needs_version_2 ? 2 : 1);
+  out.u8(meta.lost ? 4 : needs_version_3 ? 3 : needs_version_2 ? 2 : 1);
   encode(out, meta.history);
   out.u8(static_cast<std::uint8_t>(to_byte(meta.last_role)));
   out.size(meta.known_replicas.size());
@@ -47,6 +47,7 @@ bytes encode(const durable_meta& meta) {
     out.u8(static_cast<std::uint8_t>(appointed.role));
     out.id(meta.disk);
   }
+  if (meta.lost) encode(out, meta.lost->history);
   return std::move(out).take();
 }
 
@@ -85,6 +86,7 @@ result<durable_meta> decode_meta(byte_view input) {
     if (!appointed.name.empty()) out.appointed = appointed;
     out.disk = in.id();
   }
+  if (version > 3) out.lost = {decode_history(in)};
   if (auto finished = in.finish("the database's metadata"); !finished) return fail(finished.error());
   return out;
 }
@@ -97,8 +99,16 @@ result<bytes> mark_restored(byte_view meta) {
   return encode(*decoded);
 }
 
+durable_meta after_loss(const durable_meta& verified) {
+  return {.history = {},
+          .last_role = verified.last_role,
+          .known_replicas = verified.known_replicas,
+          .appointed = verified.appointed,
+          .lost = verified.lost.value_or(lost_database{verified.history})};
+}
+
 role role_at_start(const options& configured, const durable_meta& meta) {
-  if (configured.has_arbiter) return role::slave;
+  if (configured.has_arbiter || (meta.lost && !configured.initdb_from_replica)) return role::slave;
   // --force and --readonly are for masters, so they say what the operator wants.
   if (configured.force || configured.read_only) return configured.role;
   if (!meta.appointed || meta.appointed->name != configured.name) {

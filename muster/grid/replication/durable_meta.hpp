@@ -29,6 +29,13 @@ struct appointment {
   friend bool operator==(const appointment&, const appointment&) = default;
 };
 
+/// What a replica knows of the database that it has set aside as damaged.
+struct lost_database {
+  replication::history history;  ///< empty if that was damaged too
+
+  friend bool operator==(const lost_database&, const lost_database&) = default;
+};
+
 /// The metadata that a replica stores together with its data and its log. `commit::meta` is the encoded form.
 struct durable_meta {
   replication::history history;
@@ -49,6 +56,8 @@ struct durable_meta {
   /// The id under which an arbiter's record lists this copy. It is reset whenever the record can no longer vouch for
   /// the data: after a restore, and under a master without the arbiter.
   uuid disk{};
+  /// Set until the replica has a copy again. Meanwhile `history` is empty, and the replica must not act as a new one.
+  std::optional<lost_database> lost{};
 
   friend bool operator==(const durable_meta&, const durable_meta&) = default;
 };
@@ -61,6 +70,9 @@ struct durable_meta {
 /// starts with this database then begins a new term. The old term cannot continue, because other replicas may hold
 /// changes of that term that are newer than the backup, and the master would reuse their serials.
 [[nodiscard]] result<bytes> mark_restored(byte_view meta);
+
+/// The metadata of the empty database that replaces a damaged one. `verified` is that one's, or empty.
+[[nodiscard]] durable_meta after_loss(const durable_meta& verified);
 
 [[nodiscard]] role role_at_start(const options& configured, const durable_meta& meta);
 

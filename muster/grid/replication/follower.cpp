@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "muster/grid/replication/copy_checks.hpp"
 #include "muster/grid/replication/diverged_tail.hpp"
 
 namespace muster::replication {
@@ -100,11 +101,41 @@ void follower::finish_search(instant now) {
   }
 }
 
+follow_verdict follower::check_against_loss(const self_description& master) const {
+  const auto& lost = shared_.journal.meta().lost;
+  if (!lost) return {};
+  auto former_self = shared_.describe_self();
+  former_self.history = lost->history;
+  return check_follow(former_self, master);
+}
+
+bool follower::is_passed_over(const self_description& master) const {
+  return std::ranges::any_of(discovery_.answers(), [&](const discovery::answer& rival) {
+    const auto& other = rival.replica;
+    if (!is_serving_master(other) || other.history.database != master.history.database) return false;
+    if (other.history.terms == master.history.terms) return outranks_twin(other, master);
+    // Of two masters that both go on, a slave stays with its own.
+    const bool is_of_original = shared_.history().has_database() && is_copy_beside(master.history, shared_.history());
+    return is_stray_copy(master, other) ||
+           (is_copy_beside(master.history, other.history) && is_of_original && other.evidence.has_active_slaves);
+  });
+}
+
 std::optional<discovery::answer> follower::choose_master(instant now) {
   const self_description self = shared_.describe_self();
   std::vector<discovery::answer> masters;
   std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
                        [](const discovery::answer& answer) { return is_serving_master(answer.replica); });
+  std::erase_if(masters, [this](const discovery::answer& answer) { return is_passed_over(answer.replica); });
+  const auto lacks_lost_changes = [this](const discovery::answer& answer) {
+    return check_against_loss(answer.replica).refused.has_value();
+  };
+  if (!masters.empty() && std::ranges::all_of(masters, lacks_lost_changes)) {
+    const self_description& master = masters.front().replica;
+    become_refused(event_kind::refused_master, master.name, check_against_loss(master).message, now);
+    return std::nullopt;
+  }
+  std::erase_if(masters, lacks_lost_changes);
   if (masters.empty()) {
     // Ask a read-only master, if there is one. It will refuse this slave, but asking makes both replicas log why.
     std::ranges::copy_if(discovery_.answers(), std::back_inserter(masters),
@@ -382,7 +413,8 @@ void follower::observe(const self_description& other, instant now) {
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
-    if (is_suitable(other)) shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    if (is_suitable(other) && !is_stray_copy(other, shared_.describe_self()))
+      shared_.journal.remember_replica({other.name, other.endpoints}, now);
     // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.
     const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
     if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {
@@ -393,7 +425,7 @@ void follower::observe(const self_description& other, instant now) {
     return;
   }
   const history& master_history = session_->master.history;
-  if (other.history.database == master_history.database &&
+  if (other.history.database == master_history.database && !is_copy_beside(other.history, master_history) &&
       other.history.terms.current().number > master_history.terms.current().number) {
     const std::string text =
         fmt::format("'{}' is master in the higher term {}", other.name, other.history.terms.current());

@@ -119,6 +119,10 @@ class follower {
   /// Whether `master` is serving, has this replica's database id, and has at least this replica's term number. If this
   /// replica has no database, any serving master is suitable.
   [[nodiscard]] bool is_suitable(const self_description& master) const;
+  /// Refuses a master that lacks changes which this replica has lost to damage.
+  [[nodiscard]] follow_verdict check_against_loss(const self_description& master) const;
+  /// Whether a serving master is a copy of another one that has answered.
+  [[nodiscard]] bool is_passed_over(const self_description& master) const;
   [[nodiscard]] std::optional<discovery::answer> choose_master(instant now);
   [[nodiscard]] std::optional<discovery::answer> choose_copy_source(instant now);
   [[nodiscard]] bool is_copy_source(const self_description& other) const;

@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/replication/copy_checks.hpp"
 #include "muster/grid/replication/follower.hpp"
 
 namespace muster::replication {
@@ -45,7 +46,11 @@ durable_meta follower::meta_as_slave() const {
   durable_meta out = shared_.journal.meta();
   out.last_role = role::slave;
   out.disk = copy_from_.empty() && !upstream_.replica.disk.is_none() ? shared_.disk : uuid{};
-  if (shared_.options.has_arbiter || copies_from_caller_) out.appointed = shared_.appointment_as(role::slave);
+  // After --initdb-from-replica, the start decides the role.
+  if (shared_.options.has_arbiter || copies_from_caller_ || copy_from_.empty()) {
+    out.appointed = shared_.appointment_as(role::slave);
+  }
+  out.lost.reset();
   return out;
 }
 
@@ -205,6 +210,10 @@ void follower::finish_snapshot(const snapshot_chunk& last_chunk, instant now) {
   after.history = last_chunk.history;
   after.previous_terms.reset();  // `previous_terms` and `abandoned` describe the database that is being replaced
   after.abandoned.reset();
+  if (copies_from_caller_ && restores_lost_master(shared_.journal.meta(), after.history)) {
+    after.last_role = role::master;
+    after.appointed = shared_.appointment_as(role::master);
+  }
   begin_write(write_kind::snapshot,
               shared_.journal.begin_replacement_swap(last_chunk.index == 0, std::move(after), last_chunk.recent));
 }

@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/replication/copy_checks.hpp"
+
 namespace muster::replication {
 
 namespace {
@@ -29,6 +31,30 @@ std::string running_master_message(const self_description& master) {
                      master.history.terms.current());
 }
 
+/// Whether `other` runs on a copy of the database that will give way once `self` serves.
+bool gives_way(const self_description& other, const self_description& self, const durable_meta& meta) {
+  if (!self.history.has_database() || other.history.database != self.history.database) return false;
+  if (is_stray_copy(other, self)) {
+    // In a grid without slaves, no second replica can show that the master has moved to another machine.
+    const serial fork = fork_point(self.history, other.history);
+    const bool has_moved = meta.known_replicas.empty() && is_serving_master(other) && self.history.last == fork &&
+                           other.history.last > fork;
+    return !has_moved;
+  }
+  const bool is_twin = other.role == role::master && other.history.terms == self.history.terms;
+  const bool may_go_first =
+      self.history.last > other.history.last || (meta.last_role == role::master && other.phase == phase::stepped_down);
+  return is_twin && may_go_first && outranks_twin(self, other);
+}
+
+std::string copy_message(const self_description& original) {
+  return fmt::format(
+      "this replica runs on a restored or copied database, and '{0}' is the master of the original. To keep this "
+      "one's data instead, stop '{0}' and restart this one with --force. To join '{0}', start this one once with "
+      "--initdb-from-replica {0}, which saves its own changes to a file",
+      original.name);
+}
+
 /// Why `self` must not start as master while `other` runs; empty if it may.
 std::string reason_not_to_start(const self_description& self, const durable_meta& meta, const self_description& other) {
   if (!self.history.has_database()) {
@@ -50,7 +76,8 @@ std::string reason_not_to_start(const self_description& self, const durable_meta
         "Ice.Default.Locator or IceGrid.InstanceName of one of them, or start with --force",
         other.name, other.history.database, self.history.database);
   }
-  if (!other.history.has_database()) return {};
+  if (!other.history.has_database() || gives_way(other, self, meta)) return {};
+  if (is_serving_master(other) && is_stray_copy(self, other)) return copy_message(other);
 
   const term own_term = self.history.terms.current();
   const term other_term = other.history.terms.current();
@@ -130,14 +157,16 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   }
   const term slave_term = slave.history.terms.current();
   const term master_term = master.history.terms.current();
-  if (master_term.number < slave_term.number) {
+  // A copy that the grid has not gone on with may return to the original, whatever the number of its term.
+  const bool returns = is_stray_copy(slave, master);
+  if (master_term.number < slave_term.number && !returns) {
     out.refused = refusal::lower_term;
     out.message = fmt::format(
         "master '{}' has term {}, but slave '{}' knows term {}: another master has taken over. Restart '{}' as a slave",
         master.name, master_term, slave.name, slave_term, master.name);
     return out;
   }
-  if (master_term.number == slave_term.number && master_term.id != slave_term.id) {
+  if (master_term.number == slave_term.number && master_term.id != slave_term.id && !returns) {
     out.refused = refusal::split_brain;
     out.message = fmt::format(
         "master '{}' has term {} and slave '{}' knows term {}: two replicas were promoted to master independently. To "
@@ -150,14 +179,17 @@ follow_verdict check_follow(const self_description& slave, const self_descriptio
   out.fork = fork_point(slave.history, master.history);
   out.has_tail = slave.history.last > out.fork;
   // The slave may drop changes that no other replica ever had: the operator accepted their loss by promoting another
-  // replica. But it must not drop changes that were replicated.
-  if (slave.history.replicated > out.fork) {
+  // replica. But it must not drop changes that were replicated. Nor any others, if no operator has chosen the master's
+  // history: a slave does not know of the last acknowledgement.
+  const bool is_unchosen = is_copy_beside(master.history, slave.history) || master.history.terms == slave.history.terms;
+  const serial kept = is_unchosen ? slave.history.last : slave.history.replicated;
+  if (kept > out.fork) {
     out.refused = refusal::lost_acknowledged;
     out.message = fmt::format(
         "the histories of slave '{}' and master '{}' diverge after change {}, but changes up to {} were acknowledged "
         "and '{}' does not have them. To keep them, start '{}' as the master. To discard them, start the slave once "
         "with --initdb-from-replica {}",
-        slave.name, master.name, out.fork, slave.history.replicated, master.name, slave.name, master.name);
+        slave.name, master.name, out.fork, kept, master.name, slave.name, master.name);
   }
   return out;
 }
@@ -180,7 +212,7 @@ start_verdict check_start(const self_description& self, const durable_meta& meta
     const self_description& other = *next_other;
     const bool is_forced_read_only = options.read_only && options.force;
     std::string reason = reason_not_to_start(self, meta, other);
-    const bool other_will_step_down = reason.empty() && is_predecessor(other, self);
+    const bool other_will_step_down = reason.empty() && (is_predecessor(other, self) || gives_way(other, self, meta));
     if (other.name == self.name && !is_forced_read_only && !other_will_step_down) {
       // Every master is named "Master", so this branch also runs when an old master restarts and meets its successor.
       // In that case `reason` explains the conflict better than the message below. But `reason` may recommend --force,
@@ -229,6 +261,18 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
   const bool is_starting_or_read_only =
       other.phase == phase::asking || other.phase == phase::storing_role || other.phase == phase::read_only;
   if (other.role == role::master && is_starting_or_read_only) return std::nullopt;
+  // A master before 0.4.0, which sends no digest, steps down itself.
+  if (is_serving_master(other) && other.evidence.digest && is_stray_copy(self, other)) return copy_message(other);
+  if (is_copy_beside(other.history, self.history) && (!has_succeeded(other, self) || self.evidence.has_active_slaves)) {
+    return std::nullopt;
+  }
+  if (other.role == role::slave && other.history.terms == self.history.terms &&
+      other.history.last > self.history.last) {
+    return fmt::format(
+        "slave '{0}' has changes up to {1}, but this master only up to {2}: its disk has returned to an older state. "
+        "Promote '{0}', or restart this replica with --force, which discards the missing changes",
+        other.name, other.history.last, self.history.last);
+  }
   if (other_term.number > own_term.number) {
     return fmt::format(
         "{} '{}' has term {}, but this master has only term {}: another master has taken over. This replica accepts no "
@@ -239,9 +283,10 @@ std::optional<std::string> reason_to_step_down(const self_description& self, con
       other.role == role::master && (other.phase == phase::serving || other.phase == phase::stepped_down);
   if (is_started_master && other_term.number == own_term.number) {
     if (other_term.id != own_term.id) return split_brain_message(self, other);
+    if (outranks_twin(self, other)) return std::nullopt;
     return fmt::format(
-        "'{}' is also master of term {}: the same database was started twice. Neither accepts changes now. Stop one, "
-        "and restart the other with --force",
+        "'{}' is also master of term {}: the same database was started twice. This one accepts no more changes, so "
+        "stop it. If it is the one to keep, stop the other and restart this one with --force",
         other.name, other_term);
   }
   return std::nullopt;

@@ -33,7 +33,8 @@ struct follow_verdict {
 /// A slave that has no database yet may follow any master. Other slaves may be refused for these reasons:
 /// `other_database`, `lower_term` (the master's term is lower), `split_brain`, and `lost_acknowledged` (the master
 /// lacks changes that the slave knows to be replicated: see `history::replicated`). A slave may drop changes that only
-/// it has stored, because the operator accepted their loss by promoting another replica.
+/// it has stored, because the operator accepted their loss by promoting another replica. That does not
+/// hold if the master is a copy (copy_checks.hpp).
 [[nodiscard]] follow_verdict check_follow(const self_description& slave, const self_description& master);
 
 /// Names the versions of both replicas and says which one to upgrade.
@@ -74,7 +75,8 @@ struct start_verdict {
 /// - holds changes that `self` lacks, and whose callers may have been told of success (`history::acknowledged`);
 /// - has a database while `self` has none.
 ///
-/// --force overrides these refusals, but it overrides the first one only together with --readonly.
+/// A copy of the database that will give way is no obstacle. --force overrides these refusals, but it overrides the
+/// first one only together with --readonly.
 ///
 /// `self` has *replaced* a master that has the same database and a lower term. If that master still serves, the
 /// takeover must also be *final*: the current term of `self` must have had a change or a slave.
@@ -89,7 +91,8 @@ struct start_verdict {
 
 /// Returns why the running master `self` must step down, or nothing if it may continue. It must step down if `other`
 /// has a higher term, or is a master with the same term number. A master that is still starting or is read-only is
-/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again.
+/// ignored. If that master begins to serve, it announces itself immediately, and this check runs again. Between a copy
+/// and its original, copy_checks.hpp decides instead of the terms.
 [[nodiscard]] std::optional<std::string> reason_to_step_down(const self_description& self,
                                                              const self_description& other);
 

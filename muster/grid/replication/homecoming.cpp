@@ -3,7 +3,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/grid/replication/copy_checks.hpp"
+
 namespace muster::replication {
+
+std::string loss_message(const durable_meta& own, const options& settings) {
+  const auto lead = fmt::format("'{}' has set its damaged database aside, and serves again when", settings.name);
+  const std::string_view remedy =
+      "promote a slave with `muster replicas promote NAME`, or move this database's folder away and restore a backup";
+  if (own.last_role == role::master && !settings.has_arbiter) {
+    return fmt::format("{} a slave answers that has all its {} changes. If none has, give up the last ones: {}", lead,
+                       own.lost->history.last, remedy);
+  }
+  return fmt::format("{} it has copied a master's. If there is no master, {}", lead, remedy);
+}
 
 bool homecoming::is_call_of_former_grid(const describe& received) const {
   const auto& options = own_.shared.options;
@@ -23,9 +36,21 @@ bool homecoming::is_idle() const {
 }
 
 void homecoming::handle_describe(peer_id from, const describe& received, instant now) {
-  if (!is_call_of_former_grid(received) || !is_idle()) return;
+  if (is_call_of_former_grid(received) && is_idle()) begin_copy({from, received.from}, now);
+}
+
+void homecoming::handle_description(peer_id from, const self_description& other, instant now) {
+  const auto& shared = own_.shared;
+  // With an arbiter, a slave that the record lists takes over.
+  if (shared.options.has_arbiter || other.role != role::slave || other.phase != phase::searching) return;
+  if (restores_lost_master(shared.journal.meta(), other.history) && is_idle() && !own_.follower->current_master()) {
+    begin_copy({from, other}, now);
+  }
+}
+
+void homecoming::begin_copy(const discovery::answer& source, instant now) {
   auto& shared = own_.shared;
-  const auto text = fmt::format("'{}' returns to the grid of '{}'", shared.options.name, received.from.name);
+  const auto text = fmt::format("'{}' returns to the grid of '{}'", shared.options.name, source.replica.name);
   if (own_.leader) {
     own_.leader->stop(phase::copying, refusal::not_master, {errc::not_master, text}, now);
     own_.leader.reset();
@@ -34,8 +59,8 @@ void homecoming::handle_describe(peer_id from, const describe& received, instant
     own_.shipper.close_all(refusal::not_ready, text);
   }
   former_role_ = std::exchange(shared.options.role, role::slave);
-  source_ = received.from.name;
-  own_.copier.emplace(shared, received.from.name).copy_from_caller({from, received.from}, now);
+  source_ = source.replica.name;
+  own_.copier.emplace(shared, source.replica.name).copy_from_caller(source, now);
   left_ = shared.history().database;
 }
 
@@ -43,7 +68,9 @@ void homecoming::finish(instant now) {
   const auto outcome = *own_.copier->copy_outcome();
   auto& shared = own_.shared;
   const auto source = *std::exchange(source_, std::nullopt);
-  if (outcome) {
+  if (outcome && left_.is_none()) {
+    shared.options.role = shared.journal.meta().last_role.value_or(role::slave);
+  } else if (outcome) {
     given_up_ = left_;
     const auto& known = shared.journal.meta().known_replicas;
     while (!known.empty()) shared.journal.forget_replica(replica_info{known.back()}, now);

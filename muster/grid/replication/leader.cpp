@@ -232,6 +232,8 @@ void leader::stop(phase next, refusal reason, const error& uncommitted, instant 
 }
 
 void leader::handle_tick(instant now) {
+  // One that has stepped down goes on announcing itself, so that the others keep reporting it.
+  if (shared_.phase == phase::stepped_down && now >= search_due_) search_for_masters(now);
   if (!shared_.is_master_now()) return;
   if (is_verifying_ && search_.is_over(now)) {
     is_verifying_ = false;
@@ -241,6 +243,7 @@ void leader::handle_tick(instant now) {
 }
 
 instant leader::next_deadline() const {
+  if (shared_.phase == phase::stepped_down) return search_due_;
   if (!shared_.is_master_now()) return instant_never;
   if (is_verifying_) return search_.deadline();
   const bool is_batch_waiting = proposals_.has_queued() && shared_.current_step_owner == step_owner::none;

@@ -90,7 +90,7 @@ void log_shipper::start_snapshot(slave_session& slave, instant now) {
   // number, and `recent` shares their bytes with the log.
   shared_.journal.log().copy_after(shared_.history().acknowledged, std::numeric_limits<std::size_t>::max(), recent);
   slave.snapshot = std::make_unique<snapshot_sender>(shared_.machine.capture(), shared_.history(), std::move(recent),
-                                                     shared_.options);
+                                                     shared_.digest, shared_.options);
   slave.snapshot->start(now);
   slave.matched = slave.snapshot->last_serial();
   slave.stage = session_stage::copying;

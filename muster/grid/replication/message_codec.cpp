@@ -256,8 +256,8 @@ void get(byte_reader& in, closed& out) {
   out.message = std::string{in.string()};
 }
 
-// A handshake message ends with optional fields, which older releases ignore: the id of the sender's disk, and in a
-// `describe` then the names that it remembers.
+// A handshake message ends with optional fields, which older releases ignore: the id of the sender's disk, in a
+// `describe` then the names that it remembers, and then its `evidence`.
 
 template <typename Message>
 concept handshake_message = requires(Message content) {
@@ -265,30 +265,48 @@ concept handshake_message = requires(Message content) {
 }
 &&!std::is_same_v<Message, opened>;
 
-template <typename Message>
-void put_optional_fields(byte_writer& out, const Message& content) {
-  if constexpr (handshake_message<Message>) {
-    if (!content.from.disk.is_none()) out.id(content.from.disk);
+void put(byte_writer& out, const evidence& shown) {
+  out.u8(shown.has_active_slaves ? 1 : 0);
+  for (const auto& number : {shown.digest, shown.last_change}) {
+    out.u8(number ? 1 : 0);
+    if (number) out.u64(*number);
   }
 }
 
-void put_optional_fields(byte_writer& out, const describe& content) {
-  if (content.remembered.empty()) return put_optional_fields<describe>(out, content);
-  out.id(content.from.disk);
-  out.size(content.remembered.size());
-  for (const auto& name : content.remembered) out.string(name);
+evidence get_evidence(byte_reader& in) {
+  evidence out{.has_active_slaves = get_bool(in)};
+  for (auto* number : {&out.digest, &out.last_change}) {
+    if (get_bool(in)) *number = in.u64();
+  }
+  return in.failed() ? evidence{} : out;
+}
+
+template <typename Message>
+void put_optional_fields(byte_writer& out, const Message& content) {
+  if constexpr (handshake_message<Message>) {
+    const bool has_evidence = content.from.evidence != evidence{};
+    bool has_later_fields = has_evidence;
+    if constexpr (std::is_same_v<Message, describe>) has_later_fields |= !content.remembered.empty();
+    if (has_later_fields || !content.from.disk.is_none()) out.id(content.from.disk);
+    if constexpr (std::is_same_v<Message, describe>) {
+      if (has_later_fields) out.size(content.remembered.size());
+      for (const auto& name : content.remembered) out.string(name);
+    }
+    if (has_evidence) put(out, content.from.evidence);
+  }
 }
 
 template <typename Message>
 void get_optional_fields(byte_reader rest, Message& out) {
   if constexpr (handshake_message<Message>) {
     if (const uuid disk = rest.id(); !rest.failed()) out.from.disk = disk;
-  }
-  if constexpr (std::is_same_v<Message, describe>) {
-    for (auto left = std::min(rest.count(), replica_set_size_max); left != 0 && !rest.failed(); --left) {
-      out.remembered.emplace_back(rest.string());
+    if constexpr (std::is_same_v<Message, describe>) {
+      for (auto left = std::min(rest.count(), replica_set_size_max); left != 0 && !rest.failed(); --left) {
+        out.remembered.emplace_back(rest.string());
+      }
+      if (rest.failed()) out.remembered.clear();
     }
-    if (rest.failed()) out.remembered.clear();
+    out.from.evidence = get_evidence(rest);
   }
 }
 

@@ -75,6 +75,15 @@ struct replica_set {
   friend bool operator==(const replica_set&, const replica_set&) = default;
 };
 
+/// What tells a replica from a copy of it. Only the handshake carries it, and only from 0.4.0 on.
+struct evidence {
+  bool has_active_slaves{false};
+  std::optional<std::uint64_t> digest{};       ///< see `store::digest`
+  std::optional<std::uint64_t> last_change{};  ///< the checksum of change `history::last`, if the log has it
+
+  friend bool operator==(const evidence&, const evidence&) = default;
+};
+
 /// A replica's identity, state and history of changes, as it describes itself to others.
 struct self_description {
   version_range versions;
@@ -85,6 +94,7 @@ struct self_description {
   replication::history history;
   bytes endpoints;
   uuid disk{};  ///< set if the replica has an arbiter; only the handshake carries it
+  replication::evidence evidence{};
 
   friend bool operator==(const self_description&, const self_description&) = default;
 };
@@ -194,7 +204,7 @@ struct appended {
   friend bool operator==(const appended&, const appended&) = default;
 };
 
-/// A part of a snapshot. The last chunk has no content and ends the snapshot.
+/// A part of a snapshot. The last chunk ends the snapshot. Its content is the digest of all rows as a u64, or empty.
 struct snapshot_chunk {
   session_id session;
   std::uint64_t index{0};  ///< the first chunk has 0

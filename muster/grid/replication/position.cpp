@@ -8,6 +8,26 @@
 
 namespace muster::replication {
 
+namespace {
+
+// RFC 9562, section 4.2: the upper half of this octet is a UUID's version.
+constexpr std::size_t uuid_version_octet = 6;
+constexpr std::uint8_t uuid_version_mask = 0xf0;
+constexpr std::uint8_t custom_uuid_version = 0x80;
+
+}  // namespace
+
+term term::for_copy(std::uint64_t number, prng& random) noexcept {
+  auto octets = uuid::random(random).octets();
+  auto& version = octets[uuid_version_octet];
+  version = static_cast<std::uint8_t>((version & ~uuid_version_mask) | custom_uuid_version);
+  return {number, uuid{octets}};
+}
+
+bool term::is_begun_by_copy() const noexcept {
+  return (id.octets()[uuid_version_octet] & uuid_version_mask) == custom_uuid_version;
+}
+
 result<lineage> lineage::from_steps(std::vector<lineage_step> steps) {
   serial previous_first{0};
   std::uint64_t previous_number = 0;
@@ -49,6 +69,11 @@ serial fork_point(const history& left, const history& right) noexcept {
   if (left_mismatch != left_steps.end()) common = std::min(common, left_mismatch->first.value() - 1);
   if (right_mismatch != right_steps.end()) common = std::min(common, right_mismatch->first.value() - 1);
   return serial{std::min({common, left.last.value(), right.last.value()})};
+}
+
+std::span<const lineage_step> terms_apart(const history& own, const history& other) noexcept {
+  const auto& steps = own.terms.steps();
+  return {std::ranges::mismatch(steps, other.terms.steps()).in1, steps.end()};
 }
 
 void encode(byte_writer& out, const term& value) {

@@ -2,6 +2,7 @@
 
 #include <compare>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "muster/base/codec.hpp"
@@ -23,7 +24,12 @@ struct term {
   std::uint64_t number{0};
   uuid id;
 
+  /// A term that a restored or copied database begins without an operator's word. Its id is a UUID of version 8, so the
+  /// mark also passes through releases that do not know it.
+  [[nodiscard]] static term for_copy(std::uint64_t number, prng& random) noexcept;
+
   [[nodiscard]] bool is_none() const noexcept { return number == 0; }
+  [[nodiscard]] bool is_begun_by_copy() const noexcept;
   friend bool operator==(const term&, const term&) = default;
 };
 
@@ -80,6 +86,9 @@ struct history {
 
 /// The last change that both histories have in common, or 0 if there is none. Both must be of the same database.
 [[nodiscard]] serial fork_point(const history& left, const history& right) noexcept;
+
+/// The terms of `own` from the first one on that `other` does not have.
+[[nodiscard]] std::span<const lineage_step> terms_apart(const history& own, const history& other) noexcept;
 
 void encode(byte_writer& out, const term& value);
 void encode(byte_writer& out, const lineage& value);

@@ -27,6 +27,7 @@ std::string_view to_string(event_kind value) noexcept {
     case event_kind::tail_saved: return "tail_saved";
     case event_kind::tail_not_saved: return "tail_not_saved";
     case event_kind::became_slave: return "became_slave";
+    case event_kind::data_differs: return "data_differs";
     case event_kind::storage_refused: return "storage_refused";
     case event_kind::storage_failed: return "storage_failed";
     case event_kind::took_over: return "took_over";

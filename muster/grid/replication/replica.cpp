@@ -6,6 +6,8 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/replication/copy_checks.hpp"
+#include "muster/grid/replication/disputes.hpp"
 #include "muster/grid/replication/follower.hpp"
 #include "muster/grid/replication/homecoming.hpp"
 #include "muster/grid/replication/leader.hpp"
@@ -50,6 +52,7 @@ class replica::state {
         starter_{shared_} {}
 
   void start(instant now) {
+    if (shared_.journal.meta().lost) loss_ = loss_message(shared_.journal.meta(), shared_.options);
     if (shared_.options.initdb_from_replica) {
       copier_.emplace(shared_, *shared_.options.initdb_from_replica);
       copier_->start(now);
@@ -143,6 +146,8 @@ class replica::state {
     proceed(now);
   }
 
+  void set_digest(std::optional<std::uint64_t> digest) noexcept { shared_.digest = digest; }
+
   void handle_tail_saved(const result<std::string>& outcome, instant now) {
     if (copier_) {
       copier_->handle_tail_saved(outcome, now);
@@ -231,6 +236,7 @@ class replica::state {
     return follower_ && follower_->is_catching_up_after_start();
   }
 
+  [[nodiscard]] const disputes& open_disputes() const noexcept { return disputes_; }
   [[nodiscard]] const log_shipper& shipper() const noexcept { return shipper_; }
 
   [[nodiscard]] const std::optional<arbitration>& dealings() const noexcept { return arbitration_; }
@@ -265,6 +271,7 @@ class replica::state {
   }
 
   [[nodiscard]] const std::string& trouble() const noexcept {
+    if (shared_.journal.meta().lost && shared_.trouble.empty()) return loss_;
     for (const auto* text : {&shared_.trouble, &shared_.storage_trouble, &shared_.doubt}) {
       if (!text->empty()) return *text;
     }
@@ -330,6 +337,7 @@ class replica::state {
     if (copier_) copier_->handle_description(from, received, now);
     if (follower_) follower_->handle_description(from, received, now);
     observe(received.from, now);
+    if (succession_.check_idle()) homecoming_.handle_description(from, received.from, now);
   }
 
   void dispatch(peer_id from, const open& received, instant now) {
@@ -385,9 +393,10 @@ class replica::state {
   /// Lets the leader or follower react to what a replica says about itself, e.g. that it is master in a higher term.
   void observe(const self_description& other, instant now) {
     if (other.incarnation == shared_.incarnation) return;  // the message came from this process itself
-    if (arbitration_) arbitration_->observe(other.history, now);
+    if (arbitration_ && !is_stray_copy(other, shared_.describe_self())) arbitration_->observe(other.history, now);
     if (leader_) leader_->observe(other, now);
     if (follower_) follower_->observe(other, now);
+    disputes_.observe(other, now);
   }
 
   /// Enters the next phase if the current one is finished, and begins the next commit if one is due.
@@ -459,6 +468,8 @@ class replica::state {
   std::optional<arbitration> arbitration_;
   succession succession_{{shared_, shipper_, starter_, leader_, follower_, arbitration_}};
   homecoming homecoming_{{shared_, shipper_, starter_, leader_, follower_, copier_}};
+  disputes disputes_{shared_};
+  std::string loss_;  ///< the trouble while `durable_meta::lost` is set
   instant last_input_time_{};
   bool is_stopped_{false};
 
@@ -480,6 +491,7 @@ result<std::unique_ptr<replica>> replica::make(options options, stored_state sto
   auto log = change_log::from_entries(std::move(stored.log), meta.history.last);
   if (!log) return fail(log.error());
   auto inner = std::make_unique<state>(std::move(options), std::move(meta), *std::move(log), machine, random);
+  inner->set_digest(stored.digest);
   inner->start(now);
   return std::unique_ptr<replica>{new replica{std::move(inner)}};
 }
@@ -507,6 +519,7 @@ void replica::handle_message(peer_id from, message received, instant now) {
 }
 void replica::handle_peer_gone(peer_id peer, instant now) { state_->handle_peer_gone(peer, now); }
 void replica::handle_committed(const result<void>& outcome, instant now) { state_->handle_committed(outcome, now); }
+void replica::set_digest(std::optional<std::uint64_t> digest) noexcept { state_->set_digest(digest); }
 void replica::handle_tail_saved(const result<std::string>& outcome, instant now) {
   state_->handle_tail_saved(outcome, now);
 }
@@ -555,6 +568,15 @@ std::optional<peer_id> replica::slave_peer(std::string_view name) const { return
 std::map<std::string, std::string> replica::recent_refusals(instant now) const {
   return state_->shipper().recent_refusals(now);
 }
+std::map<std::string, std::string> replica::open_disputes(instant now) const {
+  return state_->open_disputes().current(now);
+}
+bool replica::is_just_restored() const {
+  const term current = history().terms.current();
+  return state_->shared().has_started_restored ||
+         (current.is_begun_by_copy() && history().terms.term_of(history().last) != current);
+}
+bool replica::has_lost_database() const noexcept { return state_->shared().journal.meta().lost.has_value(); }
 bool replica::has_storage_trouble() const noexcept { return !state_->shared().storage_trouble.empty(); }
 status replica::status() const { return state_->status(); }
 const std::string& replica::trouble() const noexcept { return state_->trouble(); }

@@ -24,6 +24,7 @@ namespace muster::replication {
 struct stored_state {
   std::optional<bytes> meta;
   std::vector<log_entry> log;
+  std::optional<std::uint64_t> digest{};  ///< see `store::digest`
 };
 
 /// The replication core of one replica process: a sans-IO object that only one thread uses.
@@ -82,6 +83,8 @@ class replica {
   void handle_message(peer_id from, message received, instant now);
   /// The connection is gone; no message in either direction will arrive any more.
   void handle_peer_gone(peer_id peer, instant now);
+  /// Passes on `store::digest`. Call it just before `handle_committed`.
+  void set_digest(std::optional<std::uint64_t> digest) noexcept;
   /// The outcome of the last `ready::persist`.
   void handle_committed(const result<void>& outcome, instant now);
   /// The outcome of saving the last `ready::tail` to a file. On success it is the path of the file, for the operator.
@@ -139,6 +142,12 @@ class replica {
   [[nodiscard]] std::optional<peer_id> slave_peer(std::string_view name) const;
   /// On a master: why it refuses the replicas that keep asking to follow it, by their names.
   [[nodiscard]] std::map<std::string, std::string> recent_refusals(instant now) const;
+  /// See `disputes::current`.
+  [[nodiscard]] std::map<std::string, std::string> open_disputes(instant now) const;
+  /// This process has started as master on a restored or copied database, or that database has had no change since.
+  [[nodiscard]] bool is_just_restored() const;
+  /// See `durable_meta::lost`.
+  [[nodiscard]] bool has_lost_database() const noexcept;
   /// The store has refused the last change, usually because the disk is full.
   [[nodiscard]] bool has_storage_trouble() const noexcept;
   [[nodiscard]] replication::status status() const;

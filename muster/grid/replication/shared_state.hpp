@@ -55,6 +55,8 @@ struct shared_state {
   /// Set while the store refuses changes. The replica still serves the data that it has.
   std::string storage_trouble;
   instant storage_refused_at{instant::min()};  ///< when it last refused a change
+  std::optional<std::uint64_t> digest;         ///< of the rows at `history().last`; see `store::digest`
+  bool has_started_restored{false};            ///< this process has made a restored or copied database a master's
   replication::replica_set replica_set;
   ready effects;
   step_owner current_step_owner{step_owner::none};
@@ -80,7 +82,10 @@ struct shared_state {
             .phase = phase,
             .history = history(),
             .endpoints = options.endpoints,
-            .disk = disk};
+            .disk = disk,
+            .evidence = {.has_active_slaves = is_master_now() && replica_set.replicas.size() > 1,
+                         .digest = digest,
+                         .last_change = journal.log().checksum_of(history().last)}};
   }
 
   /// What the database must hold so that the next start is in this role.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "muster/grid/replication/checksum.hpp"
+
 namespace muster::replication {
 
 bool snapshot_receiver::offer(snapshot_chunk&& chunk) {
@@ -24,6 +26,9 @@ std::optional<snapshot_chunk> snapshot_receiver::take_next() {
 result<std::vector<row_write>> snapshot_receiver::add_to_state(const snapshot_chunk& chunk) {
   std::vector<row_write> rows;
   if (auto added = sink_->add(chunk.content.view(), rows); !added) return fail(std::move(added).error());
+  for (const auto& row : rows) {
+    if (row.value) digest_ += row_checksum(row.table, row.key, *row.value);
+  }
   return rows;
 }
 
@@ -34,6 +39,9 @@ result<void> snapshot_receiver::finish(const snapshot_chunk& last_chunk) {
       snapshot_history.last.value() - snapshot_history.acknowledged.value() != last_chunk.recent.size()) {
     return fail(errc::corrupt, "the snapshot at {} is inconsistent: it includes {} changes after {}",
                 snapshot_history.last, last_chunk.recent.size(), snapshot_history.acknowledged);
+  }
+  if (last_chunk.content.size_bytes() != 0 && byte_reader{last_chunk.content.view()}.u64() != digest_) {
+    return fail(errc::corrupt, "its rows do not match the digest of the sender's database; restart the sender");
   }
   return sink_->finish();
 }

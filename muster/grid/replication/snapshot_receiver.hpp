@@ -31,7 +31,7 @@ class snapshot_receiver {
   /// Adds the chunk to the new state. Returns the rows that the caller must write to the store.
   [[nodiscard]] result<std::vector<row_write>> add_to_state(const snapshot_chunk& chunk);
   /// Checks that `last_chunk.recent` has one log entry for each change in the snapshot that is not yet acknowledged to
-  /// its caller. Then checks the new state as a whole. Fails with `corrupt` if either check fails.
+  /// its caller. Then checks the digest, and the new state as a whole. Fails with `corrupt` if a check fails.
   [[nodiscard]] result<void> finish(const snapshot_chunk& last_chunk);
   [[nodiscard]] std::unique_ptr<snapshot_sink> take_sink() && { return std::move(sink_); }
 
@@ -39,6 +39,7 @@ class snapshot_receiver {
   std::unique_ptr<snapshot_sink> sink_;
   std::map<std::uint64_t, snapshot_chunk> early_chunks_;
   std::uint64_t next_index_{0};
+  std::uint64_t digest_{0};
 };
 
 }  // namespace muster::replication

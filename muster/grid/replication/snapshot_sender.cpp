@@ -5,8 +5,13 @@
 namespace muster::replication {
 
 snapshot_sender::snapshot_sender(std::unique_ptr<snapshot_source> source, history position,
-                                 std::vector<log_entry> recent, const options& options)
-    : source_{std::move(source)}, position_{std::move(position)}, recent_{std::move(recent)}, options_{options} {}
+                                 std::vector<log_entry> recent, std::optional<std::uint64_t> digest,
+                                 const options& options)
+    : source_{std::move(source)},
+      position_{std::move(position)},
+      recent_{std::move(recent)},
+      digest_{digest},
+      options_{options} {}
 
 void snapshot_sender::handle_received(std::uint64_t next_index, instant now) {
   while (!in_flight_.empty() && in_flight_.front().index < next_index) {
@@ -29,6 +34,9 @@ void snapshot_sender::poll_chunks(session_id session, instant now, std::vector<m
     if (auto content = source_->next_chunk(options_.message_bytes_max)) {
       chunk.content = shared_bytes{*std::move(content)};
     } else {
+      byte_writer digest;
+      if (digest_) digest.u64(*digest_);
+      chunk.content = shared_bytes{std::move(digest).take()};
       chunk.is_last = true;
       chunk.recent = std::move(recent_);
       has_sent_last_chunk_ = true;

@@ -21,8 +21,9 @@ class snapshot_sender {
   /// `position` says which changes the snapshot contains. `recent` holds the log entries of the changes after
   /// `position.acknowledged`, and is sent in the last chunk. The snapshot already includes their effects. The receiver
   /// needs the entries too, because it must save them to a file if a later master lacks these changes.
+  /// `digest` is that of the sender's store.
   snapshot_sender(std::unique_ptr<snapshot_source> source, history position, std::vector<log_entry> recent,
-                  const options& options);
+                  std::optional<std::uint64_t> digest, const options& options);
 
   /// The serial of the last change that the snapshot contains.
   [[nodiscard]] serial last_serial() const noexcept { return position_.last; }
@@ -44,6 +45,7 @@ class snapshot_sender {
   std::unique_ptr<snapshot_source> source_;
   history position_;
   std::vector<log_entry> recent_;
+  std::optional<std::uint64_t> digest_;
   const options& options_;
   std::deque<snapshot_chunk> in_flight_;
   std::uint64_t next_index_{0};

@@ -77,7 +77,7 @@ void starter::start_as_slave() {
     }
     new_meta_.previous_terms.reset();
     new_meta_.abandoned.reset();  // only a master needs the record of the changes that it gave up with --force
-    new_meta_.last_role = role::slave;
+    if (new_meta_.last_role) new_meta_.last_role = role::slave;  // a copy stays one until it has followed a master
     new_meta_.appointed = shared_.appointment_as(role::slave);
   }
   stage_ = new_meta_ == shared_.journal.meta() ? stage::done : stage::ready_to_persist;
@@ -153,7 +153,12 @@ void starter::decide_start_as_master(const std::vector<self_description>& others
     if (!new_meta_.previous_terms && verdict.kind != start_kind::fresh) {
       new_meta_.previous_terms = new_meta_.history.terms;
     }
-    const term new_term{.number = *verdict.new_term_number, .id = uuid::random(shared_.random)};
+    const bool is_takeover = is_promotion_ && shared_.options.has_arbiter;
+    const bool is_copy = verdict.kind == start_kind::promotion && !new_meta_.last_role && !is_takeover;
+    shared_.has_started_restored = is_copy;
+    const term new_term = is_copy && !shared_.options.force
+                              ? term::for_copy(*verdict.new_term_number, shared_.random)
+                              : term{*verdict.new_term_number, uuid::random(shared_.random)};
     new_meta_.history.terms.begin(new_term, next(new_meta_.history.last));
     new_meta_.abandoned = verdict.abandoned;
     const char* cause = verdict.kind == start_kind::fresh     ? "the database is new"

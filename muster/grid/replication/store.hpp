@@ -81,6 +81,9 @@ class store {
   /// Reads the whole content. Called once, before the first commit. Stops at the first error of the visitor and returns
   /// it.
   [[nodiscard]] virtual result<void> load(load_visitor& visitor) = 0;
+
+  /// The sum of `row_checksum` over the live copy's rows, if the store keeps it.
+  [[nodiscard]] virtual std::optional<std::uint64_t> digest() const { return std::nullopt; }
 };
 
 }  // namespace muster::replication

@@ -148,6 +148,7 @@ result<void> check_record(const std::optional<grid_record>& record, const histor
 }
 
 result<std::optional<claim>> check_claim(const candidacy& slave, prng& random) {
+  if (slave.meta.lost) return std::nullopt;  // it would pass for a new replica, which may found a grid
   const auto usable =
       check_record(slave.record, slave.self.history).and_then([&] { return check_against_others(slave); });
   if (!usable && usable.error().code == errc::incompatible) return fail(usable.error());

@@ -33,6 +33,7 @@ class cluster {
     std::string name;
     memory_store disk;
     // The state of the running process:
+    std::string replica_name;
     std::optional<peer_id> process;
     std::unique_ptr<prng> random;
     std::unique_ptr<key_value_machine> machine;
@@ -56,6 +57,8 @@ class cluster {
   };
 
   fault_options faults;
+  /// Like the real transport, drops the answer of another database that has taken a known replica's place.
+  bool ignores_strangers{false};
 
   explicit cluster(std::uint64_t seed = 1) : random_{seed} {}
 
@@ -74,8 +77,15 @@ class cluster {
   /// Starts a replica on the node `options.name`, which is created if necessary. An existing node keeps its disk, but
   /// its running replica is killed. Returns false if the replica cannot be created.
   bool start(options options) {
-    node& target = nodes_[options.name];
-    target.name = options.name;
+    const auto name = options.name;
+    return start_on(name, std::move(options));
+  }
+
+  /// Likewise on any node, so that two replicas can have one name.
+  bool start_on(const std::string& node_name, options options) {
+    node& target = nodes_[node_name];
+    target.name = node_name;
+    target.replica_name = options.name;
     crash(target.name);
     target.machine = std::make_unique<key_value_machine>();
     stored_state stored;
@@ -96,6 +106,7 @@ class cluster {
       }
     } loader{stored, *target.machine};
     if (!target.disk.load(loader)) return false;
+    stored.digest = target.disk.digest();
     target.random = std::make_unique<prng>(random_());
     auto created = replica::make(std::move(options), std::move(stored), *target.machine, *target.random, now_);
     if (!created) return false;
@@ -146,6 +157,9 @@ class cluster {
   /// Drops all messages between `a` and `b`, in both directions.
   void cut(const std::string& a, const std::string& b) { cuts_.insert(std::minmax(a, b)); }
   void heal(const std::string& a, const std::string& b) { cuts_.erase(std::minmax(a, b)); }
+  [[nodiscard]] bool is_cut(const std::string& a, const std::string& b) const {
+    return cuts_.contains(std::minmax(a, b));
+  }
   void heal_all() { cuts_.clear(); }
 
   /// Returns the ticket number to pass to `answer`.
@@ -276,7 +290,7 @@ class cluster {
       }
       if (effects.persist) {
         if (faults.commit_time_max == duration{0}) {
-          target.replica->handle_committed(target.disk.commit(*std::move(effects.persist)), now_);
+          store(target, *std::move(effects.persist));
         } else {
           target.storing = std::move(effects.persist);
           target.commit_ends_at = now_ + duration{static_cast<duration::rep>(random_.below(
@@ -285,6 +299,12 @@ class cluster {
       }
       if (after_effects) after_effects(target);
     }
+  }
+
+  void store(node& target, commit step) {
+    const auto outcome = target.disk.commit(std::move(step));
+    target.replica->set_digest(target.disk.digest());
+    target.replica->handle_committed(outcome, now_);
   }
 
   void ask_all(node& target, const discover& ask) {
@@ -362,8 +382,7 @@ class cluster {
     for (auto& [name, target] : nodes_) {
       if (!target.replica || target.paused) continue;
       if (target.storing && target.commit_ends_at <= now_) {
-        commit step = *std::exchange(target.storing, std::nullopt);
-        target.replica->handle_committed(target.disk.commit(std::move(step)), now_);
+        store(target, *std::exchange(target.storing, std::nullopt));
         perform_effects(target);
       }
       if (target.replica && target.replica->next_deadline() <= now_) {
@@ -373,6 +392,14 @@ class cluster {
     }
   }
 
+  [[nodiscard]] static bool is_answer_of_stranger(const node& target, const message& received) {
+    const auto* answer = std::get_if<description>(&received);
+    if (answer == nullptr || !target.replica->has_database()) return false;
+    const auto& other = answer->from;
+    return other.history.database != target.replica->history().database &&
+           std::ranges::count(target.replica->known_replicas(), other.endpoints, &replica_info::endpoints) != 0;
+  }
+
   void receive(const packet& incoming) {
     const auto to = names_by_process_.find(incoming.to);
     if (to == names_by_process_.end()) return;
@@ -380,7 +407,7 @@ class cluster {
     auto encoded = assemblies_[{incoming.from, incoming.to}].add(incoming.frame);
     if (!encoded || !*encoded) return;
     auto decoded = decode(**encoded);
-    if (!decoded) return;
+    if (!decoded || (ignores_strangers && is_answer_of_stranger(target, *decoded))) return;
     deliver(target, [this, &target, from = incoming.from, message = *std::move(decoded)] {
       target.replica->handle_message(from, message, now_);
     });

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "muster/base/codec.hpp"
+#include "muster/grid/replication/checksum.hpp"
 #include "muster/grid/replication/state_machine.hpp"
 
 /// For tests: a minimal state machine and store.
@@ -164,6 +165,12 @@ class memory_store final : public store {
     if (step.operation == commit::kind::replacement_swap) live_copy = *std::exchange(replacement, std::nullopt);
     ++steps;
     return {};
+  }
+
+  [[nodiscard]] std::optional<std::uint64_t> digest() const override {
+    std::uint64_t sum = 0;
+    for (const auto& [key, value] : live_copy.rows) sum += row_checksum(key.first, key.second, value);
+    return sum;
   }
 
   result<void> load(load_visitor& visitor) override {

@@ -22,6 +22,12 @@ class message_writer : public record_writer<message_writer> {
   }
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const chosen_port& /*sent at the end of its report*/) {}
+  void put(const replica_status& status) {
+    put(status.is_master);
+    put(status.log_position);
+    put(status.replicas);
+    if (!status.terms.empty()) put(status.terms);
+  }
   void put(const report& message) {
     put(message.servers);
     if (!message.node) return;
@@ -68,6 +74,12 @@ class message_reader : public record_reader<message_reader> {
   }
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(chosen_port& /*sent at the end of its report*/) {}
+  void get(replica_status& status) {
+    get(status.is_master);
+    get(status.log_position);
+    get(status.replicas);
+    if (!in_.at_end()) get(status.terms);
+  }
   void get(report& message) {
     get(message.servers);
     if (in_.at_end()) return;

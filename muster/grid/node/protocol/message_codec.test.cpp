@@ -127,6 +127,12 @@ TEST(wire, version_6_adds_the_member_list_and_the_complaint) {
   expect_golden_bytes<to_replica>("nodes-6", {{"complaint", complaint{"t"}}}, decode_to_replica);
 }
 
+TEST(wire, version_6_appends_the_terms_to_a_status) {
+  const replica_status sent{.terms = {{1, id, 2, /*is_begun_by_copy=*/true}}};
+  EXPECT_EQ(encode(sent), tests::golden("nodes-6")["replica_status"]);
+  EXPECT_EQ(std::get<replica_status>(decode_to_node(encode(sent)).value()).terms, sent.terms);
+}
+
 TEST(a_known_grid, is_stored_in_format_1) {
   const known_grid grid{.configured = {"h:1"}, .replicas = {{{"a"}}}};
   const auto stored = tests::golden("nodes-6")["known_grid"];

@@ -31,7 +31,7 @@ inline constexpr std::uint32_t version_with_restarts = 3;
 inline constexpr std::uint32_t version_with_conditions = 4;
 /// From this version on, a session also carries `agent_data`, and reports carry chosen ports.
 inline constexpr std::uint32_t version_with_agents = 5;
-/// From this version on, a master sends its `member_list`, and a node its `complaint`.
+/// From this version on, a master sends its `member_list`, a node its `complaint`, and a status has `terms`.
 inline constexpr std::uint32_t version_with_members = 6;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
@@ -46,6 +46,17 @@ struct position {
   std::uint64_t serial{0};
 
   friend bool operator==(const position&, const position&) = default;
+};
+
+/// One term in the history of a replica's database.
+struct term_start {
+  std::uint64_t number{0};
+  uuid id{};
+  std::uint64_t first_serial{0};
+  bool is_begun_by_copy{false};  ///< by a restored or copied database, without an operator's word
+  bool is_replicated{false};     ///< two replicas hold one of its changes
+
+  friend bool operator==(const term_start&, const term_start&) = default;
 };
 
 struct replica_address {
@@ -188,6 +199,7 @@ struct replica_status {
   bool is_master{false};
   position log_position{};
   std::vector<replica_address> replicas{};  ///< the active replicas
+  std::vector<term_start> terms{};          ///< only with `version_with_members`; left out if it is empty
 };
 
 struct welcome {

@@ -166,7 +166,7 @@ TEST(check, finds_a_gap_in_the_log) {
   }
   content_reader reader;
   EXPECT_EQ(message_of(check_database(scratch.path(), reader)),
-            "the log jumps from change 4 to 6: the changes between them are missing");
+            "'" + (scratch.path() / "data.mdb").string() + "' is damaged: its log jumps from change 4 to 6");
 }
 
 TEST(check, survives_damaged_pages_and_reports_them) {
@@ -191,8 +191,7 @@ TEST(check, survives_damaged_pages_and_reports_them) {
     detected_pages += check_database(scratch.path() / "copy", reader) ? 0U : 1U;
     data.seekp(offset).write(page.data(), static_cast<std::streamsize>(page.size())).flush();
   }
-  // LMDB has no checksums, so it does not notice damage to a page in the middle of a long value.
-  EXPECT_GE(detected_pages, 5U) << "of " << pages;
+  EXPECT_EQ(detected_pages, pages - 2);
   content_reader reader;
   EXPECT_TRUE(check_database(scratch.path() / "copy", reader));
 }

@@ -11,7 +11,7 @@
 #include <string_view>
 #include <utility>
 
-#include "muster/grid/replication/store/database_file.hpp"
+#include "muster/grid/replication/store/database_reader.hpp"
 
 namespace muster::os {
 namespace {
@@ -100,13 +100,20 @@ result<bool> make_directory(const std::filesystem::path& path) {
   return false;
 }
 
-result<void> check_compatible(const std::filesystem::path& path) {
-  auto probe = probe_database(path);
-  if (!probe) return fail(std::move(probe).error());
-  if (probe->kind != database_kind::none && probe->kind != database_kind::muster) {
-    return fail(errc::incompatible, "{}", probe->message);
-  }
-  return {};
+/// Damage is left to the store, which can repair it. But without a sign that the directory is ours, an unreadable file
+/// may be another program's.
+result<void> check_compatible(const std::filesystem::path& path, bool has_lock_file) {
+  const auto database = database_reader::open(path);
+  const auto checked = database ? database->check_front() : fail(database.error());
+  if (checked || checked.error().code == errc::not_found) return {};
+  if (checked.error().code == errc::permission_denied)
+    return fail(errc::invalid_argument, "{}", checked.error().message);
+  if (checked.error().code != errc::corrupt) return checked;
+  if (has_lock_file || (database && database->format() != 0)) return {};
+  return fail(errc::incompatible,
+              "'{}' is not an LMDB database that this version can read: give muster a directory of its own, or restore "
+              "a backup (muster db restore)",
+              (path / "data.mdb").string());
 }
 
 }  // namespace
@@ -121,14 +128,14 @@ result<data_directory> data_directory::acquire(const std::filesystem::path& dire
   // files there. If `muster.lock` exists, we take the lock first, because another replica may be writing right now.
   const bool has_lock_file = *existed && ::access((path / lock_name).c_str(), F_OK) == 0;
   if (*existed && !has_lock_file) {
-    if (auto checked = check_compatible(path); !checked) return fail(std::move(checked).error());
+    if (auto checked = check_compatible(path, has_lock_file); !checked) return fail(std::move(checked).error());
   }
   auto locked = lock(path);
   if (!locked) return fail(std::move(locked).error());
   auto stock_lock = lock_out_stock(path);
   if (!stock_lock) return fail(std::move(stock_lock).error());
   if (has_lock_file) {
-    if (auto checked = check_compatible(path); !checked) return fail(std::move(checked).error());
+    if (auto checked = check_compatible(path, has_lock_file); !checked) return fail(std::move(checked).error());
   }
   return data_directory{path, std::move(*locked), std::move(*stock_lock)};
 }

@@ -8,7 +8,6 @@
 #include <string>
 
 #include "muster/base/codec.hpp"
-#include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/lmdb_step.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
@@ -88,7 +87,6 @@ TEST(data_directory, of_the_stock_registry_is_refused_and_unchanged) {
   EXPECT_NE(acquire_error(scratch.path(), errc::incompatible).find("holds the database of a stock icegridregistry"),
             std::string::npos);
   EXPECT_FALSE(std::filesystem::exists(scratch.path() / "muster.lock"));
-  EXPECT_EQ(probe_database(scratch.path()).value().kind, database_kind::stock);
 }
 
 TEST(data_directory, of_another_program_is_refused) {
@@ -118,26 +116,28 @@ TEST(data_directory, of_a_later_version_is_refused_and_the_error_names_both_form
     ASSERT_EQ(env->begin_write(txn), 0);
     byte_writer format_record;
     format_record.string("muster registry");
-    format_record.size(2);  // the format's version
+    format_record.size(3);  // the format's version
     format_record.string("what only the later version knows");
     ASSERT_EQ(lmdb::put_meta(txn.get(), "format", std::move(format_record).take()), 0);
     ASSERT_EQ(txn.commit(), 0);
   }
   const std::string message = acquire_error(scratch.path(), errc::incompatible);
-  EXPECT_NE(message.find("in format 2, made by a later version of muster: this one reads format 1"), std::string::npos)
+  EXPECT_NE(message.find("in format 3, made by a later version of muster: this one reads format 2"), std::string::npos)
       << message;
 }
 
-TEST(data_directory, with_a_truncated_database_is_refused) {
+TEST(data_directory, with_a_truncated_database_is_locked_for_a_repair_and_the_store_refuses_it) {
   const scratch_directory scratch;
   {
     auto acquired = data_directory::acquire(scratch.path());
     ASSERT_TRUE(lmdb_store::open(*acquired, {}));
   }
-  std::filesystem::resize_file(scratch.path() / "data.mdb", 8192);
-  EXPECT_NE(acquire_error(scratch.path(), errc::corrupt).find("is truncated"), std::string::npos);
-  std::filesystem::resize_file(scratch.path() / "data.mdb", 0);
-  EXPECT_NE(acquire_error(scratch.path(), errc::incompatible).find("its content is lost"), std::string::npos);
+  for (const auto& [size, cause] : {std::pair{8192U, "it is truncated"}, {0U, "it is empty"}}) {
+    std::filesystem::resize_file(scratch.path() / "data.mdb", size);
+    const auto refused = lmdb_store::open(data_directory::acquire(scratch.path()).value(), {});
+    ASSERT_FALSE(refused);
+    EXPECT_NE(refused.error().message.find(cause), std::string::npos) << refused.error().message;
+  }
 }
 
 }  // namespace

@@ -2,54 +2,57 @@
 
 #include <cstdint>
 #include <filesystem>
-#include <optional>
+#include <map>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "muster/base/result.hpp"
-#include "muster/grid/replication/store.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
+#include "muster/grid/replication/store/sealed_value.hpp"
 
 namespace muster::os {
 
-/// The kind of a directory's `data.mdb`.
-enum class database_kind {
-  none,     ///< there is no such file
-  muster,   ///< Muster's, in a format that this version reads
-  newer,    ///< Muster's, in the format of a later version
-  stock,    ///< written by Ice's own ("stock") `icegridregistry`
-  foreign,  ///< an LMDB database of another program, an empty file, or no LMDB database at all
+/// Writes a new `data.mdb`. The file gets that name only when it is complete and durable, so a crash at any instant
+/// leaves either the former file or the new one. The caller has locked the directory, and has closed its database.
+class database_file {
+ public:
+  /// `content_bytes_max` bounds the size of the file.
+  [[nodiscard]] static result<database_file> begin(const std::filesystem::path& directory,
+                                                   std::uint64_t content_bytes_max);
+  database_file(database_file&&) noexcept = default;
+  database_file& operator=(database_file&&) = delete;
+  /// Removes the new file unless it is finished.
+  ~database_file();
+
+  /// The values are written without their checksums, as in format 1.
+  void omit_checksums() noexcept { has_checksums_ = false; }
+  /// Creates the table if necessary; null is LMDB's main table. Later records go there.
+  [[nodiscard]] result<void> select(const char* table, unsigned flags);
+  /// The keys of a table must rise.
+  [[nodiscard]] result<void> append(MDB_val key, const lmdb::sealed_value& value);
+  /// Writes a whole table whose keys are names.
+  [[nodiscard]] result<void> write_named(const char* table, const std::map<std::string, bytes, std::less<>>& records);
+  /// See `file_identity`.
+  [[nodiscard]] bytes identity() const;
+
+  /// Replaces the former file, whose owner and permissions the new one gets. Unless `kept_as` is empty, the former file
+  /// stays under that name. Returns the new file's size.
+  [[nodiscard]] result<std::uint64_t> finish(const std::filesystem::path& kept_as = {});
+
+ private:
+  database_file(std::filesystem::path directory, lmdb::environment env)
+      : directory_{std::move(directory)}, env_{std::move(env)} {}
+  [[nodiscard]] result<void> outcome_of(int status) const;
+
+  std::filesystem::path directory_;
+  lmdb::environment env_;
+  lmdb::transaction txn_;
+  MDB_dbi table_{0};
+  std::uint64_t uncommitted_bytes_{0};
+  bool has_checksums_{true};
 };
 
-struct database_probe {
-  database_kind kind = database_kind::none;
-  /// Tells the operator why this version of Muster cannot open the database. Empty for `none` and `muster`.
-  std::string message;
-};
-
-/// Examines the database without changing or creating any file. No process may write to the database meanwhile.
-[[nodiscard]] result<database_probe> probe_database(const std::filesystem::path& directory);
-
-/// Creates an empty database unless there is one. The file gets its name `data.mdb` only when it is complete and
-/// durable, so a crash leaves either no database or a complete one.
-[[nodiscard]] result<void> create_database_if_missing(const std::filesystem::path& directory);
-
-/// Returns the *generation*: the number in the names of the tables that hold the current rows, `rows-<generation>-*`.
-/// It changes when a snapshot replaces all rows (see database_format.hpp).
-/// Fails with `incompatible` if this version cannot read the database, and with `corrupt` if the file is truncated.
-[[nodiscard]] result<std::uint64_t> read_generation(lmdb::environment& env, const std::filesystem::path& directory);
-
-/// A record of the table `meta` (database_format.hpp), or nothing if there is none yet.
-[[nodiscard]] result<std::optional<bytes>> read_meta_record(lmdb::environment& env,
-                                                            const std::filesystem::path& directory,
-                                                            std::string_view name);
-
-/// The names of the tables that other programs have added to Muster's database.
-[[nodiscard]] std::vector<std::string> foreign_tables(lmdb::environment& env);
-
-/// Passes the database to `visitor`: first the replica's metadata, then the rows, then the log.
-[[nodiscard]] result<void> read_database(lmdb::environment& env, const std::filesystem::path& directory,
-                                         replication::load_visitor& visitor);
+/// A path in `directory` such as "damaged-1.mdb", which no file has.
+[[nodiscard]] std::filesystem::path unused_file_name(const std::filesystem::path& directory, std::string_view prefix);
 
 }  // namespace muster::os

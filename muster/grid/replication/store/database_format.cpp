@@ -36,19 +36,14 @@ result<std::uint64_t> decode_format(byte_view record) {
   return number;
 }
 
-bytes encode_generation(std::uint64_t generation) {
+bytes encode_number(std::uint64_t number) {
   byte_writer out;
-  out.u64(generation);
+  out.u64(number);
   return std::move(out).take();
 }
 
-result<std::uint64_t> decode_generation(byte_view record) {
-  byte_reader in{record};
-  const std::uint64_t generation = in.u64();
-  if (auto finished = in.finish("the database's generation record"); !finished) {
-    return fail(std::move(finished).error());
-  }
-  return generation;
+std::optional<std::uint64_t> decode_number(byte_view record) {
+  return record.size() == sizeof(std::uint64_t) ? std::optional{byte_reader{record}.u64()} : std::nullopt;
 }
 
 std::string rows_table(std::uint64_t generation, std::uint8_t table) {

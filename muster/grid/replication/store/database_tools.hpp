@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <functional>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -32,6 +34,7 @@ struct database_report {
   std::uint64_t pages_lost = 0;  ///< neither used nor free
   std::uint64_t log_first = 0;   ///< first and last serial in the log; 0 if it is empty
   std::uint64_t log_last = 0;
+  std::optional<std::uint64_t> digest;  ///< of the rows; format 1 has none
   std::vector<table_statistics> tables;
   bytes state;                ///< the encoded `replication::durable_meta`; empty before the first commit
   std::string instance_name;  ///< the grid's instance name at the replica's last start; empty if not recorded
@@ -41,25 +44,28 @@ struct database_report {
 /// `io_error`.
 [[nodiscard]] result<database_report> measure_database(const std::filesystem::path& directory);
 
-/// Checks that the file is not truncated and the log has no gap. Passes every record to `visitor` for further checks.
-/// This work runs in a forked child process, so damage that crashes the reader is reported as `corrupt`. The child
-/// works on a copy of `visitor`, so the caller's `visitor` stays unchanged.
+/// Checks every page and checksum, and passes every record to `visitor` for further checks.
 [[nodiscard]] result<database_report> check_database(const std::filesystem::path& directory,
                                                      replication::load_visitor& visitor);
 
 /// Passes one consistent state of the database to `visitor`.
 [[nodiscard]] result<void> visit_database(const std::filesystem::path& directory, replication::load_visitor& visitor);
 
-/// Copies a consistent snapshot of the database, without its free space. Creates the directory `backup` if
-/// necessary, but not its parent. Fails with `already_exists` if `backup` is not empty. Returns the size of the copy in
-/// bytes, once the copy is durable. An error leaves no partial copy behind.
+/// Told of damage that a copy leaves out; see `sound_part`.
+using damage_report = std::function<void(const error&)>;
+
+/// Checks and copies a consistent snapshot of the database, without its free space. Creates the directory `backup`
+/// if necessary, but not its parent. Fails with `already_exists` if `backup` is not empty. Returns the size of the
+/// copy in bytes, once the copy is durable. An error leaves no partial copy behind.
 [[nodiscard]] result<std::uint64_t> backup_database(const std::filesystem::path& database,
-                                                    const std::filesystem::path& backup);
+                                                    const std::filesystem::path& backup,
+                                                    const damage_report& on_harmless_damage = {});
 
 /// Creates a replica's database from a backup. During the copy, the target directory is locked in the same way as a
 /// running replica locks it. In all other respects this works like `backup_database`.
 [[nodiscard]] result<std::uint64_t> restore_database(const std::filesystem::path& backup,
-                                                     const std::filesystem::path& database);
+                                                     const std::filesystem::path& database,
+                                                     const damage_report& on_harmless_damage = {});
 
 /// The owner of a database's files.
 struct file_owner {

@@ -7,8 +7,10 @@
 #include <string>
 #include <utility>
 
+#include "muster/grid/replication/checksum.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
+#include "muster/grid/replication/store/sealed_value.hpp"
 
 namespace muster::os::lmdb {
 namespace {
@@ -17,8 +19,9 @@ namespace format = database_format;
 
 static_assert(sizeof(std::size_t) == sizeof(std::uint64_t), "MDB_INTEGERKEY compares keys as size_t");
 
-/// What a row occupies besides its value: LMDB's 8-byte header, the 8-byte key, and a 2-byte offset in the page.
-constexpr std::uint64_t row_overhead_bytes = 18;
+/// What a row occupies besides its value: LMDB's 8-byte header, the 8-byte key, a 2-byte offset in the page, and
+/// the checksum.
+constexpr std::uint64_t row_overhead_bytes = 18 + sealed_value::checksum_bytes;
 
 /// The average number of pages that LMDB copies to write a row in the middle of a table. The upper pages of the tree
 /// are copied only once for all rows of a commit.
@@ -50,12 +53,26 @@ class table_writer {
 
   /// Uses MDB_APPEND if the key is above all existing keys. LMDB then fills each page completely, whereas an ordinary
   /// insert may split a page into two half-empty ones.
-  [[nodiscard]] int put(std::uint64_t number, byte_view content) {
+  [[nodiscard]] int put(std::uint64_t number, const sealed_value& value) {
     MDB_val key = key_of(number);
-    MDB_val value = value_of(content);
     const bool is_last = !last_key_ || number > *last_key_;
     if (is_last) last_key_ = number;
-    return mdb_cursor_put(cursor_.get(), &key, &value, is_last ? MDB_APPEND : 0U);
+    return value.put([&](MDB_val& space) {
+      return mdb_cursor_put(cursor_.get(), &key, &space, is_last ? MDB_RESERVE | MDB_APPEND : MDB_RESERVE);
+    });
+  }
+
+  /// Takes the checksum of the record with this key, if there is one, out of `digest`.
+  [[nodiscard]] int subtract(std::uint64_t number, std::uint64_t& digest) {
+    if (!last_key_ || number > *last_key_) return 0;
+    MDB_val key = key_of(number);
+    MDB_val value{};
+    const int status = mdb_get(txn_, table_, &key, &value);
+    if (status != 0) return status == MDB_NOTFOUND ? 0 : status;
+    const auto stored = sealed_value::split(view_of(value));
+    if (!stored) return MDB_CORRUPTED;
+    digest -= stored->checksum;
+    return 0;
   }
 
   [[nodiscard]] int erase(std::uint64_t number) {
@@ -90,7 +107,7 @@ int erase_oldest(MDB_txn* txn, Predicate should_erase) {
   MDB_val key{};
   MDB_val value{};
   int status = it.move(key, value, MDB_FIRST);
-  while (status == 0 && should_erase(number_of(key), stored_bytes(value.mv_size))) {
+  while (status == 0 && should_erase(number_of(key), stored_bytes(value.mv_size - sealed_value::checksum_bytes))) {
     if (const int delete_status = mdb_cursor_del(it.get(), /*flags=*/0); delete_status != 0) return delete_status;
     status = it.move(key, value, MDB_FIRST);
   }
@@ -100,7 +117,7 @@ int erase_oldest(MDB_txn* txn, Predicate should_erase) {
 }  // namespace
 
 int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
-               std::map<std::uint8_t, std::uint64_t>* tree_pages) {
+               std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages) {
   std::map<std::uint8_t, table_writer> tables;
   for (const auto& row : rows) {
     const auto [it, is_new] = tables.try_emplace(row.table);
@@ -109,7 +126,10 @@ int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replica
         return status;
       }
     }
-    const int status = row.value ? it->second.put(row.key, *row.value) : it->second.erase(row.key);
+    if (const int status = it->second.subtract(row.key, digest); status != 0) return status;
+    const auto checksum = row.value ? replication::row_checksum(row.table, row.key, *row.value) : 0;
+    digest += checksum;
+    const int status = row.value ? it->second.put(row.key, {*row.value, checksum}) : it->second.erase(row.key);
     if (status != 0) return status;
   }
   if (tree_pages != nullptr) {
@@ -138,7 +158,8 @@ int append_log(MDB_txn* txn, const std::vector<replication::log_entry>& entries)
   table_writer log;
   if (const int status = log.open(txn, format::log_table); status != 0) return status;
   for (const auto& entry : entries) {
-    if (const int status = log.put(entry.number.value(), entry.change.view()); status != 0) return status;
+    const sealed_value change{entry.change.view(), change_checksum(entry.number, entry.change.view())};
+    if (const int status = log.put(entry.number.value(), change); status != 0) return status;
   }
   return 0;
 }
@@ -166,9 +187,7 @@ int clear_log(MDB_txn* txn) {
 int put_meta(MDB_txn* txn, std::string_view key, byte_view value) {
   MDB_dbi table = 0;
   if (const int status = mdb_dbi_open(txn, format::meta_table, MDB_CREATE, &table); status != 0) return status;
-  MDB_val name = value_of(key);
-  MDB_val content = value_of(value);
-  return mdb_put(txn, table, &name, &content, /*flags=*/0);
+  return sealed_value{value, replication::named_checksum(key, value)}.put(txn, table, value_of(key));
 }
 
 std::uint64_t stored_bytes(std::uint64_t value_bytes) noexcept { return value_bytes + row_overhead_bytes; }
@@ -216,7 +235,7 @@ int measure_size_change(MDB_txn* txn, std::uint64_t generation, const std::vecto
       MDB_val key = key_of(number);
       MDB_val value{};
       status = mdb_get(txn, table, &key, &value);
-      if (status == 0) out.removed += stored_bytes(value.mv_size);
+      if (status == 0) out.removed += stored_bytes(value.mv_size - sealed_value::checksum_bytes);
     }
     if (status != 0 && status != MDB_NOTFOUND) return status;
   }

@@ -15,9 +15,10 @@ namespace muster::os::lmdb {
 
 /// Writes and erases `rows`, in their order, in the tables of one generation. A *generation* is a numbered set of
 /// tables (database_format.hpp). One generation holds the current rows, and an incoming snapshot fills the next.
+/// `digest` is that generation's, and follows the writes.
 /// Unless `tree_pages` is null, it receives the number of pages of each changed table, keyed by table number.
 [[nodiscard]] int write_rows(MDB_txn* txn, std::uint64_t generation, const std::vector<replication::row_write>& rows,
-                             std::map<std::uint8_t, std::uint64_t>* tree_pages);
+                             std::uint64_t& digest, std::map<std::uint8_t, std::uint64_t>* tree_pages);
 
 enum class generations { only, all_but };
 /// Drops the tables of `generation` (`only`), or those of every other generation (`all_but`).

@@ -17,6 +17,7 @@
 
 #include "muster/grid/replication/store/database_file.hpp"
 #include "muster/grid/replication/store/database_format.hpp"
+#include "muster/grid/replication/store/database_rewrite.hpp"
 #include "muster/grid/replication/store/lmdb_step.hpp"
 #include "muster/grid/replication/store/network_file_system.hpp"
 #include "muster/os/clock.hpp"
@@ -80,6 +81,28 @@ std::uint64_t default_reserve(std::uint64_t limit_bytes) noexcept {
   return std::min(std::clamp(limit_bytes / 16, mebibyte, 64 * mebibyte), limit_bytes / 2);
 }
 
+/// Creates the database if it is missing, checks all of it, and brings it to the current format.
+result<database_reader> prepare_database(const std::filesystem::path& directory) {
+  auto found = database_reader::open(directory);
+  if (!found && found.error().code == errc::not_found) {
+    return write_empty_database(directory, /*state=*/{}, /*kept_as=*/{}).and_then([&] {
+      return database_reader::open(directory);
+    });
+  }
+  const auto part = found ? find_sound_part(*found) : fail(found.error());
+  if (!part) return fail(part.error());
+  if (part->harmless_damage) return fail(*part->harmless_damage);
+  if (found->format() == format::version && !found->pages().has_hidden_commit()) return found;
+  // The new file has only our tables.
+  const auto kept_as =
+      found->foreign_tables().empty() ? std::filesystem::path{} : unused_file_name(directory, "shared");
+  if (const auto migrated = rewrite_database(*found, *part, directory, kept_as); !migrated) {
+    return fail(migrated.error().code, "the database must be written anew in format {}, and is unchanged: {}",
+                format::version, migrated.error().message);
+  }
+  return database_reader::open(directory);
+}
+
 }  // namespace
 
 // ---------------------------------------------------------------------------------------------------------- opening
@@ -93,43 +116,33 @@ std::uint64_t lmdb_store::replacement::pages() const noexcept {
 }
 
 result<std::unique_ptr<lmdb_store>> lmdb_store::open(const data_directory& directory, options settings) {
-  if (auto created = create_database_if_missing(directory.path()); !created) return fail(std::move(created).error());
+  const auto found = prepare_database(directory.path());
+  if (!found) return fail(found.error());
   settings.map_bytes = std::min(settings.map_bytes, settings.map_limit_bytes);
   auto env = lmdb::environment::open(directory.path(),
                                      {.map_bytes = settings.map_bytes, .tables_max = database_format::tables_max});
   if (!env) return fail(std::move(env).error());
-  auto generation = read_generation(*env, directory.path());
-  if (!generation) return fail(std::move(generation).error());
-  std::unique_ptr<lmdb_store> out{new lmdb_store{directory.path(), std::move(settings), std::move(*env), *generation}};
-
+  std::unique_ptr<lmdb_store> out{new lmdb_store{directory.path(), std::move(settings), std::move(*env), *found}};
   // Drop the rows of an unfinished replacement. On a full disk they stay until the next replacement begins.
   if (const int status = out->drop_other_generations(); status != 0 && lmdb::code_of(status) != errc::storage_full) {
     return lmdb::failure(status, fmt::format("cannot write the database in '{}'", directory.path().string()));
   }
-  if (auto detected = out->detect_copy(); !detected) return fail(std::move(detected).error());
-  if (auto recorded = out->record_instance_name(); !recorded) return fail(std::move(recorded).error());
+  if (auto recorded = out->record_identity(*found); !recorded) return fail(std::move(recorded).error());
   out->own_last_transaction_ = out->env_.last_transaction();
-  out->warn_if_shared_or_on_network();
+  out->warn_if_shared_or_on_network(found->foreign_tables());
   out->refresh_usage(/*pages_written=*/0);
   return out;
 }
 
-result<void> lmdb_store::detect_copy() {
-  auto original_identity = read_meta_record(env_, directory_, format::original_file_key);
-  if (!original_identity) return fail(std::move(original_identity).error());
-  const bytes identity = file_identity(env_.file());
-  if (*original_identity) {
-    is_copy_ = **original_identity != identity;
-    return {};
+result<void> lmdb_store::record_identity(const database_reader& found) {
+  if (!found.find_meta(format::original_file_key)) {
+    if (auto written = write_meta_record(format::original_file_key, file_identity(env_.file())); !written) {
+      return written;
+    }
   }
-  return write_meta_record(format::original_file_key, identity);
-}
-
-result<void> lmdb_store::record_instance_name() {
   const bytes name{options_.instance_name.begin(), options_.instance_name.end()};
-  const auto recorded = read_meta_record(env_, directory_, format::instance_key);
-  if (!recorded) return fail(recorded.error());
-  return name.empty() || *recorded == name ? result<void>{} : write_meta_record(format::instance_key, name);
+  const bool is_recorded = std::ranges::equal(found.find_meta(format::instance_key).value_or(byte_view{}), name);
+  return name.empty() || is_recorded ? result<void>{} : write_meta_record(format::instance_key, name);
 }
 
 void lmdb_store::warn(event warning, std::string_view message) const {
@@ -138,9 +151,9 @@ void lmdb_store::warn(event warning, std::string_view message) const {
   }
 }
 
-void lmdb_store::warn_if_shared_or_on_network() {
-  if (const auto names = foreign_tables(env_); !names.empty()) {
-    warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(names, ","))),
+void lmdb_store::warn_if_shared_or_on_network(const std::vector<std::string>& foreign_tables) {
+  if (!foreign_tables.empty()) {
+    warn(event{severity::warning, "database_shared"}.with("tables", fmt::format("{}", fmt::join(foreign_tables, ","))),
          "another program, such as a stock icegridregistry, has put its tables into this database; muster ignores "
          "them, so the registry lacks the changes that were made with that program");
   }
@@ -170,7 +183,7 @@ result<void> lmdb_store::commit_and_adopt(replication::commit&& step) {
 }
 
 lmdb_store::lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env,
-                       std::uint64_t generation)
+                       const database_reader& found)
     : directory_{std::move(directory)},
       options_{std::move(settings)},
       env_{std::move(env)},
@@ -179,7 +192,9 @@ lmdb_store::lmdb_store(std::filesystem::path directory, options settings, lmdb::
       reserve_pages_{
           (options_.reserve_bytes != 0 ? options_.reserve_bytes : default_reserve(options_.map_limit_bytes)) /
           page_bytes_},
-      generation_{generation},
+      generation_{found.generation()},
+      digest_{found.digest().value_or(0)},
+      is_copy_{found.is_copy()},
       watch_{directory_.string(), options_.warn_percent, options_.report} {}
 
 lmdb_store::~lmdb_store() = default;
@@ -248,8 +263,10 @@ result<void> lmdb_store::commit_changes(const replication::commit& step) {
 
 int lmdb_store::try_commit_changes(const replication::commit& step, bool uses_reserve) {
   lmdb::transaction txn;
+  std::uint64_t digest = digest_;
   int status = env_.begin_write(txn);
-  if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, /*tree_pages=*/nullptr);
+  if (status == 0) status = lmdb::write_rows(txn.get(), generation_, step.rows, digest, /*tree_pages=*/nullptr);
+  if (status == 0) status = lmdb::put_meta(txn.get(), format::digest_key, format::encode_number(digest));
   if (status == 0) status = lmdb::append_log(txn.get(), step.log_append);
   if (status == 0) status = lmdb::trim_log(txn.get(), step.log_trim_below);
   if (status == 0 && uses_reserve && !step.log_append.empty()) {
@@ -264,7 +281,9 @@ int lmdb_store::try_commit_changes(const replication::commit& step, bool uses_re
   if (status == 0 && is_adopting_) {
     status = lmdb::put_meta(txn.get(), format::original_file_key, file_identity(env_.file()));
   }
-  return status == 0 ? txn.commit() : status;
+  if (status == 0) status = txn.commit();
+  if (status == 0) digest_ = digest;
+  return status;
 }
 
 // ------------------------------------------------------------------------------------------------------ replacement
@@ -327,8 +346,8 @@ int lmdb_store::add_to_replacement(const replication::commit& step) {
   for (const auto& row : step.rows) {
     replacement_.bytes_in_txn += lmdb::stored_bytes(row.value ? row.value->size() : 0);
   }
-  if (const int status =
-          lmdb::write_rows(replacement_.txn.get(), replacement_.generation, step.rows, &replacement_.pages_by_table);
+  if (const int status = lmdb::write_rows(replacement_.txn.get(), replacement_.generation, step.rows,
+                                          replacement_.digest, &replacement_.pages_by_table);
       status != 0) {
     return status;
   }
@@ -360,13 +379,15 @@ int lmdb_store::swap_in_replacement(const replication::commit& step) {
   if (status == 0) status = lmdb::clear_log(txn);
   if (status == 0) status = lmdb::append_log(txn, step.log_append);
   if (status == 0) {
-    status = lmdb::put_meta(txn, format::generation_key, format::encode_generation(replacement_.generation));
+    status = lmdb::put_meta(txn, format::generation_key, format::encode_number(replacement_.generation));
   }
+  if (status == 0) status = lmdb::put_meta(txn, format::digest_key, format::encode_number(replacement_.digest));
   if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
   if (status == 0) status = preallocate_file(pages_end + free_list_pages);
   if (status == 0) status = replacement_.txn.commit();
   if (status != 0) return status;
   generation_ = replacement_.generation;
+  digest_ = replacement_.digest;
   // The transaction also counts as large if it may have dropped large tables. With pages of 4 KiB, `free_list_pages`
   // exceeds 64 once LMDB has used 64 MiB of the file.
   const bool is_large = replacement_.bytes_in_txn >= large_transaction_bytes || free_list_pages > 64;
@@ -533,15 +554,8 @@ storage_usage lmdb_store::current_usage() const {
 // ------------------------------------------------------------------------------------------------------------- load
 
 result<void> lmdb_store::load(replication::load_visitor& visitor) {
-  // LMDB lets only one transaction at a time open table handles. `read_database` opens them in its own transaction, so
-  // the transaction of a replacement must end first.
-  if (const int status = commit_open_replacement(); status != 0) {
-    is_replacement_lost_ = true;
-    return record_failure(diagnose_write(status, replacement_.pages()));
-  }
-  if (auto read = read_database(env_, directory_, visitor); !read) return read;
-  // Reopening unmaps the pages that were read, so that they no longer count as this process's memory.
-  return env_.high_water_pages() * page_bytes_ < large_transaction_bytes ? result<void>{} : reopen();
+  auto database = database_reader::open(directory_);
+  return database ? database->read_all(visitor) : fail(std::move(database).error());
 }
 
 }  // namespace muster::os

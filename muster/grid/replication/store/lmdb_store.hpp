@@ -12,6 +12,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/replication/store.hpp"
 #include "muster/grid/replication/store/data_directory.hpp"
+#include "muster/grid/replication/store/database_reader.hpp"
 #include "muster/grid/replication/store/lmdb_environment.hpp"
 #include "muster/grid/replication/store/storage_usage.hpp"
 
@@ -49,8 +50,9 @@ class lmdb_store final : public replication::store {
     std::string instance_name{};
   };
 
-  /// Opens the directory's database, or creates an empty one. `directory` must outlive the store. A failure changes no
-  /// data. The errors are `corrupt`, `incompatible` (a later version wrote the file), `io_error` and `storage_full`.
+  /// Opens the directory's database, or creates an empty one. It checks the whole file first, and converts an older
+  /// format. `directory` must outlive the store. A failure changes no data. The errors are `corrupt` (see
+  /// damaged_database.hpp), `incompatible` (a later version wrote the file), `io_error` and `storage_full`.
   [[nodiscard]] static result<std::unique_ptr<lmdb_store>> open(const data_directory& directory, options settings);
   ~lmdb_store() override;
   lmdb_store(const lmdb_store&) = delete;
@@ -64,6 +66,7 @@ class lmdb_store final : public replication::store {
 
   [[nodiscard]] result<void> commit(replication::commit&& step) override;
   [[nodiscard]] result<void> load(replication::load_visitor& visitor) override;
+  [[nodiscard]] std::optional<std::uint64_t> digest() const override { return digest_; }
 
   /// How full the map and the disk were at a recent commit. May be called from any thread.
   [[nodiscard]] storage_usage current_usage() const;
@@ -74,12 +77,13 @@ class lmdb_store final : public replication::store {
     std::uint64_t generation = 0;  ///< 0 if no replacement is being built
     lmdb::transaction txn;
     std::uint64_t bytes_in_txn = 0;
+    std::uint64_t digest = 0;
     /// The size of each new table. The transaction needs at most this many pages, however often it rewrites them.
     std::map<std::uint8_t, std::uint64_t> pages_by_table;
     [[nodiscard]] std::uint64_t pages() const noexcept;
   };
 
-  lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env, std::uint64_t generation);
+  lmdb_store(std::filesystem::path directory, options settings, lmdb::environment env, const database_reader& found);
 
   [[nodiscard]] result<void> commit_changes(const replication::commit& step);
   [[nodiscard]] int try_commit_changes(const replication::commit& step, bool uses_reserve);
@@ -89,11 +93,11 @@ class lmdb_store final : public replication::store {
   /// Commits the replacement's transaction if it is open.
   [[nodiscard]] int commit_open_replacement();
   [[nodiscard]] int drop_other_generations();
-  [[nodiscard]] result<void> detect_copy();
-  [[nodiscard]] result<void> record_instance_name();
+  /// Records the instance name, and which file is the original if the database does not say.
+  [[nodiscard]] result<void> record_identity(const database_reader& found);
   [[nodiscard]] result<void> write_meta_record(std::string_view name, byte_view value);
   /// Warns if another program has put its own tables into the database, or if the file is on a network file system.
-  void warn_if_shared_or_on_network();
+  void warn_if_shared_or_on_network(const std::vector<std::string>& foreign_tables);
   void warn(event warning, std::string_view message) const;
 
   // `pages_needed` is an estimate for one step. `pages_end` is a position, in pages from the start of the file.
@@ -127,12 +131,13 @@ class lmdb_store final : public replication::store {
   std::uint64_t file_pages_ = 0;
   std::uint64_t zeroed_pages_end_ = 0;  ///< where the pages written by `prefill_with_zeros` end
   std::uint64_t generation_;
+  std::uint64_t digest_;
+  bool is_copy_;
   std::uint64_t own_last_transaction_ = 0;  ///< detects commits by other programs
   replacement replacement_;
   /// Writing the replacement's rows failed. Its remaining steps are refused, so the snapshot must be sent again.
   bool is_replacement_lost_ = false;
   bool has_failed_ = false;
-  bool is_copy_ = false;
   bool is_adopting_ = false;  ///< true while `commit_and_adopt` runs
 
   storage_watch watch_;

@@ -241,13 +241,15 @@ TEST(lmdb_store, grows_its_map_up_to_the_bound) {
 TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   database db{{.map_bytes = mebibyte / 2, .map_limit_bytes = mebibyte}};
   std::uint64_t number = 0;
+  std::uint64_t last_change = 0;
   std::vector<std::uint64_t> stored_keys;
   const auto add_rows = [&](std::size_t count) {
-    commit step = change(number + count, {});
+    commit step = change(last_change + 1, {});
     for (std::size_t i = 0; i < count; ++i) {
       step.rows.push_back({1, ++number, filled(150, number)});
     }
     auto committed = db->commit(std::move(step));
+    if (committed) ++last_change;
     for (std::uint64_t i = number - count + 1; committed && i <= number; ++i) {
       stored_keys.push_back(i);
     }
@@ -275,18 +277,18 @@ TEST(lmdb_store, refuses_additions_in_a_full_map_and_accepts_deletions) {
   EXPECT_EQ(db.content(), full_content);
 
   // A record can still be replaced by one of the same size, and records can be deleted in any order.
-  ASSERT_TRUE(db->commit(change(++number, {{1, stored_keys.front(), filled(150, 1)}})));
+  ASSERT_TRUE(db->commit(change(++last_change, {{1, stored_keys.front(), filled(150, 1)}})));
   prng random{1};
   for (std::size_t i = stored_keys.size(); i > 1; --i) {
     std::swap(stored_keys[i - 1], stored_keys[random.below(i)]);
   }
   const std::size_t initial_count = stored_keys.size();
   while (stored_keys.size() > initial_count / 20) {
-    commit step = change(number + 5, {});
+    commit step = change(last_change + 5, {});
     step.log_append.clear();
     for (int i = 0; i < 5; ++i) {
       step.rows.push_back({1, stored_keys.back(), std::nullopt});
-      step.log_append.push_back({serial{++number}, shared_bytes{filled(60, number)}});
+      step.log_append.push_back({serial{++last_change}, shared_bytes{filled(60, number)}});
       stored_keys.pop_back();
     }
     const auto deleted = db->commit(std::move(step));

@@ -41,6 +41,7 @@ findings examine_replica(const replica_view& replica) {
   if (replica.lacks_master) add(kind::no_master, "reaches no master, so nothing can be changed");
   if (!replica.trouble.empty()) add(kind::replica_in_trouble, "reports: " + replica.trouble);
   if (!replica.refusal.empty()) add(kind::replica_refused, "is refused by the master: " + replica.refusal);
+  if (!replica.dispute.empty()) add(kind::data_differs, "has other data: " + replica.dispute);
   if (replica.presence == replica_presence::behind) add(kind::slave_behind, "is still catching up with the master");
   if (replica.presence == replica_presence::missing) {
     add(kind::slave_missing, "is not connected to the master; if it is retired, use `muster replicas forget`");

@@ -24,6 +24,7 @@ struct replica_view {
   bool lacks_master{false};
   std::string trouble{};
   std::string refusal{};  ///< why the master refuses a replica of this name
+  std::string dispute{};  ///< see `replication::disputes`
 };
 
 [[nodiscard]] findings examine_replica(const replica_view& replica);

@@ -15,6 +15,7 @@ enum class kind : std::uint8_t {
   no_master,
   replica_in_trouble,
   replica_refused,
+  data_differs,
   slave_missing,
   slave_behind,
   application_invalid,
@@ -36,11 +37,11 @@ enum class kind : std::uint8_t {
 };
 
 inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master",           "replica_in_trouble",  "replica_refused",     "slave_missing",        "slave_behind",
-     "application_invalid", "rollout_interrupted", "node_down",           "node_never_connected", "agent_missing",
-     "other_grid",          "name_conflict",       "disk_filling",        "certificate_expiring", "installation_failed",
-     "server_start_failed", "server_crashing",     "server_check_failed", "group_unavailable",    "removal_paused",
-     "service_unavailable"});
+    {"no_master",           "replica_in_trouble",  "replica_refused",     "data_differs",        "slave_missing",
+     "slave_behind",        "application_invalid", "rollout_interrupted", "node_down",           "node_never_connected",
+     "agent_missing",       "other_grid",          "name_conflict",       "disk_filling",        "certificate_expiring",
+     "installation_failed", "server_start_failed", "server_crashing",     "server_check_failed", "group_unavailable",
+     "removal_paused",      "service_unavailable"});
 static_assert(kind_names.size() == static_cast<std::size_t>(kind::service_unavailable) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {

@@ -1,0 +1,91 @@
+#include "apps/daemons/replica_database.hpp"
+
+#include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/registry/replication_options.hpp"
+#include "muster/grid/replication/store/copied_database.hpp"
+#include "muster/grid/replication/store/damaged_database.hpp"
+
+namespace muster::apps {
+namespace {
+
+/// Checksums that are added to a database of format 1 vouch for nothing, so its rows are decoded first. So are those
+/// that an operator wants to replace.
+result<void> check_rows_decode(const os::data_directory& directory, const config::start_options& start) {
+  auto database = os::database_reader::open(directory.path());
+  if (!database || (database->digest() && !start.initialise_from_replica)) return {};
+  catalog::loader rows;
+  const auto decoded = database->read_rows(std::bind_front(&catalog::loader::add, &rows)).and_then([&] {
+    return rows.finish().map([](const catalog::state&) {});
+  });
+  if (decoded || decoded.error().code != errc::corrupt) return {};
+  return decoded;
+}
+
+result<void> handle_damage(const os::data_directory& directory, const config::registry_settings& settings,
+                           const error& damage, bool are_rows_usable, event_log& log) {
+  if (settings.start.read_only) return fail(damage);
+  const auto report = [&](std::string_view name, const std::filesystem::path& kept, std::string_view outcome) {
+    log.write(event{severity::error, name}
+                  .with("database", settings.database.path)
+                  .with("message", fmt::format("{}; it is kept as '{}', and {}; check this machine's disk and memory",
+                                               damage.message, kept.filename().string(), outcome)));
+  };
+  const auto repaired = are_rows_usable ? os::drop_harmless_damage(directory) : fail(damage);
+  if (repaired) {
+    report("database_repaired", *repaired, "the replica goes on without the damaged part, which it does not need");
+    return {};
+  }
+  if (repaired.error().code != errc::corrupt) {
+    return fail(repaired.error().code, "{}; its repair has failed: {}", damage.message, repaired.error().message);
+  }
+  const auto meta = os::verified_meta_of(directory);
+  const bool may_find_replica = (meta && !meta->known_replicas.empty()) || !settings.locator.default_locator.empty() ||
+                                settings.locator.uses_discovery_plugin || settings.start.initialise_from_replica;
+  if (!may_find_replica) {
+    return fail(damage.code,
+                "{}; restore a backup into a new directory (muster db restore), or start once with "
+                "--initdb-from-replica SLAVE and an Ice.Default.Locator that names that slave",
+                damage.message);
+  }
+  const auto kept = os::set_database_aside(directory, meta);
+  if (!kept) return fail(kept.error().code, "{}; it cannot be set aside: {}", damage.message, kept.error().message);
+  report("database_damaged", *kept, "the replica needs the data of another one");
+  return {};
+}
+
+result<void> mark_if_copy(os::lmdb_store& store, const config::registry_settings& settings, event_log& log) {
+  if (!store.is_copy() || settings.start.read_only) return {};
+  const bool has_arbiter = !settings.arbiter.kind.empty();
+  if (!has_arbiter && !os::starts_as_master(store, registry::to_replication_options(settings))) return {};
+  if (auto marked = os::mark_for_new_term(store); !marked) return marked;
+  log.write(event{severity::warning, "database_copied"}
+                .with("database", settings.database.path)
+                .with("message",
+                      fmt::format("the database is a copy, as made by cp or rsync, so {}: other replicas may "
+                                  "have changes that were made after the copy was taken",
+                                  has_arbiter ? "it does not count as in sync" : "this master begins a new term")));
+  return {};
+}
+
+}  // namespace
+
+result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
+                                                              const config::registry_settings& settings,
+                                                              event_log& log) {
+  const os::lmdb_store::options options{.map_bytes = settings.database.map_bytes,
+                                        .map_limit_bytes = settings.database.map_bytes_max,
+                                        .warn_percent = settings.database.map_warn_percent,
+                                        .report = [&log](const event& warning) { log.write(warning); },
+                                        .instance_name = settings.instance_name};
+  const auto open = [&] { return os::lmdb_store::open(directory, options); };
+  const auto decoded = check_rows_decode(directory, settings.start);
+  auto store = decoded.and_then(open);
+  if (!store && store.error().code == errc::corrupt) {
+    store = handle_damage(directory, settings, store.error(), decoded.has_value(), log).and_then(open);
+  }
+  if (!store) return store;
+  if (auto marked = mark_if_copy(**store, settings, log); !marked) return fail(std::move(marked).error());
+  return store;
+}
+
+}  // namespace muster::apps

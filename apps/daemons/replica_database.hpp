@@ -1,0 +1,19 @@
+#pragma once
+
+#include <memory>
+
+#include "muster/base/event.hpp"
+#include "muster/base/result.hpp"
+#include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/replication/store/lmdb_store.hpp"
+
+namespace muster::apps {
+
+/// Opens the database of a starting replica. It marks a copy for a new term. It repairs damage if the file alone allows
+/// that, and otherwise sets the file aside if another replica may supply the data. Else it fails, names the remedy and
+/// changes nothing. `directory` and `log` must outlive the store.
+[[nodiscard]] result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
+                                                                            const config::registry_settings& settings,
+                                                                            event_log& log);
+
+}  // namespace muster::apps

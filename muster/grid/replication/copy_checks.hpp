@@ -1,0 +1,27 @@
+#pragma once
+
+#include "muster/grid/replication/durable_meta.hpp"
+#include "muster/grid/replication/messages.hpp"
+
+/// Pure functions that tell a restored or cloned copy of a database from the *original*: the history that went on
+/// without it. All arguments have the same database. See docs/internals/adr/0033-a-machine-knows-its-grid.md.
+namespace muster::replication {
+
+/// Whether `copy` has terms that `original` lacks, all begun by copies. If that also holds the other way round, two
+/// replicas must hold a change of `original` alone. The numbers of such terms prove nothing.
+[[nodiscard]] bool is_copy_beside(const history& copy, const history& original) noexcept;
+
+/// Whether the grid has gone on with the copy: two replicas hold a change of it, or a slave follows it while the
+/// original has nothing to lose. Requires `is_copy_beside`.
+[[nodiscard]] bool has_succeeded(const self_description& copy, const self_description& original) noexcept;
+
+/// Whether `other` is a copy that must give way to `self`.
+[[nodiscard]] bool is_stray_copy(const self_description& other, const self_description& self) noexcept;
+
+/// Of two masters in the same term, one runs on a clone of the other's disk. Whether `self` has more to show.
+[[nodiscard]] bool outranks_twin(const self_description& self, const self_description& twin) noexcept;
+
+/// Whether a master with these metadata gets back all that it may have acknowledged by copying `source`.
+[[nodiscard]] bool restores_lost_master(const durable_meta& own, const history& source) noexcept;
+
+}  // namespace muster::replication

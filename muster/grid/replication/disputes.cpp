@@ -1,0 +1,63 @@
+#include "muster/grid/replication/disputes.hpp"
+
+#include "muster/grid/replication/copy_checks.hpp"
+
+namespace muster::replication {
+namespace {
+
+/// An empty text if the two agree, and nothing if that cannot be told now.
+std::optional<std::string> find_dispute(const self_description& self, const self_description& other) {
+  const auto& own = self.history;
+  if (other.history.database != own.database) return "";
+  const bool has_started_as_master = other.phase == phase::serving || other.phase == phase::stepped_down;
+  const bool is_twin = self.role == role::master && other.history.terms == own.terms;
+  if (has_started_as_master && (is_twin || is_copy_beside(other.history, own)) &&
+      (self.phase == phase::serving || self.phase == phase::active)) {
+    return "a second master runs under this name on a restored or cloned database; stop it, or start it once with "
+           "--initdb-from-replica, which saves its own changes to a file";
+  }
+  if (!self.evidence.digest || !other.evidence.digest) return "";
+  if (other.history.last != own.last || fork_point(own, other.history) != own.last) return std::nullopt;
+  if (self.evidence.digest == other.evidence.digest) return "";
+  return fmt::format(
+      "its rows differ from those of '{}' after the same change; compare their `muster db export`, and start the wrong "
+      "one once with --initdb-from-replica; if that is the master, first promote a slave",
+      self.name);
+}
+
+}  // namespace
+
+void disputes::observe(const self_description& other, instant now) {
+  std::erase_if(by_incarnation_, [&](const auto& entry) {
+    // A slave has restarted, perhaps with the right data.
+    const bool is_replaced = entry.second.name == other.name && other.name != shared_.options.name &&
+                             entry.first != other.incarnation && other.role == role::slave;
+    return now >= entry.second.ends_at || is_replaced;
+  });
+  if (!shared_.history().has_database()) return;
+  const auto found = find_dispute(shared_.describe_self(), other);
+  if (found && found->empty()) {
+    by_incarnation_.erase(other.incarnation);
+    return;
+  }
+  if (found && !by_incarnation_.contains(other.incarnation) &&
+      by_incarnation_.size() < shared_.options.known_replicas_max) {
+    const auto message = *found + shared_.location_suffix(other);
+    by_incarnation_[other.incarnation] = {other.name, message, now};
+    shared_.report(event_kind::data_differs, other.name, message);
+  }
+  // A master announces itself at least once in 1.5 intervals.
+  if (const auto known = by_incarnation_.find(other.incarnation); known != by_incarnation_.end()) {
+    known->second.ends_at = now + 2 * shared_.options.announce_interval;
+  }
+}
+
+std::map<std::string, std::string> disputes::current(instant now) const {
+  std::map<std::string, std::string> out;
+  for (const auto& [incarnation, one] : by_incarnation_) {
+    if (now < one.ends_at) out.emplace(one.name, one.message);
+  }
+  return out;
+}
+
+}  // namespace muster::replication

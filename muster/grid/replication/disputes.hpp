@@ -1,0 +1,33 @@
+#pragma once
+
+#include <map>
+#include <string>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/replication/shared_state.hpp"
+
+namespace muster::replication {
+
+/// Remembers the running replicas of this database whose data contradicts this one's: a copy that is a second master,
+/// or one with other rows after the same change. Neither can be settled without an operator.
+class disputes {
+ public:
+  explicit disputes(shared_state& shared) noexcept : shared_{shared} {}
+
+  /// Called with what each other replica says about itself.
+  void observe(const self_description& other, instant now);
+  /// A message with the remedy, by the other replica's name.
+  [[nodiscard]] std::map<std::string, std::string> current(instant now) const;
+
+ private:
+  struct dispute {
+    std::string name;
+    std::string message;
+    instant ends_at;  ///< unless that process is heard again
+  };
+
+  shared_state& shared_;
+  std::map<uuid, dispute> by_incarnation_;
+};
+
+}  // namespace muster::replication

@@ -1,0 +1,34 @@
+#include "muster/grid/replication/store/damaged_database.hpp"
+
+#include "muster/grid/replication/store/database_file.hpp"
+#include "muster/grid/replication/store/database_format.hpp"
+#include "muster/grid/replication/store/database_rewrite.hpp"
+
+namespace muster::os {
+
+result<std::filesystem::path> drop_harmless_damage(const data_directory& directory) {
+  auto source = database_reader::open(directory.path());
+  if (!source) return fail(std::move(source).error());
+  auto kept = unused_file_name(directory.path(), "damaged");
+  return find_sound_part(*source)
+      .and_then([&](const sound_part& part) { return rewrite_database(*source, part, directory.path(), kept); })
+      .map([&] { return kept; });
+}
+
+std::optional<replication::durable_meta> verified_meta_of(const data_directory& directory) {
+  const auto source = database_reader::open(directory.path());
+  const auto state = source && source->format() != 1 ? source->find_meta(database_format::state_key) : std::nullopt;
+  if (!state) return std::nullopt;
+  auto meta = source->is_copy() ? replication::mark_restored(*state).and_then(replication::decode_meta)
+                                : replication::decode_meta(*state);
+  return meta ? std::optional{*std::move(meta)} : std::nullopt;
+}
+
+result<std::filesystem::path> set_database_aside(const data_directory& directory,
+                                                 const std::optional<replication::durable_meta>& verified) {
+  auto kept = unused_file_name(directory.path(), "damaged");
+  const auto meta = after_loss(verified.value_or(replication::durable_meta{}));
+  return write_empty_database(directory.path(), encode(meta), kept).map([&] { return kept; });
+}
+
+}  // namespace muster::os

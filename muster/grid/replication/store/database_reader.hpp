@@ -1,0 +1,83 @@
+#pragma once
+
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "muster/base/result.hpp"
+#include "muster/grid/replication/store.hpp"
+#include "muster/grid/replication/store/page_reader.hpp"
+
+namespace muster::os {
+
+/// Reads a replica's database in any released format (database_format.hpp), and checks all that it reads. It never
+/// passes on a record with a wrong checksum. Errors about damage have the code `corrupt`, and name the file.
+///
+/// If a replica may be running, the caller must hold a read transaction; see `lmdb::page_reader`.
+class database_reader {
+ public:
+  using row_visitor = std::function<result<void>(std::uint8_t table, std::uint64_t key, byte_view value)>;
+  using change_visitor = std::function<result<void>(replication::serial number, byte_view change)>;
+
+  /// Reads the list of tables and the table `meta`. Succeeds for any LMDB file whose last commit is known.
+  [[nodiscard]] static result<database_reader> open(const std::filesystem::path& directory);
+
+  /// Fails if the list of tables or `meta` is damaged, and with `incompatible` if the format is not one of ours.
+  [[nodiscard]] const result<void>& check_front() const noexcept { return front_; }
+  /// 0 if the file does not say.
+  [[nodiscard]] std::uint64_t format() const noexcept { return format_; }
+  /// The sound records of `meta`. None if the whole table may be outdated.
+  [[nodiscard]] const std::map<std::string, bytes, std::less<>>& meta() const noexcept { return meta_; }
+  [[nodiscard]] std::optional<byte_view> find_meta(std::string_view name) const;
+  [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
+  /// Nothing in format 1.
+  [[nodiscard]] std::optional<std::uint64_t> digest() const noexcept { return digest_; }
+  /// Whether this is a copy of the file in which `meta` was written.
+  [[nodiscard]] bool is_copy() const;
+
+  /// Visits the rows by table and key. Only the end shows whether one is missing.
+  [[nodiscard]] result<void> read_rows(const row_visitor& visit);
+  /// Visits the sound entries in order, also those after a damaged one. A gap counts as damage.
+  [[nodiscard]] result<void> read_log(const change_visitor& visit);
+  /// Checks the pages that hold no content: the list of free ones, and the rows of an unfinished replacement. Call it
+  /// after the other two.
+  [[nodiscard]] result<void> check_spare_pages();
+  /// All of the above.
+  [[nodiscard]] result<void> read_all(replication::load_visitor& visitor);
+
+  [[nodiscard]] const std::map<std::string, lmdb::tree>& tables() const noexcept { return tables_; }
+  /// The names of the tables that other programs have added.
+  [[nodiscard]] std::vector<std::string> foreign_tables() const;
+  [[nodiscard]] const lmdb::page_reader& pages() const noexcept { return pages_; }
+
+ private:
+  database_reader(std::filesystem::path directory, lmdb::page_reader pages)
+      : directory_{std::move(directory)}, pages_{std::move(pages)} {}
+
+  [[nodiscard]] result<void> read_front();
+  [[nodiscard]] result<void> read_meta(const lmdb::tree& table);
+  [[nodiscard]] result<void> refuse_format() const;
+  /// Visits the records of a table with numeric keys. `checksum_of(key, content)` gives the expected checksum.
+  template <typename Checksum, typename Visit>
+  [[nodiscard]] result<void> read_numbered(const std::string& name, Checksum checksum_of, Visit visit);
+  [[nodiscard]] tl::unexpected<error> damage(std::string_view clause) const;
+
+  std::filesystem::path directory_;
+  lmdb::page_reader pages_;
+  result<void> front_;
+  std::map<std::string, lmdb::tree> tables_;
+  std::map<std::string, bytes, std::less<>> meta_;
+  std::uint64_t format_{0};
+  std::uint64_t generation_{0};
+  std::optional<std::uint64_t> digest_;
+};
+
+/// The error for a damaged file, with a clause such as "page 7 is unreadable".
+[[nodiscard]] tl::unexpected<error> damage_in(const std::filesystem::path& file, std::string_view clause);
+
+}  // namespace muster::os

@@ -1,0 +1,85 @@
+"""An old backup of a master with `muster agent --server` is restored."""
+
+import shutil
+import unittest
+
+from support.commands import muster
+from support.founded_grid import FoundedGridTest
+from support.nodes import is_alive
+
+
+class RestoredServerTest(FoundedGridTest):
+    def setUp(self):
+        super().setUp()
+        muster("db", "backup", self.founder.data / "registry", self.folder / "backup")
+        self.later_pid = self.deploy("later")
+
+    def restore_on(self, machine):
+        shutil.rmtree(machine.data, ignore_errors=True)
+        machine.data.mkdir(parents=True)
+        muster("db", "restore", self.folder / "backup", machine.data / "registry")
+
+    def test_a_rehearsal_on_a_spare_machine_does_not_depose_the_master(self):
+        spare = self.grid.add_agent("spare", *self.founder.options)
+        spare.name = "a"
+        self.restore_on(spare)
+        self.slave.suspend()
+        self.founder.suspend()
+        spare.start().wait_log("event=first_token_stored")
+        self.founder.resume()
+        self.slave.resume()
+        spare.wait_log("event=stepped_down")
+        self.founder.wait_log("event=data_differs")
+        self.deploy("after")
+        self.assertTrue(is_alive(self.later_pid))
+
+    def test_a_restored_master_that_starts_first_takes_no_node_until_it_is_forced(self):
+        self.founder.kill()
+        self.slave.kill()
+        self.restore_on(self.founder)
+        self.founder.start(wait=False)
+        self.agent.wait_log("restored or cloned database that lacks later changes")
+        self.founder.wait_for(lambda: "--force" in self.founder.muster("status"), "names the remedy")
+        self.assertTrue(is_alive(self.later_pid))
+        self.founder.stop()
+        self.founder.start("--force")
+        self.agent.wait_for(lambda: not is_alive(self.later_pid), "has stopped the program that the backup lacks")
+        self.assertTrue(is_alive(self.pid))
+
+    def test_a_forced_start_on_a_backup_writes_a_token(self):
+        for machine in (self.founder, self.slave):
+            machine.kill()
+        self.restore_on(self.founder)
+        self.founder.start("--force").wait_log("event=first_token_stored")
+        self.assertIn("admin-2", self.founder.muster("token", "list"))
+
+    def test_a_slave_can_be_promoted_beside_a_restored_master(self):
+        self.founder.kill()
+        self.slave.suspend()
+        self.restore_on(self.founder)
+        self.founder.start().wait_log("event=term_begun replica=a serial=2")
+        self.slave.resume()
+        self.slave.wait_log("event=refused_by_master")
+        self.slave.muster("replicas", "promote", "b", token=self.token)
+        self.founder.wait_log("event=stepped_down")
+        self.founder.stop()
+        self.founder.start().wait_log("event=tail_saved")
+        self.wait_roles(self.slave, a="slave", b="master")
+        self.assertTrue(is_alive(self.later_pid))
+
+    def test_the_nodes_follow_when_all_servers_are_restored_and_the_operator_has_a_token(self):
+        for machine in (self.founder, self.slave):
+            machine.kill()
+        self.restore_on(self.founder)
+        shutil.rmtree(self.slave.data)
+        self.founder.start(wait=False).wait_log("event=term_begun replica=a serial=2")
+        self.slave.start()
+        self.agent.wait_for(lambda: not is_alive(self.later_pid), "has stopped the program that the backup lacks")
+        self.assertNotEqual(self.founder.token, self.token)
+        self.deploy("after")
+        self.founder.muster("app", "remove", "after", token=self.token)
+        self.wait_problems(self.founder)
+
+
+if __name__ == "__main__":
+    unittest.main()
