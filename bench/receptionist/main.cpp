@@ -40,6 +40,7 @@ const std::vector<receptionist_measurement>& all_receptionist_measurements() {
       {"messages", "tell and ping-pong within a process, compared with a post to a strand", measure_messages},
       {"path-router", "a message through a path router, compared with a direct ref", measure_path_router},
       {"topic", "the frames of a message to 1,000 subscribers on four nodes", measure_topic},
+      {"overload", "a service at twice its capacity, and after a stall, with callers that retry", measure_overload},
       {"entities", "memory per entity; a message to an entity, compared with a direct ref", measure_entities},
       {"singleton", "kill -9 of a singleton's node -> it answers again", measure_singleton},
       {"turns", "an actor's longest uninterrupted work while a node with 1,000,000 registrations joins or leaves",

@@ -38,6 +38,9 @@ void measure_messages(receptionist_context& env);
 // measure_routing.cpp
 void measure_path_router(receptionist_context& env);
 void measure_topic(receptionist_context& env);
+// measure_overload.cpp
+void measure_overload(receptionist_context& env);
+
 // measure_placement.cpp
 void measure_entities(receptionist_context& env);
 void measure_singleton(receptionist_context& env);

@@ -13,7 +13,7 @@ cell::activities& cell::ensure_activities() {
 
 coroutine_set& cell::coroutines() {
   if (!has_coroutines_) {
-    ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_);
+    ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_, deadline_);
     has_coroutines_ = true;
   }
   return *activities_->coroutines;
@@ -34,6 +34,23 @@ void cell::cancel_activities() noexcept {
   for (cell* const child : children_) {
     child->handle_stop(stop_now_.load(std::memory_order_relaxed) ? stop_when::now : stop_when::drained);
   }
+}
+
+bool cell::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
+  if (time.deadline == instant_never) return true;
+  const instant current = now();
+  if (current >= time.deadline) {
+    ensure_activities().calls.handle_expired(time, current);
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::expired);
+    return false;
+  }
+  if (reply_to && activities_ && activities_->calls.refuses(time, current)) {
+    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::overloaded);
+    refs::target(reply_to)->refuse_call({errc::limit_exceeded, fmt::format("{} is overloaded", address())});
+    return false;
+  }
+  deadline_ = time.deadline;
+  return true;
 }
 
 void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {

@@ -74,6 +74,11 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   [[nodiscard]] actor_ref<M> self() const;
   [[nodiscard]] const std::string& path() const noexcept;
   [[nodiscard]] instant now() const;
+  /// When the caller of the current request gives up, also after a `co_await`. It is `instant_never` unless the request
+  /// names its `reply` and was asked.
+  [[nodiscard]] instant deadline() const noexcept;
+  /// The time until `deadline`, as the timeout of a further `ask`. Without a deadline it is `default_ask_timeout`.
+  [[nodiscard]] duration time_left() const;
   /// True if this turn runs on the sender's thread, inside `tell` (see `spawn_options::is_brief`).
   [[nodiscard]] bool is_at_teller() const noexcept;
   /// Writes to the actor system's log.
@@ -111,9 +116,9 @@ class actor_context : public actor_kernel::spawning<actor_context<M>> {
   /// result is the first answer or an error:
   /// - `timed_out`: no answer came in time.
   /// - `unavailable`: `target` stopped without answering, or its node is unreachable.
-  /// - `limit_exceeded`: the mailbox of `target` is full.
+  /// - `limit_exceeded`: the mailbox of `target` is full, or `target` is overloaded.
   ///
-  /// After an error, `target` may have handled the request, or may still handle it later.
+  /// Unless `is_safe_to_repeat(error)`, `target` may have handled the request, or may still handle it later.
   template <typename Reply, typename Request, typename MakeRequest, typename OnReply>
   void ask(const actor_ref<Request>& target, MakeRequest&& make_request, duration timeout, OnReply&& on_reply);
 

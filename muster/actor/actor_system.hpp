@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "muster/actor/actor.hpp"
+#include "muster/actor/callback_answer.hpp"
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/remote.hpp"
@@ -107,6 +108,14 @@ class actor_system : public actor_kernel::spawning<actor_system> {
     return future;
   }
 
+  /// Like the last `ask`, for a program with its own event loop. Calls `on_reply(result<Reply>)` exactly once, on a
+  /// thread of the pool. Only once the system stops may it run on any thread, also inside this call.
+  template <typename Target, actor_kernel::askable Request, typename OnReply>
+  void ask(const actor_ref<Target>& target, Request request, duration timeout, OnReply on_reply) {
+    actor_kernel::ask_request(kernel_, target, std::move(request), timeout,
+                              actor_kernel::callback_answer<OnReply>{kernel_, std::move(on_reply)});
+  }
+
   [[nodiscard]] const std::string& name() const noexcept;
   [[nodiscard]] instant now() const;
   [[nodiscard]] muster::dead_letters& dead_letters() noexcept;
@@ -144,9 +153,11 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// Starts the shutdown and returns immediately. The steps are:
   /// 1. In a cluster, remove this node's actors from the receptionist. Wait until other nodes stop sending, but at most
   ///    for `cluster::options::drain_timeout`.
-  /// 2. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
+  /// 2. Let the actors finish their open requests and asks, and the messages that follow from them. This takes at most
+  ///    80% of the timeout. Requests of other nodes are refused meanwhile.
+  /// 3. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
   ///    still spawn children, but no top-level actor can be spawned.
-  /// 3. Stop the actors below /system, one at a time.
+  /// 4. Stop the actors below /system, one at a time.
   void begin_shutdown();
   [[nodiscard]] bool has_stopped() const noexcept;
   /// Starts the shutdown and waits up to `timeout`. For the first 90% of that time, actors may handle their queued

@@ -5,6 +5,15 @@
 
 namespace muster::actor_kernel {
 
+namespace {
+
+/// It is not marked as safe to repeat, because a repetition fails in the same way, and at once.
+error stopped_system(const kernel_state& kernel) {
+  return {errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel.name())};
+}
+
+}  // namespace
+
 std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_unique_number(); }
 
 pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
@@ -14,14 +23,15 @@ pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t num
       kernel_{std::move(kernel)},
       target_{std::move(target)},
       timeout_{timeout},
-      timer_{deadline_after(kernel_->executor().now(), timeout), number} {}
+      start_{kernel_->executor().now()},
+      timer_{deadline_after(start_, timeout), number} {}
 
 actor_node pending_ask::node() const { return kernel_->node(); }
 
 void pending_ask::begin(cell* asker) {
   asker_ = asker;
   target_stopped_ = target_ && target_->stands_for_key();
-  if (!kernel_->add_ask(this)) return handle_system_stopped();
+  if (!kernel_->add_ask(this)) return fail_with(stopped_system(*kernel_));
   kernel_->timers().add(timer_, this);
   // Another thread may have ended the ask before we added the timer. Then we must remove it.
   if (is_stopped()) unregister();
@@ -30,8 +40,9 @@ void pending_ask::begin(cell* asker) {
 void pending_ask::unregister() {
   kernel_->timers().cancel(timer_);
   if (is_watching_) target_->remove_watcher(this);
-  kernel_->remove_ask(*this);
 }
+
+void pending_ask::forget_ask::operator()(pending_ask* ask) const noexcept { ask->kernel_->remove_ask(*ask); }
 
 bool pending_ask::asks_key(std::string_view key_path, std::string_view request_name) const {
   const message_type* const type = request_type_;
@@ -70,20 +81,21 @@ void pending_ask::handle_unanswered(std::string_view asked_path) {
 
 void pending_ask::handle_system_stopped() {
   is_answer_queued_ = false;
-  fail_with({errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel_->name())});
+  fail_with(stopped_system(*kernel_));
 }
 
-bool pending_ask::end() {
-  if (has_ended_.exchange(true)) return false;
+pending_ask::completion pending_ask::end() {
+  if (has_ended_.exchange(true)) return nullptr;
   const endpoint_ptr keep_alive{this};
   unregister();
   watchers_.notify_ended(keep_alive);
-  return true;
+  return completion{this};
 }
 
 void pending_ask::fail_with(error cause, request_fate fate) {
   const endpoint_ptr keep_alive{this};
-  if (!is_answer_queued_ && end()) complete(std::move(cause), fate);
+  if (is_answer_queued_) return;
+  if (const auto completing = end()) complete(with_fate(std::move(cause), fate));
 }
 
 void pending_ask::handle_terminated(const endpoint_ptr&) {
@@ -121,7 +133,11 @@ void pending_ask::end_without_answer() {
 }
 
 void pending_ask::handle_timer(std::uint64_t) {
-  fail_with(
+  const endpoint_ptr keep_alive{this};
+  if (is_answer_queued_ && asker_ != nullptr) return;
+  const auto completing = end();
+  if (!completing) return;
+  complete(
       {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
                                     std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});
 }

@@ -32,12 +32,14 @@ class pending_ask : public endpoint {
   void remove_watcher(const endpoint_ptr& watcher) final;
   void handle_terminated(const endpoint_ptr& stopped) final;
   void handle_timer(std::uint64_t number) final;
-  /// The answer has arrived, so the ask no longer fails, however long the asker takes to decode it.
+  /// The answer has arrived, so an actor's ask no longer fails, however long the actor takes to decode it. A thread's
+  /// ask still times out, because the threads that wait may be all that could decode.
   [[nodiscard]] tell_outcome offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& spare) final;
 
   /// Starts the timer. The ask may already have ended when this returns. `asker` is the actor
   /// that asks, or null. It must live as long as this object.
   void begin(cell* asker);
+  [[nodiscard]] request_time time() const noexcept { return {start_, timer_.due}; }
   void set_request_type(const message_type& type) noexcept { request_type_ = &type; }
   /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
   [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
@@ -62,25 +64,32 @@ class pending_ask : public endpoint {
     fail_with(cause);
     return true;
   }
+  void refuse_call(const error& cause) final { fail_with(cause, request_fate::not_delivered); }
 
  protected:
   pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
 
-  /// Marks the ask as ended. Returns true only for the first caller.
-  [[nodiscard]] bool end();
+  struct forget_ask {
+    void operator()(pending_ask* ask) const noexcept;
+  };
+  /// While it lives, the ask counts as open, so a system that stops waits until the asker has the result.
+  using completion = std::unique_ptr<pending_ask, forget_ask>;
+  /// Marks the ask as ended. The result is null for all but the first caller.
+  [[nodiscard]] completion end();
   tell_outcome refuse_late_answer(const message_type& type, on_refusal refusal_mode);
 
  private:
   class answer_signal;
 
   /// Passes the error to the asker. Runs on the thread that ended the ask.
-  virtual void complete(error cause, request_fate fate) = 0;
+  virtual void complete(error cause) = 0;
   void unregister();
   void end_without_answer();
 
   const std::shared_ptr<kernel_state> kernel_;
   const endpoint_ptr target_;  ///< null if the request went to a null ref
   const duration timeout_;
+  const instant start_;
   const timer_key timer_;
   cell* asker_{nullptr};
   std::atomic<const message_type*> request_type_{nullptr};
@@ -93,14 +102,13 @@ class pending_ask : public endpoint {
   watcher_set watchers_;
 };
 
-/// A completion may take the `request_fate` as a second argument.
-template <typename Complete, typename Reply>
-void complete_with(Complete& complete, result<Reply> outcome, [[maybe_unused]] request_fate fate) {  // NOLINT(*-param)
-  if constexpr (std::is_invocable_v<Complete&, result<Reply>, request_fate>) {
-    complete(std::move(outcome), fate);
-  } else {
-    complete(std::move(outcome));
-  }
+/// An error that a handler passes on as its answer says nothing about the fate of the request that it answers.
+template <typename T>
+void forget_fate(T& /*answer*/) noexcept {}
+inline void forget_fate(error& answer) noexcept { answer.has_reached_no_handler = false; }
+template <typename T>
+void forget_fate(result<T>& answer) noexcept {
+  if (!answer) forget_fate(answer.error());
 }
 
 template <typename Reply, typename Complete>
@@ -113,9 +121,12 @@ class typed_ask final : public pending_ask {
   template <typename A>
   static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
     auto& self = static_cast<typed_ask&>(to);
-    // `end` drops the actor system's references to `self`, but the sender's ref keeps `self` alive.
-    if (!self.end()) return self.refuse_late_answer(type_of<A>, refusal_mode);
-    complete_with(self.complete_, result<Reply>{Reply(std::forward<A>(answer))}, request_fate::unknown);
+    // The actor system drops its references to `self`, but the sender's ref keeps `self` alive.
+    const auto completing = self.end();
+    if (!completing) return self.refuse_late_answer(type_of<A>, refusal_mode);
+    result<Reply> outcome{Reply(std::forward<A>(answer))};
+    forget_fate(*outcome);
+    self.complete_(std::move(outcome));
     return tell_outcome::accepted;
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
@@ -123,9 +134,7 @@ class typed_ask final : public pending_ask {
   }
 
  private:
-  void complete(error cause, request_fate fate) override {
-    complete_with(complete_, result<Reply>{fail(std::move(cause))}, fate);
-  }
+  void complete(error cause) override { complete_(result<Reply>{fail(std::move(cause))}); }
 
   Complete complete_;
 };
@@ -160,6 +169,7 @@ class reply_endpoint final : public endpoint {
     ask_->fail_with(cause);
     return true;
   }
+  void refuse_call(const error& cause) override { ask_->refuse_call(cause); }
 
  private:
   const boost::intrusive_ptr<Ask> ask_;
@@ -188,6 +198,7 @@ void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& 
   const auto reply_to =
       refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
   auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));
+  if constexpr (is_call<Request>) request.time = pending->time();
   pending->set_request_type(held_type(request));
   if (auto sent = target.try_tell(std::move(request)); !sent) {
     pending->fail_with(std::move(sent).error(), request_fate::not_delivered);
@@ -205,15 +216,15 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
     static_assert(accepts_message<Target, Request>, "the actor does not accept this request");
     const auto callee = target.template as<call<Request>>();
     if (target && !callee) {
-      return complete_with(complete, result<reply>{fail(unanswerable(*refs::target(target), type_of<Request>))},
-                           request_fate::not_delivered);
+      const error cause = unanswerable(*refs::target(target), type_of<Request>);
+      return complete(result<reply>{fail(with_fate(cause, request_fate::not_delivered))});
     }
-    auto unwrap = [complete = std::move(complete)](result<call_reply<Request>> answer, request_fate fate) mutable {
-      if (!answer) return complete_with(complete, result<reply>{fail(std::move(answer).error())}, fate);
+    auto unwrap = [complete = std::move(complete)](result<call_reply<Request>> answer) mutable {
+      if (!answer) return complete(result<reply>{fail(std::move(answer).error())});
       if constexpr (std::is_void_v<reply>) {
-        complete_with(complete, result<void>{}, fate);
+        complete(result<void>{});
       } else {
-        complete_with(complete, result<reply>{tl::in_place, std::move(answer->value)}, fate);
+        complete(result<reply>{tl::in_place, std::move(answer->value)});
       }
     };
     const auto make_call = [&](const auto& reply_to) { return call<Request>{std::move(request), reply_to}; };

@@ -197,6 +197,7 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
   if (type == nullptr) return;  // a signal
   if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
   kernel_->dead_letter_sink().publish(refs::any(this), *type, dead_letter_reason::stopped);
+  item->handle_discarded(*this);
 }
 
 // --- the turn ---
@@ -306,6 +307,7 @@ void cell::run_supervised(std::string_view operation, Function&& function) noexc
   } catch (...) {
     handle_failure(operation, "an exception that is not a std::exception");
   }
+  deadline_ = instant_never;
 }
 
 void cell::resume_coroutines(std::string_view& operation) {

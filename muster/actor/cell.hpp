@@ -26,6 +26,7 @@ using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 namespace actor_kernel {
 
 class coroutine_set;
+struct request_time;
 
 /// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, and
 /// those instantiations would take a third of the compile time of code that spawns actors.
@@ -97,6 +98,12 @@ class cell : public endpoint, public runnable {
   /// Like `stop_when::drained`, but the actor stops as soon as it would have to wait for a coroutine. Any thread may
   /// call this.
   void stop_without_waiting();
+  /// False if the actor has neither messages nor a turn. It may still have coroutines. Any thread may call these two.
+  [[nodiscard]] bool is_busy() const noexcept { return !mailbox_.is_idle(); }
+  [[nodiscard]] bool may_have_coroutines() const noexcept { return has_coroutines_; }
+  /// True for singletons, entities and their children.
+  [[nodiscard]] bool is_leased() const noexcept { return lease_ != nullptr; }
+
   void run() noexcept final;
   /// True if the current turn runs on the thread of the sender (the *teller*), inside `tell`. `suits_tellers` says
   /// whether this actor may run there at all.
@@ -128,6 +135,10 @@ class cell : public endpoint, public runnable {
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
   bool cancel_timer(timer_id id);
   [[nodiscard]] coroutine_set& coroutines();
+  /// Returns false for a call that has expired or is refused (`backlog`), and makes it a dead letter.
+  [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
+  /// The deadline of the call that the actor is handling, or `instant_never`.
+  [[nodiscard]] instant deadline() const noexcept { return deadline_; }
   /// Increases with each restart, so that answers meant for an earlier instance can be dropped.
   [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
 
@@ -277,11 +288,12 @@ class cell : public endpoint, public runnable {
   bool has_handled_message_{false};  // the current instance
   bool has_failed_to_start_{false};
   bool is_in_on_start_{false};  // or in the constructor; lasts until the coroutines of `on_start` have ended
-  bool has_coroutines_{false};  // the current instance has used `coroutines()`
+  std::atomic<bool> has_coroutines_{false};  // the current instance has used `coroutines()`
   // Each of these requests goes to the children only once, however often this actor gets it.
   bool has_passed_on_stop_now_{false};
   bool has_passed_on_stop_without_waiting_{false};
   std::uint64_t generation_{0};
+  instant deadline_{instant_never};
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   cell_list children_;
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none

@@ -22,6 +22,7 @@ void coroutine_set::resume_woken(std::string_view& operation, const std::functio
   // A coroutine that ends may wake others, so `woken_` can grow in this loop.
   for (std::size_t i = 0; i < woken_.size() && !exception_ && !is_ending(); ++i) {
     operation = woken_[i]->operation;
+    deadline_ = woken_[i]->deadline;
     woken_[i]->frame.resume();
     label_new_entries(operation);
   }

@@ -5,10 +5,12 @@
 #include <exception>
 #include <functional>
 #include <list>
+#include <memory>
 #include <string_view>
 #include <vector>
 
 #include "muster/actor/mailbox.hpp"
+#include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
 
@@ -20,18 +22,25 @@ namespace muster::actor_kernel {
 class coroutine_set {
  public:
   struct entry {
-    std::coroutine_handle<> frame{};  ///< set when the coroutine waits
-    std::string_view operation{};     ///< for the log: what the actor was doing when the coroutine began
+    std::coroutine_handle<> frame{};              ///< set when the coroutine waits
+    std::string_view operation{};                 ///< for the log: what the actor was doing when the coroutine began
+    instant deadline{instant_never};              ///< of the request that has begun it
+    std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
   };
   using position = std::list<entry>::iterator;
 
-  explicit coroutine_set(std::size_t size_max) noexcept : size_max_{size_max} {}
+  /// `deadline` is the actor's current one. Each coroutine gets back the value that it has begun with.
+  coroutine_set(std::size_t size_max, instant& deadline) noexcept : size_max_{size_max}, deadline_{deadline} {}
 
-  [[nodiscard]] position add() { return entries_.insert(entries_.end(), entry{}); }
+  [[nodiscard]] position add() { return entries_.insert(entries_.end(), entry{.deadline = deadline_}); }
   /// Called while the coroutine is destroyed.
   void remove(position ended) noexcept { entries_.erase(ended); }
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
   void destroy_all() noexcept;
+  /// Keeps a copy of `token` until the present coroutines have ended.
+  void hold_until_ended(const std::shared_ptr<void>& token) {
+    for (entry& waiting : entries_) waiting.tokens.push_back(token);
+  }
 
   void wake(position waiter) { woken_.push_back(waiter); }
   /// Keeps the first exception for `resume_woken`. If a coroutine threw it directly, compilers would disagree on who
@@ -55,6 +64,7 @@ class coroutine_set {
   void label_new_entries(std::string_view operation) noexcept;
 
   const std::size_t size_max_;
+  instant& deadline_;
   std::list<entry> entries_;  // oldest first
   std::vector<position> woken_;
   std::exception_ptr exception_;

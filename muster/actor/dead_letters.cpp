@@ -15,6 +15,8 @@ std::string_view to_string(dead_letter_reason reason) noexcept {
     case dead_letter_reason::unhandled: return "unhandled";
     case dead_letter_reason::unsendable: return "unsendable";
     case dead_letter_reason::may_have_arrived: return "may_have_arrived";
+    case dead_letter_reason::expired: return "expired";
+    case dead_letter_reason::overloaded: return "overloaded";
   }
   return "unknown";
 }

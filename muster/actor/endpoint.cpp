@@ -20,9 +20,16 @@ std::strong_ordering compare_actors(const endpoint& a, const endpoint& b) {
   return a.incarnation() <=> b.incarnation();
 }
 
-result<void> to_result(tell_outcome outcome, const endpoint& to) {
+error with_fate(error cause, request_fate fate) noexcept {
+  cause.has_reached_no_handler = fate == request_fate::not_delivered;
+  return cause;
+}
+
+namespace {
+
+tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
   switch (outcome) {
-    case tell_outcome::accepted: return {};
+    case tell_outcome::accepted: break;
     case tell_outcome::full:
       return fail(errc::limit_exceeded, "the queue of messages for {} is full; try again later", to.address());
     case tell_outcome::stopped: return fail(errc::unavailable, "{} has stopped", to.address());
@@ -37,7 +44,14 @@ result<void> to_result(tell_outcome outcome, const endpoint& to) {
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }
-  MUSTER_INVARIANT(false, "the switch handles every outcome");
+  MUSTER_INVARIANT(false, "the switch handles every refusal");
+}
+
+}  // namespace
+
+result<void> to_result(tell_outcome outcome, const endpoint& to) {
+  if (outcome == tell_outcome::accepted) return {};
+  return fail(with_fate(refusal_of(outcome, to).value(), request_fate::not_delivered));
 }
 
 }  // namespace muster::actor_kernel

@@ -45,6 +45,8 @@ enum class on_refusal : std::uint8_t { dead_letter, report };
 
 /// What is known about a request whose ask has failed. One that was not delivered is safe to repeat.
 enum class request_fate : std::uint8_t { unknown, not_delivered };
+/// Decides what `is_safe_to_repeat` says of the error.
+[[nodiscard]] error with_fate(error cause, request_fate fate) noexcept;
 
 /// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
 template <typename M>
@@ -111,6 +113,8 @@ class endpoint {
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }
+  /// Like `try_fail_ask`, for the `reply_to` of a `call` that no handler will see.
+  virtual void refuse_call(const error&) {}
 
   /// Runs when the last `endpoint_ptr` is released.
   virtual ~endpoint() = default;

@@ -153,6 +153,7 @@ void dispatch(Handler& handler, actor_context<M>& self, A message) {  // NOLINT(
   if constexpr (is_variant<A>) {
     std::visit([&](auto& content) { dispatch(handler, self, std::move(content)); }, message);
   } else if constexpr (is_call<A>) {
+    if (!self.kernel_cell().admit_call(message.time, type_of<decltype(A::content)>, message.reply_to)) return;
     handle_and_answer<answer_type<decltype(A::content)>>(handler, self, std::move(message.content),
                                                          std::move(message.reply_to));
   } else if constexpr (names_reply<A>) {

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/actor/settling.hpp"
+
 namespace muster::actor_kernel {
 
 kernel_state::kernel_state(options settings, actor_executor& runs_on)
@@ -101,7 +103,11 @@ bool kernel_state::add_ask(boost::intrusive_ptr<pending_ask> pending) {
 
 void kernel_state::remove_ask(const endpoint& pending) {
   boost::intrusive_ptr<pending_ask> removed;
+  std::vector<std::shared_ptr<void>> tokens;
   directory_.with([&](directory& locked) {
+    while (auto held = locked.tokens_of_asks.extract(pending.incarnation().value())) {
+      tokens.push_back(std::move(held.mapped()));
+    }
     const auto found = locked.asks.find(pending.incarnation().value());
     if (found == locked.asks.end()) return;
     removed = std::move(found->second);
@@ -196,17 +202,46 @@ void kernel_state::run_step(const shutdown_step& next) {
   stop_system_actors();
 }
 
-void kernel_state::begin_shutdown() {
-  const bool is_first = directory_.with([](directory& locked) {
+std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors() const {
+  std::vector<boost::intrusive_ptr<cell>> active;
+  directory_.with([&](const directory& locked) {
+    for (const auto& [path, target] : locked.by_path) {
+      if (!path.starts_with("/user/") || target->is_leased()) continue;
+      if (target->is_busy() || target->may_have_coroutines()) active.push_back(target);
+    }
+  });
+  std::ranges::sort(active, {}, [](const auto& target) { return target->incarnation(); });
+  return active;
+}
+
+bool kernel_state::hold_until_asks_end(const std::shared_ptr<void>& token) {
+  return directory_.with([&](directory& locked) {
+    if (token) {
+      for (const auto& [number, pending] : locked.asks) locked.tokens_of_asks.emplace(number, token);
+    }
+    return !locked.asks.empty();
+  });
+}
+
+instant kernel_state::settling_deadline(std::optional<duration> timeout) const {
+  const auto of_shutdown = directory_.with([](const directory& locked) { return locked.settling_deadline; });
+  return of_shutdown.value_or(deadline_after(executor_.now(), timeout.value_or(options_.shutdown_timeout) / 10 * 8));
+}
+
+void kernel_state::begin_shutdown(std::optional<duration> timeout) {
+  const instant deadline = settling_deadline(timeout);
+  const bool is_first = directory_.with([&](directory& locked) {
     if (locked.current_phase != phase::running) return false;
     locked.current_phase = phase::leaving;
+    locked.settling_deadline = deadline;
     return true;
   });
   if (!is_first) return;
-  if (const auto cluster_route = route()) {
-    return cluster_route->begin_leave([self = shared_from_this()] { self->stop_user_actors(); });
-  }
-  stop_user_actors();
+  auto settle_and_stop = [self = shared_from_this(), deadline] {
+    settle(self, deadline, [self] { self->stop_user_actors(); });
+  };
+  if (const auto cluster_route = route()) return cluster_route->begin_leave(std::move(settle_and_stop));
+  settle_and_stop();
 }
 
 void kernel_state::stop_user_actors() {
@@ -224,7 +259,7 @@ void kernel_state::stop_user_actors() {
 
 result<void> kernel_state::shutdown(duration timeout) {
   const instant start_time = executor_.now();
-  begin_shutdown();
+  begin_shutdown(timeout);
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 10 * 9))) return {};
   stop_draining();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};

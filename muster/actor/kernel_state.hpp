@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <unordered_map>
@@ -37,6 +38,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::size_t batch_max{64};
     std::size_t dead_letter_lines_max{10};
     duration dead_letter_window{std::chrono::seconds{10}};
+    duration shutdown_timeout{std::chrono::seconds{10}};
   };
   kernel_state(options settings, actor_executor& runs_on);
   kernel_state(const kernel_state&) = delete;
@@ -87,9 +89,25 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] endpoint_ptr find(std::string_view path) const;
   [[nodiscard]] std::size_t actor_count() const;
 
-  void begin_shutdown();
+  // For `settle`.
+  /// The actors below /user that are busy or may have coroutines, oldest first. Singletons and entities are left out,
+  /// because their hand-over has a timeout of its own.
+  [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors() const;
+  /// Keeps a copy of `token`, unless it is null, until the asks that are open now have ended. Returns false if there
+  /// are none.
+  bool hold_until_asks_end(const std::shared_ptr<void>& token);
+  /// While this is true, the requests of other nodes are refused, so that they go to another instance.
+  [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
+  /// When the shutdown must have settled, or else a stop that begins now.
+  [[nodiscard]] instant settling_deadline(std::optional<duration> timeout = {}) const;
+  std::atomic<std::size_t> settlers{0};
+  std::atomic<std::size_t> owed_answers{0};  ///< see `remote_target::handle_ref_received`
+
+  /// The default timeout is `options::shutdown_timeout`. It bounds only the wait of `settle`.
+  void begin_shutdown(std::optional<duration> timeout = {});
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
-  /// Begins the shutdown if necessary and waits for it. After 90% of `timeout`, queued messages are dropped. After 95%,
+  /// Begins the shutdown if necessary and waits for it. After 80% of `timeout`, the user actors are stopped even if
+  /// they have not settled. After 90%, queued messages are dropped. After 95%,
   /// the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes the node
   /// leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration timeout);
@@ -102,7 +120,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
 
   enum class phase : std::uint8_t {
     running,
-    leaving,  ///< actors still run, until other nodes have stopped sending to this one
+    leaving,  ///< actors still run, until other nodes have stopped sending and all have settled
     stopping_user,
     finishing_sends,  ///< the user actors' last messages are on their way to other nodes
     stopping_system,
@@ -115,10 +133,12 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     cell_list user_actors;
     cell_list system_actors;
     std::unordered_map<std::uint64_t, boost::intrusive_ptr<pending_ask>> asks;
+    std::multimap<std::uint64_t, std::shared_ptr<void>> tokens_of_asks;  // see `hold_until_asks_end`
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
-    std::uint64_t awaited_actor{0};  // the incarnation of the system actor that was last asked to stop
+    std::optional<instant> settling_deadline;  // set when the shutdown begins
+    std::uint64_t awaited_actor{0};            // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
   };
   struct shutdown_step {

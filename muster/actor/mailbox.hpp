@@ -32,6 +32,9 @@ class envelope {
   /// True for a signal that is delivered even while the actor's coroutines hold back the envelopes before it.
   [[nodiscard]] virtual bool overtakes(const cell& /*to*/) const noexcept { return false; }
 
+  /// The receiver has stopped, and will not handle this message.
+  virtual void handle_discarded(const cell& /*receiver*/) {}
+
   envelope* next{nullptr};
 };
 
@@ -84,6 +87,7 @@ class mailbox {
   };
   /// Refuses all later pushes. The first caller gets the queued envelopes. Any thread may call it.
   [[nodiscard]] close_result close() noexcept;
+  [[nodiscard]] bool is_idle() const noexcept { return top_.load(std::memory_order_acquire) == idle_mark(); }
   [[nodiscard]] bool closed() const noexcept { return top_.load(std::memory_order_acquire) == closed_mark(); }
 
  private:

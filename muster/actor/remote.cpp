@@ -19,6 +19,7 @@ struct current_decoding {
   std::string_view path;
   const actor_address* address{nullptr};
   endpoint* receiver{nullptr};
+  instant arrival{instant_never};
 };
 thread_local current_decoding decoding;
 
@@ -49,8 +50,9 @@ bool stands_beside_path(const actor_node& node, byte_view before, byte_view afte
 
 }  // namespace
 
-decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver) noexcept {
-  decoding = {path, address, receiver};
+decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver,
+                               instant arrival) noexcept {
+  decoding = {path, address, receiver, arrival};
 }
 
 decoding_scope::~decoding_scope() { decoding = {}; }
@@ -58,6 +60,8 @@ decoding_scope::~decoding_scope() { decoding = {}; }
 endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
   return &address == decoding.address ? decoding.receiver : nullptr;
 }
+
+instant decoding_scope::arrival() noexcept { return decoding.arrival; }
 
 std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& asker) {
   const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
@@ -85,19 +89,31 @@ bool remote_target::has_room() const {
 
 void remote_target::handle_ref_received() {
   if (!path().starts_with(ask_path_prefix)) return;
-  owes_answer_.store(true, std::memory_order_relaxed);
+  if (!owes_answer_.exchange(true, std::memory_order_relaxed)) ++kernel_->owed_answers;
   if (is_path_of_key(decoding.path)) asked_path_ = decoding.path;
+}
+
+void remote_target::discharge() noexcept {
+  if (owes_answer_.load(std::memory_order_relaxed) && owes_answer_.exchange(false, std::memory_order_relaxed)) {
+    --kernel_->owed_answers;
+  }
 }
 
 remote_target::~remote_target() {
   if (owes_answer_.load(std::memory_order_relaxed)) report_unanswered(/*reason=*/std::nullopt);
+  discharge();
 }
 
 bool remote_target::try_fail_ask(const error& cause) {
   if (!path().starts_with(ask_path_prefix)) return false;
-  owes_answer_.store(false, std::memory_order_relaxed);
-  report_unanswered(unanswered_reason::refused, cause);
+  report_unanswered(unanswered_reason::refused, with_fate(cause, request_fate::unknown));
+  discharge();
   return true;
+}
+
+void remote_target::refuse_call(const error& cause) {
+  report_unanswered(unanswered_reason::refused, with_fate(cause, request_fate::not_delivered));
+  discharge();
 }
 
 void remote_target::report_unanswered(std::optional<unanswered_reason> reason, const error& cause) const {
@@ -113,6 +129,7 @@ void remote_target::report_unanswered(std::optional<unanswered_reason> reason, c
       if (reason_ != unanswered_reason::refused) return;
       out.u8(static_cast<std::uint8_t>(cause_.code));
       out.string(std::string_view{cause_.message}.substr(0, message_bytes_max));
+      if (is_safe_to_repeat(cause_)) out.u8(1);
     }
 
    private:
@@ -131,16 +148,17 @@ tell_outcome remote_target::send(const outbound_message& message, const message_
     outcome = sent ? tell_outcome::accepted : outcome_of(sent.error().code);
   }
   if (outcome != tell_outcome::accepted) return refuse(type, refusal_mode, outcome);
-  owes_answer_.store(false, std::memory_order_relaxed);
+  discharge();
   return outcome;
 }
 
 tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_mode, tell_outcome outcome) {
   if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
   kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
-  if (outcome != tell_outcome::unreachable && owes_answer_.exchange(false, std::memory_order_relaxed)) {
+  if (outcome != tell_outcome::unreachable && owes_answer_.load(std::memory_order_relaxed)) {
     report_unanswered(outcome == tell_outcome::unsendable ? unanswered_reason::unsendable
                                                           : unanswered_reason::beyond_limit);
+    discharge();
   }
   return outcome;
 }

@@ -23,6 +23,8 @@ class outbound_message {
 
   [[nodiscard]] virtual std::string_view name() const = 0;
   virtual void write(byte_writer& out) const = 0;
+  /// True if it must not pass any earlier message to the same node, not even a large one for another actor.
+  [[nodiscard]] virtual bool is_barrier() const { return false; }
 
  protected:
   ~outbound_message() = default;
@@ -87,7 +89,8 @@ inline constexpr std::string_view ask_path_prefix = "/system/ask/";
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
 /// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
-/// After `refused` come the handler's `errc` as one byte, and its message. Release 0.2.0 ignores all of these.
+/// After `refused` come the handler's `errc` as one byte, its message, and the byte 1 if no handler has seen the
+/// request. Release 0.2.0 ignores all of these, and 0.3.0 the last.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
 /// The numbers of this node's asks whose `reply_to` an encoded message holds. It needs no codec.
@@ -105,8 +108,9 @@ class remote_target : public endpoint {
   void add_watcher(const endpoint_ptr& watcher) override;
   void remove_watcher(const endpoint_ptr& watcher) override;
   void handle_stop(stop_when stop_mode) override;
-  void handle_ref_sent() override { owes_answer_.store(false, std::memory_order_relaxed); }
+  void handle_ref_sent() override { discharge(); }
   bool try_fail_ask(const error& cause) override;
+  void refuse_call(const error& cause) override;
   ~remote_target() override;
 
   /// Called when a ref to this endpoint arrives in a message. If the ref is the `reply_to` of an `ask`, this process
@@ -123,6 +127,8 @@ class remote_target : public endpoint {
   [[nodiscard]] tell_outcome send(const outbound_message& message, const message_type& type, on_refusal refusal_mode);
 
  private:
+  /// This process owes no answer any more.
+  void discharge() noexcept;
   /// Tells the asker that this `reply_to` brings no answer. `cause` goes with `refused`.
   void report_unanswered(std::optional<unanswered_reason> reason, const error& cause = {}) const;
 

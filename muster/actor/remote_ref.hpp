@@ -20,12 +20,17 @@ concept message_writer = requires(const M& message, byte_writer& out) {
 
 namespace actor_kernel {
 
+/// See `outbound_message::is_barrier`.
+template <typename M>
+inline constexpr bool is_barrier_message = false;
+
 template <typename M, typename Codec>
 class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:
   explicit outbound(const M& message) noexcept : message_{message} {}
   [[nodiscard]] std::string_view name() const override { return Codec::name(message_); }
   void write(byte_writer& out) const override { Codec::write(message_, out); }
+  [[nodiscard]] bool is_barrier() const override { return is_barrier_message<M>; }
 
  private:
   const M& message_;

@@ -46,7 +46,7 @@ TEST(shutdown, of_an_empty_system_succeeds_and_may_be_repeated) {
 
 TEST(shutdown, refuses_new_top_level_actors_but_allows_children) {
   std::vector<std::string> history;
-  test_system env;
+  test_system env{"test", /*seed=*/{}, {.shutdown_timeout = 0s}};  // so the actors are stopped without settling
   const auto parent = env.system.spawn<int>("parent", [&history](actor_context<int>& self, int) {
     history.emplace_back(self.try_spawn<recorder>("child", std::ref(history)) ? "made" : "refused");
   });

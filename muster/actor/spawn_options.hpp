@@ -34,7 +34,7 @@ struct spawn_options {
   /// parent. If it is empty, a name is generated. Only `spawn_system` allows slashes, as in "cluster/receptionist".
   std::string name{};
   mailbox_options mailbox{};
-  supervision on_failure{};
+  supervision on_failure{.is_unchosen = true};
   /// The most messages that the actor handles in one *turn*, that is, before it gives up its thread. With 0,
   /// `actor_system_options::batch_max` applies.
   std::size_t batch_max{0};

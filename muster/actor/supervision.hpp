@@ -25,6 +25,7 @@ struct supervision {
   duration window{std::chrono::minutes{1}};
   /// The delay before the new instance is created. Messages stay queued during this time.
   duration backoff{0};
+  bool is_unchosen{false};  ///< internal: true in a `spawn_options` whose `on_failure` was not given
 };
 
 }  // namespace muster

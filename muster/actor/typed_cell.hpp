@@ -30,6 +30,7 @@ class message_envelope final : public envelope {
 
   void deliver(cell& to) override;
   [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
+  void handle_discarded(const cell& receiver) override { refuse_if_call(message_, receiver); }
 
  private:
   M message_;
@@ -294,6 +295,18 @@ const std::string& actor_context<M>::path() const noexcept {
 template <typename M>
 instant actor_context<M>::now() const {
   return cell_.now();
+}
+
+template <typename M>
+instant actor_context<M>::deadline() const noexcept {
+  return cell_.deadline();
+}
+
+template <typename M>
+duration actor_context<M>::time_left() const {
+  if (deadline() == instant_never) return default_ask_timeout;
+  const duration left = deadline() - now();
+  return left > duration{0} ? left : duration{0};
 }
 
 template <typename M>

@@ -5,6 +5,7 @@
 #include "muster/actor/endpoint.hpp"
 #include "muster/actor/mailbox.hpp"
 #include "muster/base/bytes.hpp"
+#include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
 
@@ -28,8 +29,8 @@ class undecoded_message : public envelope {
 class decoding_scope {
  public:
   /// `receiver` may be null. Otherwise it is the endpoint at `*address`.
-  explicit decoding_scope(std::string_view path, const actor_address* address = nullptr,
-                          endpoint* receiver = nullptr) noexcept;
+  explicit decoding_scope(std::string_view path, const actor_address* address = nullptr, endpoint* receiver = nullptr,
+                          instant arrival = instant_never) noexcept;
   decoding_scope(const decoding_scope&) = delete;
   decoding_scope& operator=(const decoding_scope&) = delete;
   ~decoding_scope();
@@ -37,6 +38,8 @@ class decoding_scope {
   /// The current scope's receiver if `address` is the very object that the scope was given, and otherwise null. It
   /// saves a decoder the search for the actor.
   [[nodiscard]] static endpoint* receiver_at(const actor_address& address) noexcept;
+  /// When the message has reached this node, or `instant_never` if that is unknown.
+  [[nodiscard]] static instant arrival() noexcept;
 };
 
 }  // namespace muster::actor_kernel

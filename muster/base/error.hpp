@@ -2,6 +2,8 @@
 
 #include <string>
 #include <string_view>
+#include <tuple>
+#include <utility>
 
 namespace muster {
 
@@ -14,8 +16,8 @@ enum class errc {
   locked,             ///< another session or process holds an exclusive lock; the message names the holder
   permission_denied,  ///< the caller may not do this
   not_master,         ///< this registry replica is a slave or otherwise refuses changes; nothing was changed
-  unavailable,        ///< a peer that is needed cannot be reached; nothing was changed
-  timed_out,          ///< the timeout expired before the operation had any effect
+  unavailable,        ///< a peer that is needed cannot be reached; nothing was changed, except perhaps by an ask
+  timed_out,          ///< the timeout expired before the operation had any effect, except perhaps for an ask
   outcome_unknown,    ///< the operation may or may not have taken effect
   limit_exceeded,     ///< a limit of this process was reached; the message names it
   storage_full,       ///< the disk or the database's memory map is full; nothing was changed
@@ -32,8 +34,34 @@ enum class errc {
 struct error {
   errc code{};
   std::string message;
+  bool has_reached_no_handler{false};  ///< internal; see `is_safe_to_repeat`
 
-  friend bool operator==(const error&, const error&) = default;
+  friend bool operator==(const error& left, const error& right) noexcept {
+    return left.code == right.code && left.message == right.message;
+  }
+
+  /// For `auto [code, message] = failure`.
+  template <std::size_t Index>
+  [[nodiscard]] auto& get() & noexcept {
+    return std::get<Index>(std::tie(code, message));
+  }
+  template <std::size_t Index>
+  [[nodiscard]] const auto& get() const& noexcept {
+    return std::get<Index>(std::tie(code, message));
+  }
+  template <std::size_t Index>
+  [[nodiscard]] auto&& get() && noexcept {
+    return std::move(get<Index>());
+  }
 };
 
+/// True if this is the error of an `ask` or a `try_tell` whose message has provably reached no handler. So it is false
+/// after a timeout, and for an error that a handler has returned or passed on. The code does not tell.
+[[nodiscard]] inline bool is_safe_to_repeat(const error& failure) noexcept { return failure.has_reached_no_handler; }
+
 }  // namespace muster
+
+template <>
+struct std::tuple_size<muster::error> : std::integral_constant<std::size_t, 2> {};
+template <std::size_t Index>
+struct std::tuple_element<Index, muster::error> : std::tuple_element<Index, std::tuple<muster::errc, std::string>> {};

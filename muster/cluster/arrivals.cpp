@@ -58,9 +58,10 @@ struct arrivals::destination {
 
 class arrivals::message final : public actor_kernel::undecoded_message {
  public:
-  message(std::shared_ptr<const destination> to, byte_view content, bool has_credit)
+  message(std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival)
       : to_{std::move(to)},
         content_{reinterpret_cast<const char*>(content.data()), content.size()},
+        arrival_{arrival},
         has_credit_{has_credit} {}
 
   ~message() override {
@@ -81,6 +82,9 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] bool has_credit() const noexcept override { return has_credit_; }
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
   void handle_passed_on() noexcept override { is_used_ = true; }
+  void handle_discarded(const actor_kernel::cell&) override {
+    if (to_->link) to_->link->report_discarded(heading(), content());
+  }
 
   void decode_for(actor_kernel::endpoint& receiver) noexcept override {
     // A message for a path or a key does not name the actor that has got it.
@@ -88,25 +92,29 @@ class arrivals::message final : public actor_kernel::undecoded_message {
                                                                             : decode(receiver, receiver.address());
     is_used_ = failure != delivery_failure::unhandled;  // that is found before the content is read
     if (!failure) return;
-    const links::heading heading{to_->address.path, to_->address.incarnation.value(), to_->type.name};
     if (to_->link) {
-      if (to_->link->report_late_failure(heading, content(), *failure)) return;
+      if (to_->link->report_late_failure(heading(), content(), *failure)) return;
       return to_->owner->kernel_->dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type,
                                                              reason_of(*failure));
     }
     (void)to_->owner->state_->tell(node_input::undelivered{
-        to_->old_peer, {std::string{heading.path}, heading.incarnation}, std::string{heading.name}, *failure});
+        to_->old_peer, {to_->address.path, heading().incarnation}, std::string{to_->type.name}, *failure});
   }
 
  private:
+  [[nodiscard]] links::heading heading() const noexcept {
+    return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
+  }
+
   [[nodiscard]] std::optional<delivery_failure> decode(actor_kernel::endpoint& receiver,
                                                        const actor_address& address) const noexcept {
-    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver};
+    const actor_kernel::decoding_scope scope{to_->address.path, &address, &receiver, arrival_};
     return to_->owner->run_codec([&] { return to_->decode(to_->owner->system_, address, content()); });
   }
 
   const std::shared_ptr<const destination> to_;
   std::string content_;  // a string, because a few bytes need no allocation in it
+  const instant arrival_;
   const bool has_credit_;
   bool is_used_{false};
 };
@@ -171,8 +179,9 @@ std::shared_ptr<const arrivals::destination> arrivals::destination_of(actor_addr
 }
 
 std::unique_ptr<actor_kernel::undecoded_message> arrivals::make_message(std::shared_ptr<const destination> to,
-                                                                        byte_view content, bool has_credit) {
-  return std::make_unique<message>(std::move(to), content, has_credit);
+                                                                        byte_view content, bool has_credit,
+                                                                        instant arrival) {
+  return std::make_unique<message>(std::move(to), content, has_credit, arrival);
 }
 
 std::optional<delivery_failure> arrivals::offer(actor_kernel::endpoint* receiver,
@@ -195,7 +204,7 @@ std::optional<delivery_failure> arrivals::deliver(const actor_node& self, const 
   const actor_address address{self, told.to.path, actor_incarnation{told.to.incarnation}};
   auto to = destination_of(address, told.name, /*link=*/nullptr, incoming.from);
   if (to == nullptr) return decode_here(address, told.name, told.content);
-  auto item = make_message(std::move(to), told.content, /*has_credit=*/false);
+  auto item = make_message(std::move(to), told.content, /*has_credit=*/false, system_.now());
   return offer(kernel_->find(address.path, address.incarnation).get(), item);
 }
 

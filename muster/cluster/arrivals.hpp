@@ -31,7 +31,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
                                                                   std::shared_ptr<peer_link> link,
                                                                   actor_node old_peer = {}) const;
   [[nodiscard]] static std::unique_ptr<actor_kernel::undecoded_message> make_message(
-      std::shared_ptr<const destination> to, byte_view content, bool has_credit);
+      std::shared_ptr<const destination> to, byte_view content, bool has_credit, instant arrival);
   /// Takes `item`, unless it fails. `receiver` may be null.
   [[nodiscard]] std::optional<delivery_failure> offer(actor_kernel::endpoint* receiver,
                                                       std::unique_ptr<actor_kernel::undecoded_message>& item) const;
@@ -43,7 +43,7 @@ class arrivals final : public std::enable_shared_from_this<arrivals> {
   /// Another node asks to stop this actor.
   void stop(const actor_address& target, stop_when when) const;
 
-  [[nodiscard]] const actor_kernel::kernel_state& kernel() const noexcept { return *kernel_; }
+  [[nodiscard]] actor_kernel::kernel_state& kernel() const noexcept { return *kernel_; }
   [[nodiscard]] const node_state& state() const noexcept { return *state_; }
 
  private:

@@ -13,7 +13,7 @@ error read_missing_answer(byte_reader& reader) {
     // A later release may know more codes.
     const int code = reader.u8();
     return {code <= static_cast<int>(errc::unsupported) ? static_cast<errc>(code) : errc::outcome_unknown,
-            std::string{reader.string()}};
+            std::string{reader.string()}, /*has_reached_no_handler=*/!reader.at_end() && reader.u8() == 1};
   }
   if (reason == unanswered_reason::beyond_limit) {
     return {errc::limit_exceeded,
@@ -23,6 +23,11 @@ error read_missing_answer(byte_reader& reader) {
 }
 
 }  // namespace
+
+std::string inbound_codecs::shape_of(std::string_view name) const {
+  // The library's own messages have their own rules for upgrades.
+  return shapes_ && !decoders_.contains(name) && !name.starts_with("muster.") ? shapes_(name) : std::string{};
+}
 
 inbound_codecs::decoder inbound_codecs::find(std::string_view name) const {
   if (const auto found = decoders_.find(name); found != decoders_.end()) return found->second;
@@ -38,7 +43,8 @@ std::optional<delivery_failure> inbound_codecs::deliver(const actor_system& syst
     if (asker && reader.at_end()) {
       asker->handle_unanswered(asked_path);
     } else if (asker) {
-      asker->try_fail_ask(read_missing_answer(reader));
+      const error cause = read_missing_answer(reader);
+      is_safe_to_repeat(cause) ? asker->refuse_call(cause) : (void)asker->try_fail_ask(cause);
     }
     return std::nullopt;
   }

@@ -45,6 +45,11 @@ class inbound_codecs {
   /// returns an empty function for an unknown name.
   void set_fallback(std::function<decoder(std::string_view name)> callback) { fallback_ = std::move(callback); }
 
+  /// Gives the shapes (shape.hpp) of the types that the fallback decodes. It has the rules of the fallback.
+  void set_shapes(std::function<std::string(std::string_view name)> callback) { shapes_ = std::move(callback); }
+  /// Empty if it is unknown.
+  [[nodiscard]] std::string shape_of(std::string_view name) const;
+
   /// Returns an empty function for an unknown name.
   [[nodiscard]] decoder find(std::string_view name) const;
   [[nodiscard]] std::optional<delivery_failure> deliver(const actor_system& system, const actor_address& to,
@@ -70,6 +75,7 @@ class inbound_codecs {
 
   std::map<std::string, decoder, std::less<>> decoders_;
   std::function<decoder(std::string_view)> fallback_;
+  std::function<std::string(std::string_view)> shapes_;
 };
 
 /// Encodes an actor's address as part of a message. An empty address stands for a null ref.

@@ -59,6 +59,7 @@ class batch_delivery {
   struct resolved_heading {
     std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
     actor_kernel::endpoint_ptr receiver;
+    bool is_misfit{false};
   };
 
   [[nodiscard]] actor_address address_of(const links::heading& to) const {
@@ -69,14 +70,44 @@ class batch_delivery {
   }
   [[nodiscard]] resolved_heading resolve(const links::heading& to) const {
     auto destination = incoming_.destination_of(address_of(to), to.name, link_);
-    return destination ? resolved_heading{std::move(destination), find(to)} : resolved_heading{};
+    return destination ? resolved_heading{std::move(destination), find(to), link_->is_misfit(to.name)}
+                       : resolved_heading{};
   }
 
   std::optional<delivery_failure> offer(const resolved_heading& heading, const links::message& item) {
-    auto message = arrivals::make_message(heading.to, item.content, item.has_credit);
-    const auto failure = incoming_.offer(heading.receiver.get(), message);
+    if (heading.is_misfit) return refuse_misfit(heading, item);
+    if (arrival_ == instant_never) arrival_ = link_->settings().clock.now();
+    auto message = arrivals::make_message(heading.to, item.content, item.has_credit, arrival_);
+    const auto failure =
+        is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
     if (failure) refused_.push_back(std::move(message));
     return failure;
+  }
+
+  /// A node that is about to stop takes no further requests.
+  [[nodiscard]] bool is_too_late(const links::message& item) const {
+    return incoming_.kernel().is_settling() && item.to.path.starts_with("/user/") &&
+           !actor_kernel::asks_named_in(item.content, link_->settings().peer).empty();
+  }
+
+  [[nodiscard]] delivery_failure refuse_misfit(const resolved_heading& heading, const links::message& item) const {
+    if (heading.receiver) {
+      heading.receiver->try_fail_ask(
+          {errc::incompatible, fmt::format("the answer '{}' has other members on the node '{}'", item.to.name,
+                                           link_->settings().peer.name)});
+    }
+    return delivery_failure::unhandled;
+  }
+
+  void learn_shape(byte_view content) const {
+    byte_reader reader{content};
+    const std::string_view name = reader.string();
+    if (!link_->handle_shape(name, reader.string())) return;
+    incoming_.kernel().write(event{severity::warning, "message_type_differs"}
+                                 .with("node", link_->settings().self.name)
+                                 .with("from", link_->settings().peer.name)
+                                 .with("type", name)
+                                 .with("what", "its members differ, so it is refused; give one version a new name"));
   }
 
   [[nodiscard]] std::optional<delivery_failure> deliver_without_turn(const links::message& item) const {
@@ -85,6 +116,8 @@ class batch_delivery {
       const auto progress = links::decode_progress(item.content);
       if (!progress) return delivery_failure::undecodable;
       name == link_notice::mark ? queue_mark(item.to, *progress) : link_->handle_credit(item.to.path, *progress);
+    } else if (name == link_notice::shape) {
+      learn_shape(item.content);
     } else if (name == link_notice::stop) {
       if (item.content.size() != 1) return delivery_failure::undecodable;
       incoming_.stop(address_of(item.to), item.content.front() == 0 ? stop_when::drained : stop_when::now);
@@ -113,6 +146,7 @@ class batch_delivery {
 
   const arrivals& incoming_;
   const std::shared_ptr<peer_link>& link_;
+  instant arrival_{instant_never};
   /// Destroying one releases its `reply_to`. The asker must not hear of that before the link has the refusal.
   std::vector<std::unique_ptr<actor_kernel::undecoded_message>> refused_;
 };

@@ -26,7 +26,7 @@ lost_message to_lost_message(const peer_link::setup& link, const links::message&
   if (auto failure =
           item.to.name == link_notice::undelivered ? link_notice::decode_late_failure(item.content) : std::nullopt) {
     return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
-            std::vector<std::uint64_t>{}};
+            std::vector<std::uint64_t>{}, failure->is_reported};
   }
   return {address_at(link.peer, item.to), reason, std::string{item.to.name},
           actor_kernel::asks_named_in(item.content, link.self)};
@@ -48,6 +48,7 @@ std::shared_ptr<peer_link> link_keeper::make_link(const member& peer) const {
       .batch_bytes_max = core_.frame_bytes_max(),
       .timeout = settings.link_timeout,
       .clock = system_.kernel()->executor(),
+      .codecs = state_.codecs,
       .wake = [node = node_](std::shared_ptr<peer_link> self) { node.tell(node_input::flush_link{std::move(self)}); }});
   if (!settings.has_links) (void)link->fall_back();
   return link;
@@ -86,7 +87,7 @@ void link_keeper::close(const std::shared_ptr<peer_link>& link) {
 void link_keeper::end() {
   for (const auto& [name, link] : state_.links.with([](auto& links) { return std::exchange(links, {}); })) close(link);
   ticking_.clear();
-  on_finished_ = {};
+  on_finished_.clear();
 }
 
 void link_keeper::handle_effects(const ready& effects) {
@@ -158,6 +159,7 @@ void link_keeper::write(const std::shared_ptr<peer_link>& link, const peer_link:
 void link_keeper::tick() {
   const instant now = system_.now();
   bool is_sending = false;
+  std::size_t held_bytes = 0;
   std::erase_if(ticking_, [&](const std::shared_ptr<peer_link>& link) {
     const peer_link::effects effects = link->tick(now);
     write(link, effects);
@@ -170,10 +172,16 @@ void link_keeper::tick() {
     }
     if (effects.has_losses) report_losses(*link);
     is_sending = is_sending || effects.traffic.is_sending;
+    if (!on_finished_.empty()) held_bytes += link->held_bytes();
     return effects.ends_ticks;
   });
   next_tick_ = ticking_.empty() ? instant_never : now + link_tick_interval;
-  if (on_finished_ && (!is_sending || now >= finish_deadline_)) std::exchange(on_finished_, {})();
+  // A slow line gets more time for as long as it makes progress.
+  if (held_bytes < std::exchange(held_bytes_, held_bytes)) {
+    finish_deadline_ = std::max(finish_deadline_, std::min(now + core_.settings().drain_timeout, finish_limit_));
+  }
+  if (is_sending && now < finish_deadline_) return;
+  for (const auto& on_done : std::exchange(on_finished_, {})) on_done();
 }
 
 void link_keeper::report_losses(peer_link& link) {
@@ -202,8 +210,9 @@ void link_keeper::tell(const actor_address& to, std::string_view name, bytes con
 }
 
 void link_keeper::finish_sending(std::function<void()> on_done) {
-  on_finished_ = std::move(on_done);
+  on_finished_.push_back(std::move(on_done));
   finish_deadline_ = system_.now() + core_.settings().drain_timeout;
+  finish_limit_ = system_.kernel()->settling_deadline();
   tick();
 }
 

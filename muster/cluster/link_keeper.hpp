@@ -58,8 +58,10 @@ class link_keeper {
   actor_ref<node_message> node_;
   std::vector<std::shared_ptr<peer_link>> ticking_;
   instant next_tick_{instant_never};
-  std::function<void()> on_finished_;
+  std::vector<std::function<void()>> on_finished_;
   instant finish_deadline_{};
+  instant finish_limit_{};
+  std::size_t held_bytes_{0};  // at the last tick, while `on_finished_` waits
 };
 
 }  // namespace muster::cluster

@@ -13,6 +13,7 @@ bytes encode(const late_failure& failure) {
   out.string(failure.name);
   out.size(failure.asks.size());
   for (const std::uint64_t number : failure.asks) out.size(number);
+  if (failure.is_reported) out.u8(1);
   return std::move(out).take();
 }
 
@@ -21,6 +22,7 @@ std::optional<late_failure> decode_late_failure(byte_view input) {
   late_failure out{.reason = static_cast<delivery_failure>(in.u8()), .name = std::string{in.string()}, .asks = {}};
   out.asks.resize(in.count());
   for (std::uint64_t& number : out.asks) number = in.size();
+  out.is_reported = !in.at_end() && in.u8() == 1;
   if (in.failed() || out.name.size() > links::name_bytes_max) return std::nullopt;
   return out;
 }

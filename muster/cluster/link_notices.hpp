@@ -30,11 +30,16 @@ inline constexpr std::string_view credit = "muster.link.credit";
 /// A `late_failure`, with the path and incarnation of the failed message.
 inline constexpr std::string_view undelivered = "muster.link.undelivered";
 
-/// A message had entered its mailbox, but could not be decoded there.
+/// A message name and its shape (shape.hpp), as two strings. It precedes the first such message.
+inline constexpr std::string_view shape = "muster.link.shape";
+inline constexpr std::string_view shape_path = "/system/cluster/shapes";
+
+/// A message had entered its mailbox, but could not be decoded there, or its receiver has stopped.
 struct late_failure {
   delivery_failure reason{};
   std::string name;
   std::vector<std::uint64_t> asks;  ///< see `actor_kernel::asks_named_in`
+  bool is_reported{false};          ///< it is a dead letter of the receiving node, so only the asks need to know
 
   friend bool operator==(const late_failure&, const late_failure&) = default;
 };

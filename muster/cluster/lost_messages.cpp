@@ -44,7 +44,10 @@ error error_of(const lost_message& message, const actor_kernel::endpoint& to) {
 void report_lost(actor_system& system, const lost_message& message) {
   if (is_sent_by_node(message.name)) return;
   const actor_kernel::endpoint_ptr to{new dead_letter_target{system.kernel(), message.to}};
-  system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max), message.reason);
+  if (!message.is_reported) {
+    system.dead_letters().publish(actor_kernel::refs::any(to), type_named(message.name, lost_names_max),
+                                  message.reason);
+  }
   if (!message.asks) {
     // An old host that cannot read a request cannot release its `reply_to` either.
     if (message.reason == dead_letter_reason::unhandled && to->stands_for_key()) {

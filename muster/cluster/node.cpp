@@ -170,6 +170,7 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   auto incoming = arrivals::make(system, state, dependencies.codecs);
   if (!incoming) return fail(std::move(incoming).error());
   state->kernel = system.kernel();
+  state->codecs = dependencies.codecs;
   state->shared_transport = state->transport = dependencies.over;
   state->frame_bytes_max = options.frame_bytes_max;
   state->waiting_bytes_max = options.waiting_bytes_max;

@@ -10,6 +10,7 @@
 
 #include "muster/actor/guarded.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/settling.hpp"
 #include "muster/cluster/identity.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/lost_messages.hpp"
@@ -130,6 +131,10 @@ void node_actor::handle(context& self, const node_input::membership_received& in
   core_->handle_frame(input.frame, input.authenticated_name, self.now());
 }
 
+void node_actor::handle(context& self, const node_input::connection_accepted& input) {
+  core_->handle_connection_accepted(input.address, self.now());
+}
+
 void node_actor::handle(context& self, const node_input::connection_failed& input) {
   links_.handle_connection_lost(input.address);
   if (input.was_refused) {
@@ -174,7 +179,8 @@ void node_actor::handle(context& self, node_input::link_message& input) {
       report_lost({{arrived.from, to.path, actor_incarnation{to.incarnation}},
                    reason_of(failure->reason),
                    std::move(failure->name),
-                   std::move(failure->asks)});
+                   std::move(failure->asks),
+                   failure->is_reported});
     }
   } else if (const auto failure = deliver(arrived)) {
     input.link->report_late_failure({to.path, to.incarnation, name}, content, *failure);
@@ -279,6 +285,12 @@ void node_actor::handle(context& self, const node_input::arbiter_answered& input
 void node_actor::handle(context& self, node_input::drain& input) {
   drain_callbacks_.push_back(std::move(input.on_done));
   if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
+  // Open requests may still need this node's singletons and entities, which perhaps no other node can host.
+  const instant halfway = self.now() + (system_.kernel()->settling_deadline() - self.now()) / 2;
+  actor_kernel::settle(system_.kernel(), halfway, [state = state_] { (void)state->tell(node_input::hand_over{}); });
+}
+
+void node_actor::handle(context& self, const node_input::hand_over&) {
   tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
 }
 
@@ -297,9 +309,16 @@ void node_actor::handle(context& self, node_input::leave& input) {
     return;
   }
   if (input.when_left) leave_callbacks_.push_back(std::move(input.when_left));
-  node_input::drain drain{[this, &self] { core_->handle_leave(self.now()); }};
+  node_input::drain drain{
+      [kernel = system_.kernel(), deadline = system_.kernel()->settling_deadline(), state = state_] {
+        actor_kernel::settle(kernel, deadline, [state] {
+          state->tell_with_callback<node_input::finish_sending>([state] { (void)state->tell(node_input::settled{}); });
+        });
+      }};
   handle(self, drain);
 }
+
+void node_actor::handle(context& self, node_input::settled&) { core_->handle_leave(self.now()); }
 
 void node_actor::handle(context& self, node_input::core_ended&) {
   stop_transport(self);

@@ -72,8 +72,10 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, const node_input::lease_requested& input);
   void handle(context& self, const node_input::arbiter_answered& input);
   void handle(context& self, node_input::drain& input);
+  void handle(context& self, const node_input::hand_over& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
+  void handle(context& self, node_input::settled& input);
   void handle(context& self, node_input::adopt_listeners& input);
   void handle(context& self, node_input::core_ended& input);
   void handle(context& self, node_input::tick& input);
@@ -83,6 +85,7 @@ class node_actor final : public actor<node_message>, private registrations {
   /// pings and timeouts.
   void handle_urgent(context& self);
   void handle(context& self, const node_input::membership_received& input);
+  void handle(context& self, const node_input::connection_accepted& input);
   void handle(context& self, const node_input::connection_failed& input);
 
   /// Calls user code. If that throws, logs the exception and returns false.

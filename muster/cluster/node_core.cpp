@@ -69,6 +69,7 @@ result<void> node_core::start_participant(membership::incarnation incarnation, c
   options.meta = pack_roles({options_.meta, options_.roles});
   options.cluster = options_.cluster;
   options.seeds = seeds;
+  options.configured_seeds = options_.seeds;
   options.invited_by = invited_by;
   options.has_just_started = options.has_just_started && participant_ == nullptr;
   if (participant_) options.former_size = participant_->status().size_to_remember;
@@ -163,6 +164,10 @@ void node_core::handle_connection_lost(std::string_view address, instant now) {
 
 void node_core::handle_connection_refused(std::string_view address, instant now) {
   if (phase_ != phase::ended) participant_->handle_connection_refused(address, now);
+}
+
+void node_core::handle_connection_accepted(std::string_view address, instant now) {
+  if (phase_ != phase::ended) participant_->handle_connection_accepted(address, now);
 }
 
 void node_core::handle_frame_lost(std::string_view address, byte_view frame) {
@@ -287,7 +292,7 @@ void node_core::handle_link_traffic(const link_traffic& traffic, instant now) {
     last_sent_ = now;
     if (drain_) drain_->handle_sent(now);
   }
-  if (traffic.received != 0 && drain_) drain_->handle_received(now);
+  if ((traffic.received != 0 || traffic.is_receiving) && drain_) drain_->handle_received(now);
 }
 
 // --- reads ---

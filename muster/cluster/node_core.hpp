@@ -67,6 +67,7 @@ class node_core {
   void handle_frame(byte_view frame, std::string_view authenticated_name, instant now);
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
+  void handle_connection_accepted(std::string_view address, instant now);
   /// An outgoing frame was never sent. An actor's message in it becomes a dead letter.
   void handle_frame_lost(std::string_view address, byte_view frame);
 

@@ -64,6 +64,9 @@ struct gossip_received {
   std::string authenticated_name;
   counted_bytes queued_bytes;
 };
+struct connection_accepted {
+  std::string address;
+};
 struct connection_failed {
   static constexpr bool skips_dead_letter = true;
   std::string address;
@@ -81,7 +84,7 @@ struct membership_received {
   std::string authenticated_name;
 };
 /// Inputs that bypass the mailbox.
-using urgent = std::variant<membership_received, connection_failed>;
+using urgent = std::variant<membership_received, connection_accepted, connection_failed>;
 /// Wakes the node to handle its urgent inputs.
 struct wake_up {
   static constexpr bool skips_dead_letter = true;
@@ -183,6 +186,10 @@ struct arbiter_answered {
   static constexpr bool skips_dead_letter = true;
   result<arbiter::record> answer;
 };
+/// The node wants to leave, and its open requests no longer need its tenants. See `drain`.
+struct hand_over {
+  static constexpr bool skips_dead_letter = true;
+};
 /// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
 struct handed_over {
   static constexpr bool skips_dead_letter = true;
@@ -200,6 +207,10 @@ struct drain {
 struct leave {
   static constexpr bool skips_dead_letter = true;
   std::function<void()> when_left;
+};
+/// After a `leave`: the open requests are answered, and the answers have arrived.
+struct settled {
+  static constexpr bool skips_dead_letter = true;
 };
 /// An actor system that joins again gets a new node actor. This message tells the new actor to take over the old one's
 /// listeners: its subscribers, observers and tenants. A listener may react by calling the program's `cluster::node`
@@ -223,8 +234,9 @@ using node_message =
                  node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
-                 node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
-                 node_input::link_losses, node_input::link_message, node_input::finish_sending>;
+                 node_input::tick, node_input::add_tenant, node_input::hand_over, node_input::handed_over,
+                 node_input::undelivered, node_input::lease_requested, node_input::arbiter_answered,
+                 node_input::flush_link, node_input::link_losses, node_input::link_message, node_input::finish_sending,
+                 node_input::settled>;
 
 }  // namespace muster::cluster

@@ -22,6 +22,7 @@
 
 namespace muster::cluster {
 
+class inbound_codecs;
 class node;
 
 /// A node's observers of registrations, its subscribers to membership changes, and its tenants (the actors that run
@@ -40,6 +41,7 @@ struct node_state {
   std::shared_ptr<cluster::transport> transport;       ///< only for the node's actor; the next join releases it
   std::weak_ptr<cluster::transport> shared_transport;  ///< the same, for any thread
   std::weak_ptr<actor_kernel::kernel_state> kernel;
+  std::shared_ptr<const inbound_codecs> codecs;   ///< may be null
   gossip::options gossip_options;                 ///< the gossip options at the time of joining
   std::atomic<duration::rep> gossip_interval{0};  ///< the current interval
   duration gossip_interval_max{0};                ///< the limit for `node::set_gossip_interval`

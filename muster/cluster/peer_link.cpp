@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <limits>
 #include <utility>
 
 #include "muster/actor/remote.hpp"
 #include "muster/cluster/frame.hpp"
+#include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/shape.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
 
@@ -91,6 +94,17 @@ auto peer_link::update(Change&& change) {
 
 // --- senders ---
 
+void peer_link::announce_shape(links::sender& out, std::string_view name) const {
+  const std::string shape = setup_.codecs ? setup_.codecs->shape_of(name) : std::string{};
+  if (shape.empty()) return;
+  byte_writer content;
+  content.string(name);
+  content.string(shape);
+  // Nothing else has its path or its sender, so no large message holds it back.
+  out.add({{.path = link_notice::shape_path, .name = link_notice::shape}, std::move(content).take()},
+          {.sender = std::numeric_limits<std::uint64_t>::max()});
+}
+
 peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order) {
   return update([&](shared_state& locked) {
     if (!locked.is_reachable) return outcome::unreachable;
@@ -99,6 +113,7 @@ peer_link::outcome peer_link::send(const links::heading& to, byte_view content, 
     if (parts.out.held_bytes() + content.size() > setup_.held_bytes_max || parts.out.held_count() >= held_count_max) {
       return outcome::full;
     }
+    if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
     links::pace* const pace = parts.paces.find(to.path);
     parts.out.add({to, content, /*has_credit=*/pace != nullptr && pace->has_credit()}, order);
     if (pace != nullptr) add_mark(parts.out, to, pace->handle_sent(content.size()));
@@ -159,6 +174,7 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
       if (locked.current == mode::undecided) locked.current = mode::open;
       cores& parts = cores_of(locked);
       parts.out.handle_ack(arrived.ack, setup_.clock.now());
+      if (arrived.kind == links::body_kind::piece) locked.traffic.is_receiving = true;
       return parts.in.handle_packet(arrived);
     });
     while (batch) {
@@ -177,6 +193,19 @@ void peer_link::handle_credit(std::string_view path, const links::progress& cred
   state_.with([&](shared_state& locked) {
     if (links::pace* const pace = locked.parts->paces.find(path)) pace->handle_credit(credit);
   });
+}
+
+bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
+  // Only this node's own types can misfit, which bounds `misfits_`.
+  return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && misfits_.emplace(name).second;
+}
+
+void peer_link::report_discarded(const links::heading& to, byte_view content) {
+  auto asks = actor_kernel::asks_named_in(content, settings().peer);
+  if (asks.empty()) return;
+  send_notice({to.path, to.incarnation, link_notice::undelivered},
+              link_notice::encode({delivery_failure::stopped, std::string{to.name}, std::move(asks),
+                                   /*is_reported=*/true}));
 }
 
 bool peer_link::report_late_failure(const links::heading& to, byte_view content, delivery_failure reason) {
@@ -231,7 +260,8 @@ peer_link::effects peer_link::tick(instant now) {
     out.traffic = std::exchange(locked.traffic, {});
     out.traffic.is_sending = locked.traffic.is_sending = out.traffic.is_sending && !parts.out.is_idle();
     // A link that has just carried messages will probably carry more.
-    const bool is_quiet = out.traffic.sent == 0 && out.traffic.received == 0 && parts.out.is_idle();
+    const bool is_quiet =
+        out.traffic.sent == 0 && out.traffic.received == 0 && !out.traffic.is_receiving && parts.out.is_idle();
     out.ends_ticks = is_quiet || locked.current == mode::closed;
     locked.is_ticking = !out.ends_ticks;
     return out;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <variant>
 #include <vector>
@@ -23,6 +24,8 @@ struct progress;
 
 namespace muster::cluster {
 
+class inbound_codecs;
+
 /// The link between this incarnation and one incarnation of a peer, for all threads. Senders add their messages, and
 /// the thread that reads a packet delivers its messages. The node's actor writes the packets and decides when to give
 /// up; see `link_keeper`. Internal to this folder.
@@ -37,7 +40,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
     std::size_t message_bytes_max{0};  ///< outgoing
     std::size_t batch_bytes_max{0};    ///< incoming
     duration timeout{};
-    actor_executor& clock;  ///< unused once the link is closed
+    actor_executor& clock;                         ///< unused once the link is closed
+    std::shared_ptr<const inbound_codecs> codecs;  ///< for the shapes; may be null
     /// Makes the node's actor call `flush`. It may do so on the calling thread.
     std::function<void(std::shared_ptr<peer_link>)> wake;
   };
@@ -82,6 +86,11 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `deliver` for each batch that is now in order. The calls of all threads are serialised.
   void handle_packet(const links::packet& arrived, const std::function<delivered(byte_view batch)>& deliver);
   void handle_credit(std::string_view path, const links::progress& credit);
+  /// Only for `deliver`. Returns true if the peer's type of this name is newly found not to fit this node's.
+  bool handle_shape(std::string_view name, std::string_view shape);
+  [[nodiscard]] bool is_misfit(std::string_view name) const { return misfits_.contains(name); }
+  /// Fails the peer's asks in a message that has become a dead letter here, because its receiver has stopped.
+  void report_discarded(const links::heading& to, byte_view content);
   /// Tells the peer that a message could not be decoded in its receiver's turn. Returns false if it cannot.
   bool report_late_failure(const links::heading& to, byte_view content, delivery_failure reason);
 
@@ -132,6 +141,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `change` under the lock, and then wakes the node's actor if it has work.
   template <typename Change>
   auto update(Change&& change);
+  void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
   [[nodiscard]] effects poll(shared_state& locked, instant now) const;
@@ -143,6 +153,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Held during a delivery, which may send on any link. So it is never taken under `state_`'s lock, nor by the node's
   /// actor.
   actor_kernel::guarded<std::monostate> delivery_;
+  std::set<std::string, std::less<>> misfits_;  // under `delivery_`
   actor_kernel::guarded<shared_state> state_;
 };
 

@@ -53,6 +53,7 @@ struct lost_message {
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
   /// The asks whose `reply_to` it may hold. They are unknown if the receiver has no links.
   std::optional<std::vector<std::uint64_t>> asks{};
+  bool is_reported{false};  ///< it is a dead letter already
 };
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
@@ -74,7 +75,8 @@ struct link_traffic {
   std::uint64_t sent{0};
   std::uint64_t received{0};
   std::uint64_t undelivered{0};
-  bool is_sending{false};  ///< some may not be acknowledged yet
+  bool is_sending{false};    ///< some may not be acknowledged yet
+  bool is_receiving{false};  ///< a part of a large message has arrived
 };
 
 struct member_link {

@@ -71,8 +71,10 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
         name, to, size, state_->frame_bytes_max);
   }
   using role = links::ordering::role;
-  const links::ordering order{to.path.starts_with(actor_kernel::ask_path_prefix) ? role::answer : role::plain,
-                              actor_kernel::cell::running_here().value()};
+  const role kind = message.is_barrier()                                 ? role::barrier
+                    : to.path.starts_with(actor_kernel::ask_path_prefix) ? role::answer
+                                                                         : role::plain;
+  const links::ordering order{kind, actor_kernel::cell::running_here().value()};
   const links::heading heading{to.path, to.incarnation.value(), name};
   auto outcome = name == actor_kernel::unanswered_name ? link->send_notice(heading, content, order)
                                                        : link->send(heading, content, order);
@@ -190,6 +192,12 @@ void frame_receiver::handle_connection_lost(std::string_view address) {
 
 void frame_receiver::handle_connection_refused(std::string_view address) {
   handle_connection_failed(address, /*was_refused=*/true);
+}
+
+void frame_receiver::handle_connection_accepted(std::string_view address) {
+  if (state_->members.with([](const auto& snapshot) { return snapshot && snapshot->phase != phase::joining; })) return;
+  (void)state_->tell_urgent(node_input::connection_accepted{std::string{address}},
+                            address.size() + urgent_overhead_bytes);
 }
 
 void frame_receiver::handle_frame_lost(std::string_view address, const shared_frame& frame) {

@@ -33,6 +33,8 @@ class memory_network {
   };
 
   faults link_faults;
+  /// The speed of the line from one node to another, for each channel; 0: no limit.
+  std::uint64_t bytes_per_second{0};
   std::size_t in_flight_bytes_max{std::size_t{16} * 1024 * 1024};  ///< per sender, address and channel
   std::function<void(const std::string& from, const std::string& to, channel channel, const bytes& frame)> on_send;
   std::function<bool(channel channel, const bytes& frame)> drops;  ///< whether to lose this frame silently
@@ -153,10 +155,12 @@ class memory_network {
     const std::string address_;
     const std::string authenticated_name_;
     std::shared_ptr<transport_receiver> receiver_;
+    std::set<std::string> accepted_by_;
     std::shared_ptr<std::map<std::pair<std::string, channel>, std::size_t>> in_flight_{
         std::make_shared<std::map<std::pair<std::string, channel>, std::size_t>>()};
   };
 
+  using line = std::tuple<std::string, std::string, channel>;
   using byte_counts = std::map<std::pair<std::string, channel>, std::size_t>;
 
   /// A frame on its way, or a report that a connection to `from` was lost or refused. A report has `on_arrival` set.
@@ -212,11 +216,13 @@ class memory_network {
       }
       return;
     }
+    if (to != from.address_ && from.accepted_by_.insert(to).second) report_accepted(from.address_, to);
+    const instant sent_at = occupy_line({from.address_, to, channel}, frame->size());
     const std::uint64_t copies = random_.chance(link_faults.lost_percent, 100)         ? 0
                                  : random_.chance(link_faults.duplicated_percent, 100) ? 2
                                                                                        : 1;
     for (std::uint64_t i = 0; i < copies; ++i) {
-      instant due = std::max(executor_->now(), stalled_until_[to]) + random_delay();
+      instant due = std::max(sent_at, stalled_until_[to]) + random_delay();
       if (link_faults.in_order) {
         instant& last = last_due_[{from.address_, to, channel}];
         last = due = std::max(due, last);
@@ -229,6 +235,23 @@ class memory_network {
                      .frame = frame,
                      .in_flight_bytes = from.in_flight_});
     }
+  }
+
+  /// Returns when the frame's last byte has left.
+  instant occupy_line(const line& used, std::size_t frame_bytes) {
+    if (bytes_per_second == 0) return executor_->now();
+    const auto nanoseconds = frame_bytes * std::uint64_t{duration::period::den} / bytes_per_second;
+    instant& free_at = line_free_at_[used];
+    return free_at = std::max(free_at, executor_->now()) + duration{static_cast<duration::rep>(nanoseconds)};
+  }
+
+  void report_accepted(const std::string& observer, const std::string& peer) {
+    schedule(executor_->now(), {.from = peer, .on_arrival = [this, observer, peer] {
+                                  const auto listener = listeners_.find(observer);
+                                  if (listener != listeners_.end()) {
+                                    listener->second->receiver_->handle_connection_accepted(peer);
+                                  }
+                                }});
   }
 
   /// Stops counting the frame against its sender's `in_flight_bytes_max`.
@@ -276,7 +299,8 @@ class memory_network {
   std::set<std::pair<std::string, std::string>> cuts_;
   std::set<std::pair<std::string, std::string>> one_way_cuts_;
   std::map<std::pair<instant, std::uint64_t>, flight> flights_;
-  std::map<std::tuple<std::string, std::string, channel>, instant> last_due_;
+  std::map<line, instant> last_due_;
+  std::map<line, instant> line_free_at_;
   std::map<std::string, instant> stalled_until_;
   std::uint64_t flight_count_{0};
   bool is_delivering_{false};

@@ -50,6 +50,8 @@ class transport_receiver {
   /// No process listens at this address: each endpoint at which its node may ever have been reached has refused a
   /// connection (see `dial_plan`). An answer from the wrong process, such as this one, is no refusal.
   virtual void handle_connection_refused(std::string_view address) = 0;
+  /// Another process listens at this address, though it may not answer yet. A transport need not report this.
+  virtual void handle_connection_accepted(std::string_view /*address*/) {}
   /// A frame that `send` had accepted never left this process.
   virtual void handle_frame_lost(std::string_view address, const shared_frame& frame) {
     (void)address;

@@ -17,6 +17,8 @@ void sender::add(const message& item, const ordering& order) {
   if (open_.is_full()) seal();
 }
 
+bool sender::is_new_name(std::string_view name) { return !names_.contains(name) && names_.emplace(name).second; }
+
 void sender::seal() {
   const std::size_t count = open_.count();
   if (count != 0) packets_.push_back({.kind = body_kind::batch, .whole = {open_.take(), count}});
@@ -135,6 +137,7 @@ void sender::give_up() {
   if (never_sent_ != 0) ++epoch_;
   oldest_ = next_ = never_sent_ = 0;
   window_ = {};
+  names_.clear();
   waits_since_.reset();
   has_probed_ = suspects_loss_ = owes_probe_ = owes_oldest_ = false;
 }

@@ -5,6 +5,8 @@
 #include <cstdint>
 #include <deque>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "muster/base/instant.hpp"
@@ -36,6 +38,8 @@ class sender {
 
   /// The caller sets the bounds, with `held_bytes` and `held_count`.
   void add(const message& item, const ordering& order);
+  /// True once for each name, and again after `give_up`, which may have lost what the caller has said about it.
+  [[nodiscard]] bool is_new_name(std::string_view name);
   void handle_ack(const acknowledgement& ack, instant now);
   /// The transport has refused the packet that `poll_packet` has just returned. It will be returned again.
   void handle_not_sent(const packet& refused) noexcept;
@@ -85,6 +89,7 @@ class sender {
   bulk_queue bulk_;
   bulk_window window_;
   std::vector<loss> losses_;
+  std::set<std::string, std::less<>> names_;
   std::size_t held_bytes_{0};
   std::size_t held_count_{0};
   std::size_t lost_bytes_{0};  // the part of `losses_` in the two above

@@ -137,6 +137,32 @@ TEST(joining, two_clusters_become_one_when_a_member_of_one_joins_the_other) {
   }
 }
 
+/// The member "lost" is killed, and a process with these seeds gets its address. Returns the size of the old cluster.
+std::size_t size_after_reuse_of_an_address(const std::string& name, std::vector<std::string> seeds, duration delay) {
+  network net;
+  net.start("live", {"gone"});
+  net.start("lost", {"live"});
+  net.start("other");
+  net.run(seconds{5});
+  net.crash("lost");
+  net.run(delay);
+  options successor = network::defaults(name, std::move(seeds));
+  successor.address = network::address_of("lost");
+  net.start(successor);
+  net.run(minutes{3});
+  return net.at("live").participant->members()->members.size();
+}
+
+TEST(joining, two_clusters_with_one_name_do_not_merge_when_one_reuses_an_address_of_the_other) {
+  for (const auto delay : {seconds{2}, seconds{90}}) {
+    for (const char* name : {"new", "lost"}) EXPECT_EQ(size_after_reuse_of_an_address(name, {"other"}, delay), 1U);
+  }
+}
+
+TEST(joining, a_process_at_a_lost_members_address_is_found_if_it_shares_a_seed) {
+  EXPECT_EQ(size_after_reuse_of_an_address("new", {"gone"}, seconds{90}), 2U);
+}
+
 TEST(joining, a_seed_of_another_cluster_refuses_the_join_with_an_explanation) {
   network net;
   options other = network::defaults("a");

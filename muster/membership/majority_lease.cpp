@@ -181,7 +181,7 @@ void majority_lease::set_reachable(slot index, instant now) {
   voter& voter = voters_.at(index);
   voter.unreachable_since.reset();
   voter.is_silenced = false;
-  voter.is_stopped = false;
+  voter.is_stopped = voter.has_refused = false;
   voter.due_at = now;
   votes_.set_reachable(*voter.member, now);
 }
@@ -189,6 +189,7 @@ void majority_lease::set_reachable(slot index, instant now) {
 void majority_lease::set_stopped(slot index, instant now) {
   voter& voter = voters_.at(index);
   voter.is_stopped = voter.is_stopped || voter.added_at + lease_ <= now;
+  voter.has_refused = true;
   voter.has_refused_early = !voter.is_stopped;
   if (voter.is_stopped) votes_.set_stopped(*voter.member, now);
 }

@@ -42,14 +42,14 @@ class majority_lease {
   void set_unreachable(slot index, instant now);
   void set_reachable(slot index, instant now);
   /// Call this when the member's host refuses a connection, which shows that the process has ended. Calls within one
-  /// lease after `add` are ignored, because the connection attempt may date from before the member started. When that
-  /// lease has passed, `update` asks for one more probe.
+  /// lease after `add` do not suffice, because the connection attempt may date from before the member started. When
+  /// that lease has passed, `update` asks for one more probe, whose refusal needs no relay to confirm it.
   void set_stopped(slot index, instant now);
   /// Whether a refusal at the member's address shows that its process has ended. That needs an earlier answer from the
   /// member at that address, to this participant or to one that has confirmed the refusal. Otherwise the address may
   /// lead to another machine from here.
   [[nodiscard]] bool trusts_refusal(slot index) const {
-    return voters_.at(index).has_answered || voters_.at(index).is_stopped;
+    return voters_.at(index).has_answered || voters_.at(index).has_refused;
   }
   /// False if another call of `set_stopped` would change nothing.
   [[nodiscard]] bool wants_refusal(slot index) const {
@@ -109,6 +109,7 @@ class majority_lease {
     bool is_established{false};
     bool says_established{false};
     bool has_answered{false};
+    bool has_refused{false};  ///< `set_stopped` was called since it was last found reachable
     bool is_stopped{false};
     bool is_silenced{false};  ///< already reported to the driver as silenced
     std::vector<vote_request> unanswered;

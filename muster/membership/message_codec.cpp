@@ -29,6 +29,7 @@ enum class kind : std::uint8_t {
 // metadata follow.
 constexpr std::uint8_t state_bits = 0x07;
 constexpr std::uint8_t address_bit = 0x08;
+constexpr std::uint8_t search_tag = 's';
 constexpr std::size_t claim_bytes_min = 1 + 2 + 8 + 1;  // first byte, name, incarnation, counter or ttl
 
 bool is_handshake(kind value) {
@@ -205,6 +206,12 @@ void put(byte_writer& out, const hello& hello) {
   out.size(hello.sequence);
   put(out, hello.sender);
   out.u64(hello.root);
+  if (!hello.search) return;
+  out.u8(search_tag);
+  out.u64(hello.search->lost_key);
+  out.u64(hello.search->lost_name);
+  out.size(hello.search->seeds.size());
+  for (const std::uint64_t seed : hello.search->seeds) out.u64(seed);
 }
 hello get_hello(byte_reader& in) {
   hello out;
@@ -212,6 +219,10 @@ hello get_hello(byte_reader& in) {
   out.sequence = in.size();
   out.sender = get_introduction(in);
   out.root = in.u64();
+  if (in.at_end() || in.u8() != search_tag) return out;
+  out.search = {.lost_key = in.u64(), .lost_name = in.u64()};
+  out.search->seeds.resize(in.count(/*item_bytes_min=*/8));
+  for (std::uint64_t& seed : out.search->seeds) seed = in.u64();
   return out;
 }
 

@@ -2,6 +2,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string_view>
 #include <variant>
 #include <vector>
@@ -105,12 +106,20 @@ enum class hello_purpose : std::uint8_t {
   compare,    ///< answered by `digest`
 };
 
+/// Marks a call to an address that is no seed, but where a member was last seen. Another cluster may be there now.
+struct search {
+  std::uint64_t lost_key{0};           ///< that member's `identity_key`, or 0
+  std::uint64_t lost_name{0};          ///< the `identity_key` of its name with incarnation 0, or 0
+  std::vector<std::uint64_t> seeds{};  ///< the same for each of the sender's seeds
+  friend bool operator==(const search&, const search&) = default;
+};
 /// Introduces the sender. The receiver adds it as a member or answers `refused`.
 struct hello {
   hello_purpose purpose{};
   std::uint64_t sequence{0};
   introduction sender;
-  std::uint64_t root{0};  ///< for `compare`: the hash of the sender's member table
+  std::uint64_t root{0};                       ///< for `compare`: the hash of the sender's member table
+  std::optional<membership::search> search{};  ///< releases before 0.4.0 neither send nor read it
   friend bool operator==(const hello&, const hello&) = default;
 };
 

@@ -3,6 +3,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -98,6 +99,13 @@ struct options {
 
   /// Lets the simulated processes of a test share their `member` objects, to save memory. May be null.
   member_pool* pool{nullptr};
+
+  /// A seed that starts founds no cluster for this long while another seed has accepted its connection, but has not
+  /// answered. The default is the time after which the other members would give that seed up.
+  duration silent_seed_timeout{std::chrono::seconds{5}};
+  /// If set, only these of `seeds` are the operator's. The others are addresses of members from before a rejoin, which
+  /// another cluster may have taken since.
+  std::optional<std::vector<std::string>> configured_seeds{};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values.

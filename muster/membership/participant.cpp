@@ -26,6 +26,10 @@ void participant::handle_connection_refused(std::string_view address, instant no
   protocol_->handle_connection_refused(address, now);
 }
 
+void participant::handle_connection_accepted(std::string_view address, instant now) {
+  protocol_->handle_connection_accepted(address, now);
+}
+
 void participant::handle_leave(instant now) { protocol_->handle_leave(now); }
 
 void participant::handle_tick(instant now) { protocol_->handle_tick(now); }

@@ -50,6 +50,8 @@ class participant {
   /// The host of `address` refused a connection, so no process listens there. If all indirect probes are refused too,
   /// the member becomes unreachable immediately.
   void handle_connection_refused(std::string_view address, instant now);
+  /// A process listens at `address`. A seed that is joining waits for its answer; see `options::silent_seed_timeout`.
+  void handle_connection_accepted(std::string_view address, instant now);
   /// Leaves gracefully: notifies other members, then reports `ready::left` within `options::leave_timeout`.
   void handle_leave(instant now);
   void handle_tick(instant now);

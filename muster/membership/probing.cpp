@@ -251,6 +251,7 @@ void participant::protocol::handle_connection_lost(std::string_view address, ins
 void participant::protocol::handle_connection_refused(std::string_view address, instant now) {
   advance(now);
   if (phase_ == phase::ended) return;
+  silent_seeds_.erase(std::string{address});
   std::erase_if(leave_unconfirmed_, [&](const member_ptr& member) { return member->address == address; });
   std::vector<std::uint64_t> sequences;
   for (const auto& [sequence, probe] : relayed_probes_) {

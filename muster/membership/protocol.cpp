@@ -29,11 +29,16 @@ participant::protocol::protocol(options options, prng& random, instant now)
       now_{now},
       // Start at a random number, so that an answer meant for a previous incarnation is unlikely to match a request.
       sequence_{random_.below(std::uint64_t{1} << 14U)},
-      join_delay_{options_.join_retry_min} {
+      join_delay_{options_.join_retry_min},
+      silent_seeds_until_{now + options_.silent_seed_timeout} {
   table_.add(self_, claim_state::alive, /*counter=*/0, random_);
   for (auto& address : options_.seeds) {
     const bool is_duplicate = std::ranges::any_of(seeds_, [&](const seed& seed) { return seed.address == address; });
-    if (!is_duplicate) seeds_.push_back({.address = address, .is_self = address == options_.address});
+    if (is_duplicate) continue;
+    const auto& configured = options_.configured_seeds;
+    seeds_.push_back({.address = address,
+                      .is_self = address == options_.address,
+                      .is_configured = !configured || std::ranges::find(*configured, address) != configured->end()});
   }
   if (options_.keep_majority) majority_lease_.emplace(options_, now);
   next_sync_ = now_ + jittered(options_.sync_interval);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <queue>
+#include <set>
 #include <span>
 #include <string>
 #include <string_view>
@@ -38,6 +39,7 @@ class participant::protocol {
   void handle_message(byte_view content, std::string_view authenticated_name, instant now);
   void handle_connection_lost(std::string_view address, instant now);
   void handle_connection_refused(std::string_view address, instant now);
+  void handle_connection_accepted(std::string_view address, instant now);
   void handle_leave(instant now);
   void handle_tick(instant now);
   [[nodiscard]] bytes introduction_to(const member& target);
@@ -130,6 +132,7 @@ class participant::protocol {
     std::string address;
     bool is_self{false};
     bool leads_to_self{false};  ///< it is another name for this process, and may be one for others too
+    bool is_configured{true};   ///< see `options::configured_seeds`
   };
 
   /// A member has answered a probe only through a relay, so it gets direct pings until it answers one.
@@ -241,12 +244,17 @@ class participant::protocol {
   void send_table(const member_ptr& to, std::uint64_t sequence, std::size_t bucket_count, std::uint64_t low,
                   std::uint64_t high, bool wants_reply);
   [[nodiscard]] bool answers_hello(std::uint64_t sequence) const { return pending_hellos_.contains(sequence); }
-  void send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose);
+  void send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose,
+                  std::optional<search> sought = {});
   void join_seeds();
   void compare_tables();
   /// Replaces `options::sync_interval` as the wait for the next `compare_tables`, after a join or if tables differed.
   [[nodiscard]] duration short_sync_interval() const;
   void try_to_heal();
+  /// `lost` may be null.
+  [[nodiscard]] search search_for(const member* lost) const;
+  /// Whether the sender of a `search` belongs to this cluster: the two share a past or a seed.
+  [[nodiscard]] bool is_related(const header& from, const search& sought) const;
   void mark_joined();
 
   // --- endings.cpp ---
@@ -321,6 +329,8 @@ class participant::protocol {
   std::vector<seed> seeds_;
   duration join_delay_;
   std::uint32_t join_rounds_{0};
+  std::set<std::string, std::less<>> silent_seeds_;  // they have accepted a connection while this participant joins
+  instant silent_seeds_until_;
   std::unordered_map<std::uint64_t, pending_hello> pending_hellos_;
   std::vector<member_ptr> former_members_;  // removed members; `try_to_heal` keeps contacting their addresses
 

@@ -22,6 +22,7 @@ void participant::protocol::receive(const message& message) {
     // show that the other member is alive. If the message is a `hello` to a seed, note that the seed is this process.
     if (const auto* hello_body = std::get_if<hello>(&message.body)) {
       if (const auto pending = pending_hellos_.find(hello_body->sequence); pending != pending_hellos_.end()) {
+        silent_seeds_.erase(pending->second.address);
         for (seed& seed : seeds_) {
           seed.leads_to_self = seed.leads_to_self || seed.address == pending->second.address;
         }
@@ -69,6 +70,10 @@ void participant::protocol::receive_from_removed(departed::record& from, const m
 
 void participant::protocol::receive_from_non_member(const message& message) {
   if (const auto* hello_body = std::get_if<hello>(&message.body)) {
+    if (hello_body->search && !is_related(message.from, *hello_body->search)) {
+      ++counters_.other_cluster;
+      return;
+    }
     handle_hello(message, *hello_body);
   } else if (const auto* rejection = std::get_if<refused>(&message.body)) {
     handle_refused(*rejection);

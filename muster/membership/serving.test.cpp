@@ -128,6 +128,17 @@ TEST(serving, of_a_killed_process_may_be_taken_over_by_members_that_joined_after
   }
 }
 
+TEST(serving, continues_on_a_newcomer_although_those_that_have_confirmed_a_killed_process_leave) {
+  majority_cluster net{3};
+  net.auto_rejoin = false;
+  net.crash("n00");
+  net.start(majority_options("n03"));
+  net.run(seconds{2});
+  for (const char* name : {"n01", "n02"}) net.leave(name);
+  net.run(seconds{20});
+  EXPECT_TRUE(net.at("n03").participant && net.at("n03").serves) << net.at("n03").must_leave.value_or("");
+}
+
 TEST(serving, ends_as_soon_as_a_process_resumes_from_a_pause_longer_than_the_lease) {
   majority_cluster net{5};
   net.pause("n01");

@@ -22,11 +22,14 @@ bool is_in_buckets(std::uint64_t key, std::size_t bucket_count, std::uint64_t lo
   return (((bucket < 64 ? low : high) >> (bucket % 64)) & 1U) != 0;
 }
 
+std::uint64_t key_of_text(std::string_view text) { return identity_key(text, incarnation{0}); }
+
 }  // namespace
 
 // --- asking ---
 
-void participant::protocol::send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose) {
+void participant::protocol::send_hello(const member_ptr& to, const std::string& address, hello_purpose purpose,
+                                       std::optional<search> sought) {
   std::erase_if(pending_hellos_, [&](const auto& entry) { return entry.second.asked_at + hello_lifetime <= now_; });
   if (pending_hellos_.size() >= pending_hellos_max) return;
   const std::uint64_t sequence = ++sequence_;
@@ -36,10 +39,13 @@ void participant::protocol::send_hello(const member_ptr& to, const std::string& 
                                                   .was_alone = table_.size() == 1});
   // `root` is the hash of our whole table. The receiver may not know us as a member yet, so we attach no news (recent
   // claims about members, which other messages carry along).
-  send_without_news(
-      to, address, incarnation{},
-      hello{.purpose = purpose, .sequence = sequence, .sender = own_introduction(), .root = table_.root()},
-      traffic::bulk);
+  send_without_news(to, address, incarnation{},
+                    hello{.purpose = purpose,
+                          .sequence = sequence,
+                          .sender = own_introduction(),
+                          .root = table_.root(),
+                          .search = std::move(sought)},
+                    traffic::bulk);
 }
 
 void participant::protocol::join_seeds() {
@@ -61,16 +67,22 @@ void participant::protocol::join_seeds() {
     has_asked_seed = true;
   }
   // If this process is itself a seed, it may be the first process of the cluster. So after one round without an answer
-  // it counts as joined, and finds the other seeds later.
-  if (!has_asked_seed || (may_start_cluster && join_rounds_ > 0)) {
+  // it counts as joined, and finds the other seeds later. But a seed that listens may only be paused.
+  const bool awaits_seed = may_start_cluster && !silent_seeds_.empty() && now_ < silent_seeds_until_;
+  if (!has_asked_seed || (may_start_cluster && join_rounds_ > 0 && !awaits_seed)) {
     mark_joined();
     if (!has_asked_seed) return;
   }
   ++join_rounds_;
   if (phase_ == phase::joining) {
     next_join_ = now_ + jittered(join_delay_);
-    join_delay_ = std::min(options_.join_retry_max, 2 * join_delay_);
+    if (!awaits_seed) join_delay_ = std::min(options_.join_retry_max, 2 * join_delay_);
   }
+}
+
+void participant::protocol::handle_connection_accepted(std::string_view address, instant now) {
+  advance(now);
+  if (phase_ == phase::joining && now_ < silent_seeds_until_) silent_seeds_.emplace(address);
 }
 
 void participant::protocol::mark_joined() {
@@ -103,12 +115,14 @@ void participant::protocol::try_to_heal() {
   if (table_.unreachable() > 0) {
     const slot index =
         table_.pick(random_, [&](slot candidate) { return table_.at(candidate).state == claim_state::unreachable; });
-    send_hello(table_.at(index).member, /*address=*/{}, hello_purpose::compare);
+    const member_ptr& lost = table_.at(index).member;
+    send_hello(lost, /*address=*/{}, hello_purpose::compare, search_for(lost.get()));
   }
   while (!former_members_.empty()) {
     std::swap(former_members_[random_.below(former_members_.size())], former_members_.back());
     if (!former_members_.back()->address.empty() && table_.find_address(former_members_.back()->address) == none) {
-      send_hello(nullptr, former_members_.back()->address, hello_purpose::compare);
+      send_hello(nullptr, former_members_.back()->address, hello_purpose::compare,
+                 search_for(former_members_.back().get()));
       break;
     }
     former_members_.pop_back();  // it has no address, or a current member has taken the address
@@ -116,9 +130,36 @@ void participant::protocol::try_to_heal() {
   if (phase_ == phase::joined && !seeds_.empty()) {
     const seed& seed = seeds_[random_.below(seeds_.size())];
     if (!seed.is_self && table_.find_address(seed.address) == none) {
-      send_hello(nullptr, seed.address, hello_purpose::compare);
+      send_hello(nullptr, seed.address, hello_purpose::compare,
+                 seed.is_configured ? std::nullopt : std::optional{search_for(/*lost=*/nullptr)});
     }
   }
+}
+
+search participant::protocol::search_for(const member* lost) const {
+  search out;
+  if (lost != nullptr) out = {.lost_key = lost->key, .lost_name = key_of_text(lost->name)};
+  for (const seed& seed : seeds_) {
+    if (seed.is_configured) out.seeds.push_back(key_of_text(seed.address));
+  }
+  return out;
+}
+
+bool participant::protocol::is_related(const header& from, const search& sought) const {
+  // After a rejoin this process has another incarnation. One that has just started may only have the same name.
+  bool shares_past =
+      sought.lost_key == self_->key || (!options_.has_just_started && sought.lost_name == key_of_text(self_->name));
+  const std::uint64_t caller_key = identity_key(from.name, from.incarnation);
+  const auto compare = [&](const member& known) {
+    shares_past = shares_past || known.key == sought.lost_key || known.key == caller_key;
+  };
+  table_.for_each([&](slot index) { compare(*table_.at(index).member); });
+  departed_.for_each([&](const departed::record& record) { compare(*record.member); });
+  for (const member_ptr& former : former_members_) compare(*former);
+  return shares_past || std::ranges::any_of(seeds_, [&](const seed& seed) {
+           return seed.is_configured &&
+                  std::ranges::find(sought.seeds, key_of_text(seed.address)) != sought.seeds.end();
+         });
 }
 
 // --- answering ---
@@ -183,6 +224,8 @@ void participant::protocol::handle_refused(const refused& answer) {
   if (pending == pending_hellos_.end()) return;
   join_refusal out{.address = pending->second.address, .reason = answer.reason, .message = {}};
   pending_hellos_.erase(pending);
+  silent_seeds_.erase(out.address);
+  silent_seeds_.erase(std::string{answer.sender.address});
   switch (answer.reason) {
     case refusal::other_cluster:
       out.message = fmt::format(

@@ -2,6 +2,7 @@
 
 #include <concepts>
 
+#include "muster/base/error.hpp"
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
@@ -16,14 +17,19 @@ namespace muster {
 ///       static money read(muster::message::reader& from) { return money{from.u64()}; }
 ///     };
 ///
-/// `read` must not block, because it runs in the actor that also answers the pings of other nodes.
-///
 /// To reject invalid input, `read` calls `from.set_failed()` and returns any value. Bytes that `read` leaves unread are
 /// skipped, so a later version of your program can append fields. That version checks `from.at_end()` before it reads
 /// a new field, because older senders omit the field. For members that are already serialisable, use
 /// `message::write(into, member)` and `message::read<Member>(from)`.
 template <typename T>
 struct codec;
+
+/// An error is its code and its message. What `is_safe_to_repeat` says of it stays behind.
+template <>
+struct codec<error> {
+  static void write(const error& value, message::writer& into);
+  static error read(message::reader& from);
+};
 
 namespace message {
 

@@ -61,6 +61,10 @@ std::shared_ptr<const cluster::inbound_codecs> inbound_messages(std::shared_ptr<
       return decode(system, to, content, stream_source);
     };
   });
+  out->set_shapes([](std::string_view name) {
+    const inbound_type* const entry = find_inbound(name);
+    return entry != nullptr && entry->shape != nullptr ? entry->shape() : std::string{};
+  });
   return out;
 }
 

@@ -27,6 +27,7 @@ struct inbound_type {
   std::string_view cpp_name;
   std::optional<cluster::delivery_failure> (*decode_and_deliver)(const actor_system&, const actor_address&,
                                                                  byte_view content, const ice_streams* streams);
+  std::string (*shape)(){nullptr};
 };
 
 /// Adds a type to the table, from any thread. Adding a type twice is harmless. Aborts if two different types have the
@@ -73,7 +74,7 @@ template <sendable A>
 template <sendable A>
 struct inbound_registration {
   static inline const bool is_registered =
-      (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>}), true);
+      (add_inbound({message_name<A>, actor_kernel::compiler_name<A>(), &decode_and_deliver<A>, &shape_of<A>}), true);
 };
 
 /// Adds M to the table if M is sendable. For a variant it adds each sendable alternative, and for a request that names

@@ -10,20 +10,28 @@
 #include "muster/actor/request.hpp"
 #include "muster/base/codec.hpp"
 #include "muster/message/kinds.hpp"
+#include "muster/message/shape_of.hpp"
 #include "muster/message/values.hpp"
 
 namespace muster {
 
-/// A call is its request, followed by the ref for the reply.
+namespace message {
+void write_request_time(writer& into, const actor_kernel::request_time& time);
+[[nodiscard]] actor_kernel::request_time read_request_time(reader& from);
+}  // namespace message
+
+/// A call is its request, the ref for the reply, and the time for which its caller waits.
 template <message::serialisable Request>
 struct codec<actor_kernel::call<Request>> {
   using call = actor_kernel::call<Request>;
   static void write(const call& value, message::writer& into) {
     message::write(into, value.content);
     message::write(into, value.reply_to);
+    message::write_request_time(into, value.time);
   }
   static call read(message::reader& from) {
-    return {message::read<Request>(from), message::read<decltype(call::reply_to)>(from)};
+    return {message::read<Request>(from), message::read<decltype(call::reply_to)>(from),
+            message::read_request_time(from)};
   }
 };
 
@@ -46,6 +54,13 @@ struct codec<actor_kernel::call_reply<Request>> {
 };
 
 namespace message {
+
+template <typename Request>
+struct written_by_codec<actor_kernel::call<Request>> : std::type_identity<std::tuple<Request, any_ref>> {};
+template <typename Request>
+struct written_by_codec<actor_kernel::call_reply<Request>>
+    : std::conditional<std::is_void_v<typename Request::reply>, std::tuple<>,
+                       std::tuple<decltype(actor_kernel::call_reply<Request>::value)>> {};
 
 /// A concept stops at the first false term, so the members of a type without a name are not examined.
 template <typename T>

@@ -1,5 +1,7 @@
 #include "muster/net/dial.hpp"
 
+#include <sys/socket.h>
+
 #include <deque>
 #include <utility>
 #include <vector>
@@ -40,6 +42,10 @@ class dialer : public std::enable_shared_from_this<dialer> {
 
  private:
   using failure = cluster::dial_plan::failure;
+  struct handshake {
+    int socket{-1};
+    std::uint64_t number{0};  ///< rises when a handshake begins or ends
+  };
 
   void try_next_candidate() {
     if (candidates_.empty()) {
@@ -51,17 +57,35 @@ class dialer : public std::enable_shared_from_this<dialer> {
     auto socket = begin_connect(peer);
     if (!socket) return handle_error(socket.error());
     const bool leads_to_self = context_->leads_to_self({peer.host, peer.port}, local_address_of(socket->get()).host);
+    if (!leads_to_self) watch_handshake(handshake_ = {socket->get(), handshake_.number + 1});
     connection::open(context_, *std::move(socket), connection_side::connecting,
                      [self = shared_from_this(), leads_to_self](result<std::unique_ptr<connection>> opened) {
+                       ++self->handshake_.number;
                        if (!opened) return self->handle_error(opened.error());
                        self->handle_opened(*std::move(opened), leads_to_self);
                      });
+  }
+
+  /// The host of a paused process accepts a connection, but the handshake stalls.
+  void watch_handshake(handshake watched) {
+    constexpr std::chrono::milliseconds interval{100};
+    context_->loop.after(interval, [weak = weak_from_this(), watched] {
+      const auto self = weak.lock();
+      if (!self || self->handshake_.number != watched.number) return;
+      sockaddr_storage peer{};
+      socklen_t size = sizeof peer;
+      if (::getpeername(watched.socket, reinterpret_cast<sockaddr*>(&peer), &size) != 0) {
+        return self->watch_handshake(watched);
+      }
+      self->context_->receiver.handle_connection_accepted(self->address_);
+    });
   }
 
   void handle_opened(std::unique_ptr<connection> open, bool leads_to_self) {
     if (context_->is_somebody_else(address_, leads_to_self, open->peer_name())) {
       return handle_failure(failure::somebody_else, "another node answers at this address");
     }
+    if (!leads_to_self) context_->receiver.handle_connection_accepted(address_);
     on_done_(dialed_connection{std::move(open), leads_to_self, endpoint_});
   }
 
@@ -87,6 +111,7 @@ class dialer : public std::enable_shared_from_this<dialer> {
   failure endpoint_failure_{};             // the result of its other addresses
   std::string reason_;                     // for the log: the first `no_answer`, or else the first failure
   bool has_met_silence_{false};
+  handshake handshake_;
 };
 
 }  // namespace

@@ -71,6 +71,10 @@ void receiver_gate::handle_connection_refused(std::string_view address) const {
   with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_connection_refused(address); });
 }
 
+void receiver_gate::handle_connection_accepted(std::string_view address) const {
+  with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_connection_accepted(address); });
+}
+
 void receiver_gate::handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const {
   with_receiver([&](cluster::transport_receiver& receiver) { receiver.handle_frame_lost(address, frame); });
 }

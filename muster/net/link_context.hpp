@@ -39,6 +39,7 @@ class receiver_gate {
   [[nodiscard]] bool handle_frames(std::vector<bytes> frames, std::string_view authenticated_name) const;
   void handle_connection_lost(std::string_view address) const;
   void handle_connection_refused(std::string_view address) const;
+  void handle_connection_accepted(std::string_view address) const;
   void handle_frame_lost(std::string_view address, const cluster::shared_frame& frame) const;
 
  private:

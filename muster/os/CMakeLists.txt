@@ -9,5 +9,3 @@ set(MUSTER_WRAP_OPTIONS
     -Wl,--wrap=posix_spawn,--wrap=posix_spawnp,--wrap=system,--wrap=popen,--wrap=pclose,--undefined=__wrap_pclose)
 target_link_options(muster_os INTERFACE ${MUSTER_WRAP_OPTIONS})
 set(MUSTER_WRAP_OPTIONS ${MUSTER_WRAP_OPTIONS} PARENT_SCOPE)
-# A shared library that is linked with the options gets these two files, even if it uses only Muster's headers.
-set_source_files_properties(started_programs.cpp wrapped_calls.cpp PROPERTIES COMPILE_OPTIONS -fPIC)

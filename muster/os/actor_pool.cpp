@@ -9,6 +9,7 @@
 #include "muster/os/clock.hpp"
 #include "muster/os/own_threads.hpp"
 #include "muster/os/pool_monitor.hpp"
+#include "muster/os/processors.hpp"
 #include "muster/os/thread_start.hpp"
 #include "muster/os/turn_chain.hpp"
 #include "muster/os/turn_threads.hpp"
@@ -51,9 +52,9 @@ result<std::shared_ptr<actor_pool>> actor_pool::make(options settings) {
     return fail(errc::invalid_argument, "an actor pool's spin must be 0 to {} microseconds, not {}", spin_max.count(),
                 std::chrono::floor<std::chrono::microseconds>(settings.spin).count());
   }
-  const std::size_t processors = std::max<std::size_t>(1, std::thread::hardware_concurrency());
+  const std::size_t threads = settings.threads != 0 ? settings.threads : usable_processors();
   const scoped_signal_block signal_block;
-  return std::shared_ptr<actor_pool>{new actor_pool{settings, settings.threads != 0 ? settings.threads : processors}};
+  return std::shared_ptr<actor_pool>{new actor_pool{settings, threads}};
 }
 
 actor_pool::actor_pool(const options& settings, std::size_t threads)

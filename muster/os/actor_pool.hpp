@@ -29,7 +29,7 @@ class socket_poller;
 class actor_pool final : public actor_executor {
  public:
   struct options {
-    /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: one per processor.
+    /// How many `actor_threads::shared` actors run in parallel, not counting blocked ones. 0: `usable_processors()`.
     std::size_t threads{0};
     std::string name{"actors"};  ///< the prefix of the threads' names
     /// Lets `tell` run a short turn of the receiving system actor on the caller's thread (the *teller*), so that the

@@ -9,11 +9,14 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <condition_variable>
 #include <cstddef>
 #include <deque>
 #include <mutex>
 #include <utility>
+
+#include "muster/os/file.hpp"
 
 namespace muster::os {
 namespace {
@@ -34,6 +37,17 @@ bool is_numeric_host(const std::string& host) {
   const std::string address = host.substr(0, host.find('%'));
   return ::inet_pton(AF_INET, address.c_str(), ignored.data()) == 1 ||
          ::inet_pton(AF_INET6, address.c_str(), ignored.data()) == 1;
+}
+
+bool may_be_own_address(const std::string& host) {
+  addrinfo hints{};
+  hints.ai_flags = AI_NUMERICHOST;
+  hints.ai_socktype = SOCK_DGRAM;
+  addrinfo* found = nullptr;
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0) return true;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned{found, &::freeaddrinfo};
+  const file_descriptor probe{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+  return !probe || ::bind(probe.get(), found->ai_addr, found->ai_addrlen) == 0 || errno != EADDRNOTAVAIL;
 }
 
 result<std::vector<std::string>> addresses_of(const std::string& host) {

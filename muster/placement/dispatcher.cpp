@@ -140,11 +140,18 @@ std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoi
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
   while (!queue.empty()) {
     waiting_message& first = queue.front();
-    auto outcome = first.was_local && locked.vacating[first.to->slot()]
-                       ? locked.actors->deliver(*first.to, first.item)
-                       : try_send(locked, *first.to, first.item, first.encoded);
-    if (!outcome && !locked.is_closed && setup_.kernel->executor().now() < first.deadline) return;
-    first.outcome = outcome.value_or(tell_outcome::unreachable);
+    const instant now = setup_.kernel->executor().now();
+    if (now >= first.item->deadline()) {
+      first.refusal = dead_letter_reason::expired;
+    } else {
+      const auto outcome = first.was_local && locked.vacating[first.to->slot()]
+                               ? locked.actors->deliver(*first.to, first.item)
+                               : try_send(locked, *first.to, first.item, first.encoded);
+      if (!outcome && !locked.is_closed && now < first.deadline) return;
+      if (outcome != tell_outcome::accepted) {
+        first.refusal = actor_kernel::reason_of(outcome.value_or(tell_outcome::unreachable));
+      }
+    }
     --locked.waiting_count;
     locked.waiting_bytes -= first.encoded.size();
     finished.splice(finished.end(), queue, queue.begin());
@@ -158,7 +165,7 @@ void dispatcher::flush() {
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
   });
   for (const waiting_message& entry : finished) {
-    if (entry.outcome != tell_outcome::accepted) entry.to->publish_dead_letter(*entry.item, entry.outcome);
+    if (entry.refusal) entry.to->publish_dead_letter(*entry.item, *entry.refusal);
   }
 }
 

@@ -75,8 +75,8 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     erased_message_ptr item;
     bytes encoded;  ///< `item` as bytes, for another node; its size counts towards `waiting_bytes`
     instant deadline;
-    bool was_local{false};                 ///< its slot was on this node when the message was queued
-    actor_kernel::tell_outcome outcome{};  ///< set when it leaves the queue
+    bool was_local{false};                        ///< its slot was on this node when the message was queued
+    std::optional<dead_letter_reason> refusal{};  ///< set if it has left the queue without being sent
   };
   using message_queue = std::list<waiting_message>;
 

@@ -24,6 +24,8 @@ class erased_message : public actor_kernel::envelope {
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
+  /// When the caller of a request gives up.
+  [[nodiscard]] virtual instant deadline() const noexcept { return instant_never; }
   [[nodiscard]] bool outlives_instance() const noexcept final { return true; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
   /// function is not a constructor argument, because the message's sender does not know the actor's type.
@@ -47,6 +49,13 @@ class typed_message final : public erased_message {
   }
   void handle_sent() noexcept override {
     for (const auto& ref : refs_) ref->handle_ref_sent();
+  }
+  [[nodiscard]] instant deadline() const noexcept override {
+    if constexpr (actor_kernel::is_call<T>) return content_.time.deadline;
+    return instant_never;
+  }
+  void handle_discarded(const actor_kernel::cell& receiver) override {
+    actor_kernel::refuse_if_call(content_, receiver);
   }
   [[nodiscard]] T&& take() noexcept { return std::move(content_); }
 

@@ -21,6 +21,7 @@ struct routed_bytes final : erased_message {
   void write(byte_writer& into) override { into.raw(message->content()); }
   void handle_sent() noexcept override { message->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }
+  void handle_discarded(const actor_kernel::cell& receiver) override { message->handle_discarded(receiver); }
 
   const actor_kernel::message_type* decoded_type{nullptr};
   std::unique_ptr<actor_kernel::undecoded_message> message;
@@ -62,14 +63,13 @@ bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode) {
   const auto outcome = dispatcher_->send(*this, item);
   if (outcome != actor_kernel::tell_outcome::accepted && refusal_mode == actor_kernel::on_refusal::dead_letter) {
-    publish_dead_letter(*item, outcome);
+    publish_dead_letter(*item, actor_kernel::reason_of(outcome));
   }
   return outcome;
 }
 
-void key_endpoint::publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome) {
-  dispatcher_->setup().kernel->dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(),
-                                                          actor_kernel::reason_of(outcome));
+void key_endpoint::publish_dead_letter(const erased_message& item, dead_letter_reason reason) {
+  dispatcher_->setup().kernel->dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(), reason);
 }
 
 }  // namespace muster::placement

@@ -70,7 +70,7 @@ class key_endpoint final : public actor_kernel::endpoint {
   [[nodiscard]] std::string_view key() const noexcept { return key_; }
   /// The slot that the key hashes to. Each slot is assigned to a node, which runs the slot's actors (slots.hpp).
   [[nodiscard]] std::size_t slot() const noexcept { return slot_; }
-  void publish_dead_letter(const erased_message& item, actor_kernel::tell_outcome outcome);
+  void publish_dead_letter(const erased_message& item, dead_letter_reason reason);
 
  private:
   [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode);

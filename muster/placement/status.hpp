@@ -3,6 +3,7 @@
 #include <cstdint>
 #include <string_view>
 
+#include "muster/actor/remote_ref.hpp"
 #include "muster/message/codec.hpp"
 #include "muster/placement/slots.hpp"
 
@@ -37,6 +38,10 @@ struct status {
 };
 
 }  // namespace muster::placement
+
+/// A status that confirms a closed slot tells the owner that it has all of the sender's messages for that slot.
+template <>
+inline constexpr bool muster::actor_kernel::is_barrier_message<muster::placement::status> = true;
 
 template <>
 struct muster::codec<muster::placement::status> {

@@ -1,7 +1,9 @@
 #pragma once
 
+#include <memory>
 #include <utility>
 
+#include "muster/receptionist/early_messages.hpp"
 #include "muster/receptionist/receptionist.hpp"
 #include "muster/receptionist/router.hpp"
 
@@ -22,6 +24,12 @@ class group_router : public router<T, group_router<T>> {
  public:
   group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy = base::round_robin())
       : base{std::move(strategy)}, receptionist_{std::move(services)}, key_{std::move(key)} {}
+  /// Internal: for `service_host::service`.
+  group_router(receptionist::handle services, service_key<T> key, typename base::choice strategy,
+               std::shared_ptr<receptionist::early_messages> early)
+      : group_router{std::move(services), std::move(key), std::move(strategy)} {
+    early_ = std::move(early);
+  }
 
   /// Returns the actors that the router currently chooses from.
   [[nodiscard]] ref_list<T> routees() const { return receptionist_.lookup(key_).refs; }
@@ -34,12 +42,25 @@ class group_router : public router<T, group_router<T>> {
  private:
   friend base;
   void publish_unrouted() const { receptionist_.publish_unrouted(actor_kernel::type_of<T>); }
+  void handle_unrouted(T&& message) const {
+    if (!early_ || !early_->awaits_first_instance(key_)) return publish_unrouted();
+    group_router plain = *this;
+    plain.early_ = nullptr;
+    early_->keep(
+        {key_, &actor_kernel::type_of<T>},
+        [plain, kept = std::move(message)]() mutable { plain.tell(std::move(kept)); },
+        [plain] { return !plain.routees().view().empty(); });
+  }
+  void before_sending() const {
+    if (early_) early_->handle_instance(key_, actor_kernel::type_of<T>);
+  }
   [[nodiscard]] tl::unexpected<error> no_actor_error() const {
     return fail(errc::unavailable, "no reachable actor is registered under '{}'", key_.id());
   }
 
   receptionist::handle receptionist_;
   service_key<T> key_;
+  std::shared_ptr<receptionist::early_messages> early_;  // null unless this is a `service`
 };
 
 }  // namespace muster

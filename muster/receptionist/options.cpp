@@ -57,11 +57,13 @@ result<settings> options::resolve(duration gossip_interval) const {
   out.gossip_interval = gossip_interval;
   const auto count_range = fmt::format("a number from 1 to {}", subscribers_max);
   source.number("max-subscribers-per-key", out.max_subscribers_per_key, 1, subscribers_max, count_range);
+  source.number("max-subscriptions-total", out.max_subscribers_total, 1, subscribers_max, count_range);
   source.number("max-subscribers-total", out.max_subscribers_total, 1, subscribers_max, count_range);
   source.time("gossip-interval", out.gossip_interval, std::chrono::milliseconds{1}, std::chrono::hours{1},
               "a duration from 1ms to 1h");
   source.flag("watch-registered", out.watch_registered);
-  source.refuse_unknown("max-subscribers-per-key, max-subscribers-total, gossip-interval and watch-registered");
+  source.refuse_unknown(
+      "max-subscribers-per-key, max-subscribers-total, max-subscriptions-total, gossip-interval and watch-registered");
   if (!source.outcome()) return fail(source.outcome().error());
   return out;
 }

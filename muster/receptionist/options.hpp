@@ -40,6 +40,8 @@ class options {
  public:
   options& max_subscribers_per_key(std::int64_t value);
   options& max_subscribers_total(std::int64_t value);
+  /// Another name for `max_subscribers_total`.
+  options& max_subscriptions_total(std::int64_t value) { return max_subscribers_total(value); }
   options& gossip_interval(duration value);
   options& watch_registered(bool value);
   /// Supplies the properties. Those without the prefix `cluster.receptionist.` are ignored.

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
+#include <utility>
 
 #include "muster/actor/kernel_state.hpp"
 
@@ -12,24 +14,35 @@ namespace {
 constexpr duration routee_pause_min = std::chrono::milliseconds{1};
 constexpr duration routee_pause_max = std::chrono::milliseconds{100};
 
+duration pause_after(duration waited) { return std::clamp(waited / 8, routee_pause_min, routee_pause_max); }
+
 struct attempt_due {
   static constexpr bool skips_dead_letter = true;
 };
 
-class next_attempt final : public actor<attempt_due> {
+/// It is asked when to attempt again, so the timeout fires even if this actor gets no thread.
+class routee_watch final : public actor<actor_ref<attempt_due>> {
  public:
-  next_attempt(std::shared_ptr<routed_ask> ask, duration delay) : ask_{std::move(ask)}, delay_{delay} {}
+  routee_watch(std::weak_ptr<const routed_ask> ask, instant start, duration delay)
+      : ask_{std::move(ask)}, start_{start}, delay_{delay} {}
 
-  void on_start(context& self) override { self.after(delay_, {}); }
-  void receive(context& self, attempt_due) override {
-    self.stop();
-    ask_->attempt_again();
+  void receive(context& self, actor_ref<attempt_due> reply_to) override {
+    const auto ask = ask_.lock();
+    if (!ask || reply_to.is_stopped()) return self.stop();
+    if (delay_ == duration{0} && ask->is_worth_attempting()) {
+      reply_to.tell({});
+      return self.stop();
+    }
+    self.after(std::max(std::exchange(delay_, {}), pause_after(self.now() - start_)), std::move(reply_to));
   }
 
  private:
-  const std::shared_ptr<routed_ask> ask_;
-  const duration delay_;
+  const std::weak_ptr<const routed_ask> ask_;
+  const instant start_;
+  duration delay_;
 };
+
+error stopped_error() { return {errc::unavailable, "the actor system has stopped"}; }
 
 }  // namespace
 
@@ -43,16 +56,19 @@ void routed_ask::attempt() {
   // A router may outlive its system, and with it the executor.
   if (kernel_->has_stopped()) return give_up(stopped_error());
   // A singleton that has lost its lease must not send a request later.
-  if (asker_ != nullptr && asker_->is_stopped()) return give_up({errc::unavailable, "the asking actor has stopped"});
+  if (asker_ != nullptr && asker_->is_stopped()) {
+    return give_up_unsent({errc::unavailable, "the asking actor has stopped"});
+  }
   const auto now = kernel_->executor().now();
   if (send(refusers_, std::max(deadline_ - now, duration{}))) return;
   // A routee that is gone may be replaced soon. If all are overloaded or cannot read the request, the caller must know.
-  const bool may_improve = refusers_.empty() || last_refusal_.code == errc::unavailable;
-  const auto pause = std::clamp((now - start_) / 8, routee_pause_min, routee_pause_max);
-  if (!may_improve || deadline_ - now <= pause) return give_up(refusers_.empty() ? no_actor_error() : last_refusal_);
+  const bool may_improve = refusers_.empty() || last_refusal_->code == errc::unavailable;
+  if (!may_improve || now >= deadline_) return give_up_unsent(last_error());
   refusers_.clear();
-  attempt_after(pause);
+  attempt_after(pause_after(now - start_));
 }
+
+bool routed_ask::is_worth_attempting() const { return (asker_ != nullptr && asker_->is_stopped()) || has_routee(); }
 
 void routed_ask::attempt_again() noexcept {
   try {
@@ -72,13 +88,22 @@ void routed_ask::handle_refusal(const any_ref& refuser, error cause) {
 }
 
 void routed_ask::attempt_after(duration delay) {
-  using factory = actor_kernel::typed_instance_factory<next_attempt, std::shared_ptr<routed_ask>, duration>;
-  const auto spawned = actor_kernel::spawn_at<attempt_due>(
-      {.kernel = kernel_, .tree_level = actor_kernel::cell::level::system}, /*options=*/{}, "routed ask",
-      std::make_unique<factory>(std::in_place, shared_from_this(), delay));
-  if (!spawned) give_up(stopped_error());
+  const auto watch =
+      actor_kernel::spawn_class_at<routee_watch>({.kernel = kernel_, .tree_level = actor_kernel::cell::level::system},
+                                                 /*options=*/{}, "routed ask", weak_from_this(), start_, delay);
+  if (!watch) return give_up(stopped_error());
+  actor_kernel::ask<attempt_due>(kernel_, *watch, std::identity{}, deadline_ - kernel_->executor().now(),
+                                 [self = shared_from_this()](const result<attempt_due>& due) {
+                                   if (due) return self->attempt_again();
+                                   if (due.error().code != errc::timed_out) return self->give_up(stopped_error());
+                                   self->give_up_unsent(self->last_error());
+                                 });
 }
 
-error routed_ask::stopped_error() { return {errc::unavailable, "the actor system has stopped"}; }
+void routed_ask::give_up_unsent(error cause) {
+  give_up(with_fate(std::move(cause), actor_kernel::request_fate::not_delivered));
+}
+
+error routed_ask::last_error() const { return last_refusal_ && has_routee() ? *last_refusal_ : no_actor_error(); }
 
 }  // namespace muster::receptionist

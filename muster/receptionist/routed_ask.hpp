@@ -2,6 +2,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <span>
 #include <type_traits>
 #include <utility>
@@ -21,8 +22,8 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   virtual ~routed_ask() = default;
 
   void attempt();
-  /// Calls `attempt`, and passes an exception on to the asker.
-  void attempt_again() noexcept;
+  /// Whether `attempt` could do more than wait. Any thread may call it at any time.
+  [[nodiscard]] bool is_worth_attempting() const;
 
  protected:
   /// `asker` is as for `actor_kernel::ask`.
@@ -30,22 +31,27 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
 
   /// Asks a routee that is not among `refusers`. Returns false if there is none.
   [[nodiscard]] virtual bool send(std::span<const any_ref> refusers, duration timeout) = 0;
+  [[nodiscard]] virtual bool has_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;
   virtual void give_up(error cause) = 0;
 
   void handle_refusal(const any_ref& refuser, error cause);
-  [[nodiscard]] static error stopped_error();
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::cell* const asker_;
 
  private:
+  /// Calls `attempt`, and passes an exception on to the asker.
+  void attempt_again() noexcept;
+  /// Attempts again when the delay is over and there is a routee.
   void attempt_after(duration delay);
+  void give_up_unsent(error cause);
+  [[nodiscard]] error last_error() const;
 
   const instant start_;
   const instant deadline_;
   std::vector<any_ref> refusers_;
-  error last_refusal_;
+  std::optional<error> last_refusal_;
 };
 
 template <typename Router, typename Request, typename Complete>
@@ -59,18 +65,15 @@ class typed_routed_ask final : public routed_ask {
         router_{router},
         request_{std::move(request)},
         complete_{std::move(complete)} {}
-  /// The actor for the next attempt has ended with its system.
-  ~typed_routed_ask() override {
-    if (!has_ended_) finish(fail(stopped_error()));
-  }
 
  private:
   bool send(std::span<const any_ref> refusers, duration timeout) override {
     const auto routee = router_.pick_except(request_, refusers);
     if (!routee) return false;
+    router_.prepare_to_send();
     constexpr bool can_repeat = std::is_copy_constructible_v<Request>;
-    auto on_end = [self = shared_from_this(), this, routee](reply answer, actor_kernel::request_fate fate) {
-      const bool repeats = can_repeat && fate == actor_kernel::request_fate::not_delivered;
+    auto on_end = [self = shared_from_this(), this, routee](reply answer) {
+      const bool repeats = can_repeat && !answer && is_safe_to_repeat(answer.error());
       repeats ? handle_refusal(routee, std::move(answer).error()) : finish(std::move(answer));
     };
     using source = std::conditional_t<can_repeat, const Request&, Request&&>;
@@ -78,6 +81,7 @@ class typed_routed_ask final : public routed_ask {
                               asker_);
     return true;
   }
+  [[nodiscard]] bool has_routee() const override { return !router_.routees().view().empty(); }
   [[nodiscard]] error no_actor_error() const override { return router_.missing_routee(); }
   void give_up(error cause) override { finish(fail(std::move(cause))); }
   void finish(reply answer) {

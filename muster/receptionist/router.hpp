@@ -5,6 +5,7 @@
 #include <concepts>
 #include <cstdint>
 #include <functional>
+#include <iterator>
 #include <memory>
 #include <span>
 #include <string_view>
@@ -69,16 +70,29 @@ class router {
     };
   }
 
-  /// Sends to one actor. If there is none, the message becomes a dead letter.
+  /// Chooses among the actors of this node with `among`, and among the others only if it has none.
+  [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
+    return [among = std::move(among)](auto refs, const T& message) {
+      std::vector<actor_ref<T>> local;
+      std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
+      if (local.empty()) return among(refs, message);
+      return static_cast<std::size_t>(std::ranges::find(refs, local[among(local, message)]) - refs.begin());
+    };
+  }
+
+  /// Sends to one actor. If there is none, the message becomes a dead letter; but see `service_host::service`.
   void tell(T message) const {
     const auto to = pick(message);
-    if (to) return to.tell(std::move(message));
-    derived().publish_unrouted();
+    if (!to) return derived().handle_unrouted(std::move(message));
+    derived().before_sending();
+    to.tell(std::move(message));
   }
+
   /// Like `actor_ref::try_tell`. Also fails with `unavailable` if there is no actor.
   [[nodiscard]] result<void> try_tell(T message) const {
     const auto to = pick(message);
-    if (!to) return derived().no_actor_error();
+    if (!to) return fail(with_fate(missing_routee(), actor_kernel::request_fate::not_delivered));
+    derived().before_sending();
     return to.try_tell(std::move(message));
   }
   /// Asks one actor, from outside any actor; an actor calls `self.ask(router, request)`. If there is no actor yet, the
@@ -91,6 +105,13 @@ class router {
     start_ask(std::move(request), timeout, std::move(answer), /*asker=*/nullptr);
     return future;
   }
+  /// The same with a callback; see `actor_system::ask`.
+  template <actor_kernel::askable Request, typename OnReply>
+  void ask(Request request, duration timeout, OnReply on_reply) const {
+    start_ask(std::move(request), timeout,
+              actor_kernel::callback_answer<OnReply>{derived().kernel(), std::move(on_reply)}, /*asker=*/nullptr);
+  }
+
   /// Internal: see `actor_kernel::ask_request`.
   template <typename Request, typename Complete>
   void start_ask(Request request, duration timeout, Complete complete, actor_kernel::cell* asker) const {
@@ -103,6 +124,7 @@ class router {
   std::size_t broadcast(const T& message) const requires std::copy_constructible<T> {
     const auto refs = derived().routees();
     const auto routees = refs.view();
+    if (!routees.empty()) derived().before_sending();
     for (const auto& routee : routees) routee.tell(message);
     if (routees.empty()) derived().publish_unrouted();
     return routees.size();
@@ -132,6 +154,10 @@ class router {
  protected:
   explicit router(choice strategy) : strategy_{std::move(strategy)} {}
 
+  // `Derived` may hide these two.
+  void handle_unrouted(T&& /*message*/) const { derived().publish_unrouted(); }
+  void before_sending() const {}
+
  private:
   template <typename, typename, typename>
   friend class receptionist::typed_routed_ask;
@@ -145,6 +171,7 @@ class router {
     }
     return others.empty() ? actor_ref<T>{} : others[strategy_(others, message)];
   }
+  void prepare_to_send() const { derived().before_sending(); }
   [[nodiscard]] error missing_routee() const { return derived().no_actor_error().value(); }
   [[nodiscard]] const Derived& derived() const noexcept { return static_cast<const Derived&>(*this); }
 

@@ -14,13 +14,20 @@ service_host::service_host(actor_system& system, std::shared_ptr<muster::cluster
     : system_{&system},
       cluster_{std::move(cluster_node)},
       receptionist_{muster::receptionist::start(system, cluster_)},
-      turns_{std::make_shared<turn_counters>()} {}
+      turns_{std::make_shared<turn_counters>()},
+      early_{std::make_shared<muster::receptionist::early_messages>(receptionist_)} {}
 
-spawn_options service_host::options_for(bool can_restart) {
-  if (!can_restart) return {};
+void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
+  for (auto& counter : turns_->by_hash) counter.store(first_turn, std::memory_order_relaxed);
+}
+
+spawn_options service_host::with_restarts(spawn_options options, bool can_restart) {
+  const supervision& given = options.on_failure;
+  if (!can_restart || !given.is_unchosen || given.on_failure != supervision::action::stop) return options;
   // Bad requests must not be able to take a service away.
-  return {.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
-                         /*window=*/std::chrono::seconds{1}}};
+  options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
+                        /*window=*/std::chrono::seconds{1}, given.backoff};
+  return options;
 }
 
 std::shared_ptr<std::atomic<std::size_t>> service_host::turn_counter_of(const any_key& key) const {

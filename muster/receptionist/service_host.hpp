@@ -12,6 +12,10 @@
 
 namespace muster {
 
+struct service_options {
+  bool prefers_local{false};  ///< use the actors of other nodes only while this node has none
+};
+
 /// Offers services under keys, and calls them. It is a thin layer over an actor system and its receptionist. A program
 /// has one as its `muster::node`; a test makes one for each simulated node. Any thread may use it, and copies are
 /// cheap.
@@ -25,13 +29,15 @@ class service_host {
   /// again with a fresh copy of the function, or stops if that cannot be copied. Throws `refused`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
-    return offer(key, options_for(std::is_copy_constructible_v<Handler>), std::move(handler));
+    return offer(key, spawn_options{}, std::move(handler));
   }
-  /// The same with options of your own, such as `{.coroutines_max = 100}`. They also decide what an exception does.
+  /// The same with options of your own, such as `{.coroutines_max = 100}`. An exception does the same, unless
+  /// they have an `on_failure`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, const spawn_options& options, Handler handler) const {
     using handler_actor = actor_kernel::handler_actor<actor_kernel::with_calls<T>, Handler>;
-    return offer(key, system_->spawn<handler_actor>(options, std::move(handler)));
+    return offer(key, system_->spawn<handler_actor>(with_restarts(options, std::is_copy_constructible_v<Handler>),
+                                                    std::move(handler)));
   }
   /// Registers an actor of this node for as long as it lives.
   template <typename T, typename M>
@@ -41,11 +47,15 @@ class service_host {
     return actor;
   }
 
-  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key take its actors in turn.
+  /// Returns a router with which to `ask`, `tell` or `broadcast`. All routers of one key take its actors in turn, and
+  /// each node begins at another. Until the key's first actor is known, `tell` keeps its messages for up to 5 s.
   template <typename T>
-  [[nodiscard]] group_router<T> service(const service_key<T>& key) const {
-    return {receptionist_, key,
-            [next = turn_counter_of(key)](auto refs, const T&) { return next->fetch_add(1) % refs.size(); }};
+  [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
+    typename group_router<T>::choice in_turn = [next = turn_counter_of(key)](auto refs, const T&) {
+      return next->fetch_add(1) % refs.size();
+    };
+    if (options.prefers_local) in_turn = group_router<T>::prefer_local(std::move(in_turn));
+    return {receptionist_, key, std::move(in_turn), early_};
   }
 
   /// The same as `system().spawn`.
@@ -58,16 +68,20 @@ class service_host {
   [[nodiscard]] const std::shared_ptr<muster::cluster::node>& cluster() const noexcept { return cluster_; }
   [[nodiscard]] const muster::receptionist::handle& receptionist() const noexcept { return receptionist_; }
 
+ protected:
+  void begin_turns_at(std::uint32_t first_turn) const noexcept;
+
  private:
   struct turn_counters;
 
-  [[nodiscard]] static spawn_options options_for(bool can_restart);
+  [[nodiscard]] static spawn_options with_restarts(spawn_options options, bool can_restart);
   [[nodiscard]] std::shared_ptr<std::atomic<std::size_t>> turn_counter_of(const any_key& key) const;
 
   actor_system* system_;
   std::shared_ptr<muster::cluster::node> cluster_;
   muster::receptionist::handle receptionist_;
   std::shared_ptr<turn_counters> turns_;
+  std::shared_ptr<muster::receptionist::early_messages> early_;
 };
 
 }  // namespace muster

@@ -1,5 +1,7 @@
 #include "muster/runtime/join.hpp"
 
+#include <algorithm>
+#include <atomic>
 #include <cstdint>
 #include <utility>
 
@@ -7,6 +9,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/config/arbiter_connector.hpp"
+#include "muster/config/endpoint_text.hpp"
 #include "muster/message/inbound.hpp"
 #include "muster/os/actor_pool.hpp"
 #include "muster/os/clock.hpp"
@@ -30,11 +33,33 @@ class system_log final : public event_log {
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
 };
 
+constexpr std::string_view loopback_remedy =
+    "is on another machine, but this node listens only on loopback, where no answer can reach it; set --listen "
+    "(cluster.listen) to an address of this machine";
+
+/// Fails if the node could never join. A seed with a name is checked when it is resolved.
+result<void> check_seeds_can_answer(const join_plan& plan) {
+  const auto is_elsewhere = [](const std::string& seed) {
+    return !os::may_be_own_address(*config::parse_endpoints(seed).value().front().host);
+  };
+  const auto& seeds = plan.node.seeds;
+  if (!plan.has_default_address || seeds.empty() || !std::ranges::all_of(seeds, is_elsewhere)) return {};
+  return fail(errc::invalid_argument, "the seed '{}' {}", seeds.front(), loopback_remedy);
+}
+
 /// Returns the function that resolves host names. A resolver costs a thread, so create one only if a seed needs it.
-named_seeds::lookup make_lookup(bool has_seed_names) {
-  if (!has_seed_names) return [](const std::string&, const named_seeds::lookup_done&) {};
-  return [resolver = std::make_shared<os::name_resolver>()](const std::string& host, named_seeds::lookup_done on_done) {
-    (void)resolver->look_up(host, std::move(on_done));
+named_seeds::lookup make_lookup(const join_plan& plan, std::shared_ptr<event_log> log) {
+  if (plan.seed_names.empty()) return [](const std::string&, const named_seeds::lookup_done&) {};
+  return [resolver = std::make_shared<os::name_resolver>(), log = std::move(log),
+          may_warn = std::make_shared<std::atomic<bool>>(plan.has_default_address)](const std::string& host,
+                                                                                    named_seeds::lookup_done on_done) {
+    (void)resolver->look_up(host, [=, on_done = std::move(on_done)](const result<std::vector<std::string>>& found) {
+      if (found && *may_warn && std::ranges::none_of(*found, os::may_be_own_address) && may_warn->exchange(false)) {
+        log->write(event{severity::warning, "seed_cannot_answer"}.with(
+            "why", fmt::format("the seed '{}' {}", host, loopback_remedy)));
+      }
+      on_done(found);
+    });
   };
 }
 
@@ -70,6 +95,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
                                       .host = os::host_name(),
                                       .unique_suffix = fmt::format("{:06x}", os::entropy_seed() % suffix_count)});
   if (!plan) return fail(std::move(plan).error());
+  if (auto usable = check_seeds_can_answer(*plan); !usable) return fail(std::move(usable).error());
   const ice_support* const ice = &muster_ice_support != nullptr ? muster_ice_support() : nullptr;
   if (ice == nullptr) {
     if (auto usable = check_without_ice(*plan); !usable) return fail(std::move(usable).error());
@@ -85,7 +111,7 @@ result<std::shared_ptr<node>> try_join(actor_system& system, join_options settin
   }
   auto make_transport = [log, ice, readers = *poller, options = std::move(plan->transport_options),
                          names = plan->seed_names,
-                         look_up = make_lookup(!plan->seed_names.empty())]() -> result<std::shared_ptr<transport>> {
+                         look_up = make_lookup(*plan, log)]() -> result<std::shared_ptr<transport>> {
     auto made = ice != nullptr ? ice->make_transport(options, *log, readers)
                                : result<std::shared_ptr<transport>>{net::make_socket_transport(options, *log, readers)};
     if (!made) return fail(std::move(made).error());

@@ -266,6 +266,7 @@ result<join_plan> plan_join(join_options settings, const joining_process& proces
   };
   out.transport_options.listen = to_endpoints(option_or_property(settings.listen, listen));
   out.transport_options.published = to_endpoints(option_or_property(settings.published, published));
+  out.has_default_address = out.transport_options.listen == loopback && out.transport_options.published.empty();
   if (settings.probe_interval) out.node.membership.probe_interval = *settings.probe_interval;
   if (settings.removal_timeout) out.node.membership.removal_timeout = *settings.removal_timeout;
   if (settings.keep_majority) out.node.membership.keep_majority = *settings.keep_majority;

@@ -26,6 +26,7 @@ struct join_plan {
   net::transport_options transport_options;
   std::vector<seed_name> seed_names;  ///< the seeds that need a DNS lookup
   muster::arbiter::options arbiter;
+  bool has_default_address{false};  ///< only this machine reaches the node
 };
 
 /// Facts about this process, from which defaults are derived.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "muster/os/actor_pool.hpp"
+#include "muster/os/entropy.hpp"
 #include "muster/os/stop_request.hpp"
 #include "muster/runtime/node_arguments.hpp"
 
@@ -16,8 +17,8 @@ namespace {
   std::exit(status);  // NOLINT(concurrency-mt-unsafe): the node has no threads now
 }
 
-std::shared_ptr<actor_executor> make_default_pool() {
-  auto pool = os::actor_pool::make({});
+std::shared_ptr<actor_executor> make_pool(const node_options& options) {
+  auto pool = os::actor_pool::make({.threads = options.threads, .blocking_threads = options.blocking_threads});
   if (!pool) throw refused{pool.error()};
   return *std::move(pool);
 }
@@ -25,7 +26,9 @@ std::shared_ptr<actor_executor> make_default_pool() {
 }  // namespace
 
 struct node::parts {
-  explicit parts(muster::cluster::join_options settings) {
+  parts(muster::cluster::join_options settings, const node_options& wanted)
+      : shutdown_timeout{wanted.shutdown_timeout},
+        system{"muster", {.runs_on = make_pool(wanted), .log = wanted.log, .shutdown_timeout = shutdown_timeout}} {
     settings.properties.try_emplace("cluster.rejoin", "true");
     const auto options = muster::receptionist::options{}.configuration(settings.properties);
     cluster = muster::cluster::join(system, std::move(settings));
@@ -33,17 +36,17 @@ struct node::parts {
   }
 
   static std::unique_ptr<parts> from_command_line(std::span<const char* const> words,
-                                                  muster::cluster::join_options settings) {
+                                                  muster::cluster::join_options settings, const node_options& options) {
     std::string program = words.empty() ? "node" : words.front();
     program.erase(0, program.rfind('/') + 1);
     const std::vector<std::string> arguments(words.begin() + (words.empty() ? 0 : 1), words.end());
-    auto read = muster::cluster::read_node_arguments(arguments);
+    auto read = muster::cluster::read_node_arguments(arguments, options.leaves_unknown_options);
     if (!read) exit_with(2, stderr, fmt::format("{0}: error: {1}; see {0} --help\n", program, read.error().message));
-    if (read->asks_for_help) exit_with(0, stdout, muster::cluster::node_help(program));
+    if (read->asks_for_help) exit_with(0, stdout, muster::cluster::node_help(program) + options.help);
     read->properties.merge(settings.properties);
     settings.properties = std::move(read->properties);
     try {
-      auto out = std::make_unique<parts>(std::move(settings));
+      auto out = std::make_unique<parts>(std::move(settings), options);
       out->program = program;
       out->words = std::move(read->words);
       fmt::print(stderr, "{} listens: {}\n", out->cluster->self().name, out->cluster->address());
@@ -56,19 +59,24 @@ struct node::parts {
   std::string program{"node"};
   std::vector<std::string> words;
   os::stop_request stop;  ///< actors may use it until the system has stopped
-  actor_system system{"muster", {.runs_on = make_default_pool()}};
+  const duration shutdown_timeout;
+  actor_system system;
   std::shared_ptr<muster::cluster::node> cluster;
 };
 
-node::node(int argc, const char* const* argv, muster::cluster::join_options settings)
-    : node{parts::from_command_line({argv, static_cast<std::size_t>(argc)}, std::move(settings))} {}
+node::node(int argc, const char* const* argv, muster::cluster::join_options settings, const node_options& options)
+    : node{parts::from_command_line({argv, static_cast<std::size_t>(argc)}, std::move(settings), options)} {}
 
 node::node(int argc, const char* const* argv) : node{argc, argv, {}} {}
 
-node::node(muster::cluster::join_options settings) : node{std::make_unique<parts>(std::move(settings))} {}
+node::node(muster::cluster::join_options settings, const node_options& options)
+    : node{std::make_unique<parts>(std::move(settings), options)} {}
 
 node::node(std::unique_ptr<parts> started)
-    : service_host{started->system, started->cluster}, parts_{std::move(started)} {}
+    : service_host{started->system, started->cluster}, parts_{std::move(started)} {
+  // Otherwise all programs that start, call once and end would call the same instance.
+  begin_turns_at(static_cast<std::uint32_t>(os::entropy_seed()));
+}
 
 node::~node() = default;
 
@@ -91,7 +99,7 @@ int node::run() {
   parts_->stop.wait([] { std::fflush(stdout); });
 
   const auto members = cluster()->members();
-  auto outcome = system().shutdown(actor_system_options{}.shutdown_timeout);
+  auto outcome = system().shutdown(parts_->shutdown_timeout);
   if (has_ended(*members)) outcome = fail(errc::unavailable, "the node has had to leave: {}", members->why_ended);
   if (!outcome) fmt::print(stderr, "{}: error: {}\n", parts_->program, outcome.error().message);
   return outcome ? 0 : 1;

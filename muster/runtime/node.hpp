@@ -9,6 +9,20 @@
 
 namespace muster {
 
+/// What a `node` does besides joining.
+struct node_options {
+  /// How many actors run in parallel. 0: one for each processor that the process may use, also in a container.
+  std::size_t threads{0};
+  std::size_t blocking_threads{64};  ///< the same for `actor_threads::blocking`
+  /// Must outlive the node; null turns logging off. See `actor_system_options::log`.
+  event_log* log{&standard_error_log()};
+  /// How long `run` and the destructor let the actors finish their work.
+  duration shutdown_timeout{actor_system_options{}.shutdown_timeout};
+  /// If true, options that the node does not know stay among the `arguments`, in their order.
+  bool leaves_unknown_options{false};
+  std::string help{};  ///< what `--help` adds about the program's own options
+};
+
 /// All that a program needs to be a node of a cluster: threads, an actor system, a membership and a receptionist.
 ///
 ///     int main(int argc, char** argv) {
@@ -25,10 +39,10 @@ class node : public service_host {
   /// where the node listens. What `settings` set wins, except for their `properties`. This constructor ends the
   /// process: with 0 after `--help`, and after one line on standard error with 2 for wrong usage or 1 if it cannot
   /// join.
-  node(int argc, const char* const* argv, muster::cluster::join_options settings);
+  node(int argc, const char* const* argv, muster::cluster::join_options settings, const node_options& options = {});
   node(int argc, const char* const* argv);
   /// For a program that reads its own command line. Throws `refused`.
-  explicit node(muster::cluster::join_options settings = {});
+  explicit node(muster::cluster::join_options settings = {}, const node_options& options = {});
   node(const node&) = delete;
   node& operator=(const node&) = delete;
   ~node();
@@ -36,7 +50,7 @@ class node : public service_host {
   [[nodiscard]] std::string name() const;
   /// What other nodes take as `--seed`.
   [[nodiscard]] const std::string& address() const noexcept;
-  /// The words of the command line that are no options, and all after `--`.
+  /// The words of the command line that are no options, and all after `--`. See `leaves_unknown_options`.
   [[nodiscard]] const std::vector<std::string>& arguments() const noexcept;
 
   /// Flushes standard output, and waits for SIGINT, SIGTERM or `stop`. Then it leaves the cluster and stops all actors.

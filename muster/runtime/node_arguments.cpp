@@ -18,7 +18,7 @@ std::string property_of_option(const std::string& name) {
 
 }  // namespace
 
-result<node_arguments> read_node_arguments(std::span<const std::string> arguments) {
+result<node_arguments> read_node_arguments(std::span<const std::string> arguments, bool leaves_unknown_options) {
   node_arguments out;
   config::property_map from_files;
   for (auto next = arguments.begin(); next != arguments.end();) {
@@ -35,7 +35,11 @@ result<node_arguments> read_node_arguments(std::span<const std::string> argument
     const auto equals = std::min(word.find('='), word.size());
     const auto name = word.substr(2, equals - 2);
     const auto property = property_of_option(name);
-    if (property.empty() && name != "config") return fail(errc::invalid_argument, "--{}: no such option", name);
+    if (property.empty() && name != "config") {
+      if (!leaves_unknown_options) return fail(errc::invalid_argument, "--{}: no such option", name);
+      out.words.push_back(word);
+      continue;
+    }
     const bool has_next = next != arguments.end() && !next->starts_with("--");
     if (equals == word.size() && !has_next) return fail(errc::invalid_argument, "--{} needs a value", name);
     const auto value = equals != word.size() ? word.substr(equals + 1) : *next++;

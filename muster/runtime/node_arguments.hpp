@@ -17,7 +17,8 @@ struct node_arguments {
 };
 
 /// `arguments` lack the program's name. Reads the file of `--config`. An error is one sentence.
-[[nodiscard]] result<node_arguments> read_node_arguments(std::span<const std::string> arguments);
+[[nodiscard]] result<node_arguments> read_node_arguments(std::span<const std::string> arguments,
+                                                         bool leaves_unknown_options = false);
 [[nodiscard]] std::string node_help(std::string_view program);
 
 }  // namespace muster::cluster

@@ -24,7 +24,8 @@ void process_executor::thaw() {
 }
 
 void process_executor::wake_at(instant deadline, std::shared_ptr<runnable> work) {
-  if (std::exchange(alarms_[work.get()], deadline) == deadline || deadline == instant_never) return;
+  instant& due = alarms_.try_emplace(work.get(), instant_never).first->second;
+  if (std::exchange(due, deadline) == deadline || deadline == instant_never) return;
   clock_.at(deadline + clock_lag_, [this, alarm_work = std::move(work)] { fire_alarm(alarm_work); });
 }
 

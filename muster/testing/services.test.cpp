@@ -79,7 +79,7 @@ TEST_P(a_service, is_asked_at_its_instances_in_turn) {
   offer("b");
   nodes_.advance(1s);
   for (int i = 0; i < 4; ++i) ASSERT_TRUE(ask());
-  EXPECT_EQ(sales_, (texts{"a", "b", "a", "b"}));
+  EXPECT_TRUE(sales_ == (texts{"a", "b", "a", "b"}) || sales_ == (texts{"b", "a", "b", "a"}));
 }
 
 TEST_P(a_service, is_awaited_within_the_timeout) {
@@ -124,16 +124,16 @@ TEST_P(a_service, does_not_repeat_a_request_whose_node_was_killed) {
   nodes_.advance(1s);
   auto answer = begin_ask("slow", 1min);
   nodes_.advance(1s);
-  nodes_.kill("a");
+  nodes_.kill(sales_.at(0));
   EXPECT_EQ(nodes_.wait_for(std::move(answer), 1min).error().code, errc::unavailable);
-  EXPECT_EQ(sales_, texts{"a"});
+  EXPECT_EQ(sales_.size(), 1U);
 }
 
 TEST_P(a_service, does_not_repeat_a_request_that_may_have_arrived) {
   offer("a");
   offer("b");
   nodes_.advance(1s);
-  nodes_.partition({"a"});
+  nodes_.partition({hosts_.at("c").service(till_key).pick({}).address().node.name == "a" ? "b" : "a"});  // is next
   EXPECT_FALSE(nodes_.wait_for(begin_ask("tea", 1min), 2min));
   EXPECT_EQ(sales_, texts{});
 }

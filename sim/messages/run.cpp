@@ -57,7 +57,7 @@ class message_workload final : public programs::workload {
                              : run_.random.chance(3, 4) ? "/user/narrow"
                                                         : "/user/none";
     for (std::uint64_t count = 1 + run_.random.below(5); count > 0; --count) {
-      send(stream_to(host, {peer, path, any_incarnation}), run_.random.chance(1, 40) ? 40'000 : 0);
+      send(stream_to(host, {peer, path, any_incarnation}), run_.random_padding());
     }
   }
 
@@ -66,7 +66,7 @@ class message_workload final : public programs::workload {
     for (const cluster::member& peer : members->members) {
       if (peer.node == members->self) continue;
       const std::size_t index = stream_to(from, {peer.node, "/user/wide", any_incarnation});
-      send(index, /*padding_bytes=*/0);
+      send(index, /*padding=*/{});
       run_.clock.after(std::chrono::seconds{1}, [this, index, number = streams_[index].accepted] {
         if (streams_[index].last_handled >= number) return;
         run_.report_violation("a message to {} does not arrive in the recovered cluster", streams_[index].to);
@@ -95,10 +95,10 @@ class message_workload final : public programs::workload {
     return entry->second;
   }
 
-  void send(std::size_t index, std::size_t padding_bytes) {
+  void send(std::size_t index, std::string padding) {
     message_stream& stream = streams_[index];
     const auto target = message::remote_ref_of<numbered>(stream.sender->system->kernel(), stream.to);
-    if (!target.try_tell({index, stream.accepted + 1, std::string(padding_bytes, 'x')})) return;
+    if (!target.try_tell({index, stream.accepted + 1, std::move(padding)})) return;
     run_.log.line(run_.clock.now(), stream.sender->name, "sends {} to {}", ++stream.accepted, stream.to);
   }
 

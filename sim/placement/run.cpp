@@ -14,6 +14,7 @@ using programs::process;
 struct numbered_message {
   static constexpr std::string_view message_name = "sim.placement.numbered";
   std::uint64_t number{0};
+  std::string padding{};
 };
 constexpr std::uint64_t timer_marker = UINT64_MAX;  // the `number` in the messages from an actor's own timer
 constexpr std::uint64_t entity_count = 8;
@@ -107,7 +108,7 @@ class placement_workload final : public programs::workload {
     const bool is_entity = target < entity_count;
     const std::string key = is_entity ? fmt::format("cart-{}", target) : std::string{singleton_key_.id()};
     const auto to = is_entity ? found->second.carts.ref(key) : found->second.singleton.ref();
-    const numbered_message sent{checker_.handle_send(key, from)};
+    const numbered_message sent{checker_.handle_send(key, from), run_.random_padding()};
     if (defect_ != sabotage::drops_messages || sent.number % 100 != 0) to.tell(sent);
     if (defect_ == sabotage::sends_twice) to.tell(sent);
   }

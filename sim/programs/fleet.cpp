@@ -27,6 +27,7 @@ class traced_log final : public event_log {
 
 fleet::fleet(run_state& run, workload& work)
     : run_{run}, workload_{work}, network_{std::make_shared<process_executor>(run.clock, /*seed=*/0), run.random()} {
+  network_.bytes_per_second = run_.bytes_per_second;
   for (char place = 'A'; seeds_.size() < run_.node_count; ++place) seeds_.push_back(seed_of(place));
   for (char place = 'A'; current_.size() < run_.node_count; ++place) {
     current_.push_back(start(place, std::string(1, place)));

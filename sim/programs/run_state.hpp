@@ -43,6 +43,7 @@ struct run_state {
   bool has_links{true};            ///< the value of the nodes' option `has_links`
   bool pauses_stop_clocks{false};  ///< a deliberate defect: the clock of a paused process stands still
   duration arbiter_lease{0};       ///< 0 without an arbiter
+  std::uint64_t bytes_per_second{0};  ///< of each line between two nodes; 0: no limit
   scheduler clock{};
   std::deque<process> processes{};
   /// For each fault: when it began, and when the cluster had recovered. A graceful restart is not a fault.
@@ -51,6 +52,8 @@ struct run_state {
   std::string violation{};     ///< describes the first check that failed; empty if none has
 
   [[nodiscard]] bool has_arbiter() const noexcept { return arbiter_lease != duration{0}; }
+  /// Sometimes makes a message so large that it travels in pieces, and others pass it.
+  [[nodiscard]] std::string random_padding() { return std::string(random.chance(1, 8) ? 40'000 : 0, 'x'); }
   [[nodiscard]] bool is_fault_free(instant from, instant to) const {
     return std::ranges::none_of(faults, [&](const auto& fault) { return fault.first <= to && from <= fault.second; });
   }

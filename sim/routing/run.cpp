@@ -13,6 +13,12 @@ namespace {
 
 using programs::process;
 
+struct numbered_job {
+  static constexpr std::string_view message_name = "sim.routing.numbered";
+  std::uint64_t number{0};
+  std::string padding{};
+};
+
 class routing_workload final : public programs::workload {
  public:
   routing_workload(programs::run_state& run, sabotage defect) : run_{run}, defect_{defect}, checker_{run} {}
@@ -23,7 +29,7 @@ class routing_workload final : public programs::workload {
 
   void start(process& started) override {
     checker_.record_start(started, has_worker_role(started));
-    const well_known_path<std::uint64_t> path{"/user/worker"};
+    const well_known_path<numbered_job> path{"/user/worker"};
     programs_.emplace(&started, program{.worker_router = {*started.system, started.node, path,
                                                           defect_ == sabotage::ignores_role ? "" : "worker"},
                                         .news_topic = {receptionist::start(*started.system, started.node), "news"}});
@@ -49,8 +55,8 @@ class routing_workload final : public programs::workload {
  private:
   static constexpr std::size_t slot_count = 3;
   struct program {
-    path_router<std::uint64_t> worker_router;
-    topic<std::uint64_t> news_topic;
+    path_router<numbered_job> worker_router;
+    topic<numbered_job> news_topic;
     std::array<receiver*, slot_count> slots{};  ///< slot 0 holds the worker, the others hold subscribers
   };
 
@@ -70,9 +76,9 @@ class routing_workload final : public programs::workload {
     }
     if (is_worker && host.system->find("/user/worker")) return;  // the previous worker is still stopping
     receiver& added = checker_.add_receiver(host, is_worker);
-    const auto ref = host.system->spawn<std::uint64_t>(
+    const auto ref = host.system->spawn<numbered_job>(
         is_worker && defect_ != sabotage::misnames_worker ? "worker" : "",
-        [this, &added](std::uint64_t number) { checker_.record_receipt(added, number); });
+        [this, &added](const numbered_job& job) { checker_.record_receipt(added, job.number); });
     added.ref = ref;
     app.slots.at(slot) = &added;
     run_.log.line(run_.clock.now(), host.name, "starts {}", ref);
@@ -83,15 +89,16 @@ class routing_workload final : public programs::workload {
     const auto& worker_router = programs_.at(&sender).worker_router;
     const auto routees = worker_router.routees().refs;
     checker_.check_routees(sender, std::vector<any_ref>{routees->begin(), routees->end()});
-    const auto routee = worker_router.pick(0);  // 0 is a dummy message, which round robin ignores
+    const auto routee = worker_router.pick({});  // round robin ignores the message
     if (!routee) return;
     const std::uint64_t number = checker_.record_job(sender, routee);
-    if (defect_ != sabotage::drops_jobs) routee.tell(number);
+    if (defect_ != sabotage::drops_jobs) routee.tell({number, run_.random_padding()});
   }
 
   void publish(const process& sender) {
-    const auto send = [&news_topic = programs_.at(&sender).news_topic, number = checker_.record_publication(sender)] {
-      news_topic.publish(number);
+    const auto send = [&news_topic = programs_.at(&sender).news_topic,
+                       news = numbered_job{checker_.record_publication(sender), run_.random_padding()}] {
+      news_topic.publish(news);
     };
     if (defect_ == sabotage::delays_news && run_.random.chance(1, 2)) {
       return run_.clock.at(run_.clock.now() + std::chrono::milliseconds{200}, send);

@@ -178,6 +178,27 @@ class InstallTest(unittest.TestCase):
                                     env={**os.environ, "PKG_CONFIG_PATH": modules}, timeout=600, check=False)
             self.assertEqual(result.returncode, 0, f"{line}\n{result.stderr[:4000]}")
 
+    def test_the_library_links_into_a_shared_library(self):
+        [modules] = glob.glob(os.path.join(self.prefix, "**/pkgconfig"), recursive=True)
+        folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-shared-"))
+        sources = {"plugin.cpp": """#include <muster/muster.hpp>
+                       struct twice { using reply = int; int number; };
+                       int answer() {
+                         muster::node node;
+                         const muster::service_key<twice> key{"twice"};
+                         node.offer(key, [](twice wanted) { return 2 * wanted.number; });
+                         return node.service(key).ask(twice{21}).get().value();
+                       }""",
+                   "main.cpp": "int answer(); int main() { return answer() != 42; }"}
+        for name, text in sources.items():
+            with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
+                file.write(text)
+        line = ("$MUSTER_CXX -std=c++20 -shared -fPIC plugin.cpp -o libplugin.so -Wl,--no-undefined "
+                "$(pkg-config --cflags --libs --static muster-actors) && $MUSTER_CXX main.cpp ./libplugin.so && ./a.out")
+        result = subprocess.run(line, shell=True, cwd=folder, capture_output=True, text=True,
+                                env={**os.environ, "PKG_CONFIG_PATH": modules}, timeout=600, check=False)
+        self.assertEqual(result.returncode, 0, result.stderr[:4000])
+
     def test_a_new_internal_header_is_installed_only_if_an_installed_one_includes_it(self):
         installed = {os.path.relpath(path, os.path.dirname(self.headers))
                      for path in glob.glob(os.path.join(self.headers, "**/*.hpp"), recursive=True)}

@@ -16,6 +16,10 @@ class message_writer : public record_writer<message_writer> {
 
   void put(duration value) { put(value.count()); }
   void put(const uuid& id) { out_.id(id); }
+  void put(const error& cause) {
+    put(cause.code);
+    put(cause.message);
+  }
   void put(const catalog::encoded_proxy& proxy) { out_.blob(proxy.content()); }
   void put(const load_averages& load) {
     for (const float average : load) put(std::bit_cast<std::uint32_t>(average));
@@ -59,6 +63,10 @@ class message_reader : public record_reader<message_reader> {
     require(count >= 0 && value <= std::chrono::seconds{std::numeric_limits<std::int32_t>::max()});
   }
   void get(uuid& id) { id = in_.id(); }
+  void get(error& cause) {
+    get(cause.code);
+    get(cause.message);
+  }
   void get(catalog::encoded_proxy& proxy) {
     auto decoded = catalog::encoded_proxy::read(in_.blob());
     require(decoded.has_value());

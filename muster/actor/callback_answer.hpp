@@ -1,0 +1,30 @@
+#pragma once
+
+#include <memory>
+#include <utility>
+
+#include "muster/base/result.hpp"
+#include "muster/base/task.hpp"
+
+namespace muster::actor_kernel {
+
+class kernel_state;
+
+/// Runs a user's function in an actor of its own, so that it delays nothing else. If the system starts no more actors,
+/// the function runs on this thread. Its exception is logged.
+void run_callback(const std::shared_ptr<kernel_state>& kernel, task function);
+
+/// Completes an ask from outside any actor with a callback.
+template <typename OnReply>
+struct callback_answer {
+  std::shared_ptr<kernel_state> kernel;
+  OnReply on_reply;
+
+  template <typename Reply>
+  void operator()(result<Reply> answer) {
+    run_callback(kernel,
+                 [call = std::move(on_reply), answer = std::move(answer)]() mutable { call(std::move(answer)); });
+  }
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,34 @@
+#include "muster/cluster/shape.hpp"
+
+namespace muster::cluster {
+namespace {
+
+/// Removes the rest of the current group, with its closing bracket.
+void skip_group(std::string_view& shape) noexcept {
+  for (int depth = 1; depth != 0 && !shape.empty(); shape.remove_prefix(1)) {
+    if (std::string_view{"{[<("}.find(shape.front()) != std::string_view::npos) ++depth;
+    if (std::string_view{"}]>)"}.find(shape.front()) != std::string_view::npos) --depth;
+  }
+}
+
+/// The rest of the group is unknown, or the group may end before its counterpart does.
+bool ends_comparison(char letter) noexcept { return letter == '?' || letter == '}' || letter == '>'; }
+
+}  // namespace
+
+bool shapes_fit(std::string_view left, std::string_view right) noexcept {
+  while (!left.empty() && !right.empty()) {
+    if (ends_comparison(left.front()) || ends_comparison(right.front())) {
+      skip_group(left);
+      skip_group(right);
+    } else if (left.front() == right.front()) {
+      left.remove_prefix(1);
+      right.remove_prefix(1);
+    } else {
+      return false;
+    }
+  }
+  return true;
+}
+
+}  // namespace muster::cluster

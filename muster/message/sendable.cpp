@@ -1,0 +1,28 @@
+#include "muster/message/sendable.hpp"
+
+#include "muster/actor/timer_key.hpp"
+#include "muster/actor/undecoded_message.hpp"
+
+namespace muster {
+
+void codec<error>::write(const error& value, message::writer& into) {
+  message::write(into, value.code);
+  message::write(into, value.message);
+}
+
+error codec<error>::read(message::reader& from) {
+  return {message::read<errc>(from), message::read<std::string>(from)};
+}
+
+void message::write_request_time(writer& into, const actor_kernel::request_time& time) {
+  // Clocks differ, so the length travels. A call is encoded at its start.
+  if (time.deadline != instant_never) write(into, time.deadline - time.start);
+}
+
+actor_kernel::request_time message::read_request_time(reader& from) {
+  const instant arrival = actor_kernel::decoding_scope::arrival();
+  if (from.at_end() || arrival == instant_never) return {};  // releases before 0.4.0 send none
+  return {arrival, actor_kernel::deadline_after(arrival, read<duration>(from))};
+}
+
+}  // namespace muster

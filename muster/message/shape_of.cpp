@@ -1,0 +1,19 @@
+#include "muster/message/shape_of.hpp"
+
+#include <algorithm>
+
+namespace muster::message {
+
+void shape_writer::add_block(describer content) {
+  if (std::ranges::find(open_blocks, content) != open_blocks.end()) {
+    text += "{?}";  // the type contains itself, and is compared where it began
+    return;
+  }
+  open_blocks.push_back(content);
+  text += '{';
+  content(*this);
+  text += '}';
+  open_blocks.pop_back();
+}
+
+}  // namespace muster::message

@@ -1,0 +1,89 @@
+#include "muster/runtime/node.hpp"
+
+#include <gmock/gmock.h>
+
+#include <set>
+#include <thread>
+
+#include "muster/actor/kernel_state.hpp"
+#include "muster/runtime/programs.test.hpp"
+
+namespace muster::cluster::testing {
+namespace {
+
+struct quote {
+  static constexpr std::string_view message_name = "test.node.quote";
+  using reply = int;
+};
+const muster::cluster_key<quote> offered_quotes{"offered"};
+const muster::cluster_key<quote> missing_quotes{"missing"};
+
+TEST(a_node, is_not_frozen_by_more_blocking_asks_than_it_has_threads) {
+  constexpr int askers = 300;
+  const muster::node server{{}, {.log = nullptr}};
+  const muster::node client{{.seeds = {server.address()}}, {.threads = 2, .log = nullptr}};
+  server.offer(offered_quotes, {.coroutines_max = askers}, [](auto& self, quote) -> awaitable<int> {
+    auto work = self.sleep(3s);  // until all threads are blocked
+    co_await work;
+    co_return 1;
+  });
+  for (const auto& key : {offered_quotes, missing_quotes}) {
+    std::atomic<int> ended{0};
+    for (int i = 0; i < askers; ++i) {
+      client.spawn<int>("", [&](int) { (void)client.service(key).ask(quote{}, 4s).get(), ++ended; }).tell(0);
+    }
+    ASSERT_TRUE(eventually([&] { return ended == askers; }, 2 * generous_timeout));
+  }
+}
+
+TEST(a_node, does_not_always_send_its_first_request_to_the_same_instance) {
+  const muster::node server{{}, {.log = nullptr}};
+  for (const int answer : {1, 2}) server.offer(offered_quotes, [answer](quote) { return answer; });
+  std::set<int> first_answers;
+  for (int i = 0; i < 40 && first_answers.size() < 2; ++i) {
+    const muster::node client{{.seeds = {server.address()}}, {.log = nullptr}};
+    ASSERT_TRUE(eventually([&] { return client.service(offered_quotes).routees().view().size() == 2; }));
+    first_answers.insert(client.service(offered_quotes).ask(quote{}).get().value());
+  }
+  EXPECT_EQ(first_answers.size(), 2U);
+}
+
+TEST(a_node, takes_its_threads_its_log_and_its_time_to_stop) {
+  tests::event_recorder log;
+  muster::node node{{}, {.threads = 3, .log = &log, .shutdown_timeout = 100ms}};
+  EXPECT_EQ(dynamic_cast<os::actor_pool&>(node.system().kernel()->executor()).threads(), 3U);
+  const auto slow = node.spawn<quote>("slow", [](auto& self, quote) -> awaitable<int> {
+    auto work = self.sleep(1h);
+    co_await work;
+    co_return 1;
+  });
+  slow.tell({});
+  const auto start = std::chrono::steady_clock::now();
+  node.stop();
+  (void)node.run();
+  EXPECT_LT(std::chrono::steady_clock::now() - start, 8s);
+  EXPECT_TRUE(log.wait_for("cluster_joined", "muster"));
+}
+
+TEST(a_node, can_leave_a_programs_own_options_alone) {
+  const std::array words{"shop", "--port", "80", "--name=till", "-v", "--mode=fast", "file"};
+  const muster::node node{words.size(), words.data(), {}, {.leaves_unknown_options = true}};
+  EXPECT_EQ(node.name(), "till");
+  EXPECT_THAT(node.arguments(), ::testing::ElementsAre("--port", "80", "-v", "--mode=fast", "file"));
+}
+
+TEST(a_node, on_loopback_says_why_it_cannot_join_a_seed_of_another_machine) {
+  actor_system system{"shop", {.runs_on = make_pool()}};
+  EXPECT_THAT(try_join(system, {.seeds = {"192.0.2.1:4070"}}).error().message, ::testing::HasSubstr("set --listen"));
+}
+
+TEST(a_node, accepts_both_names_of_the_limit_on_subscriptions) {
+  for (const char* name :
+       {"cluster.receptionist.max-subscriptions-total", "cluster.receptionist.max-subscribers-total"}) {
+    const muster::node node{{.properties = {{name, "7"}}}};
+    EXPECT_EQ(node.receptionist().settings().max_subscribers_total, 7U);
+  }
+}
+
+}  // namespace
+}  // namespace muster::cluster::testing
