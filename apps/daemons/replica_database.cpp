@@ -14,7 +14,7 @@ result<void> check_rows_decode(const os::data_directory& directory, const config
   auto database = os::database_reader::open(directory.path());
   if (!database || (database->digest() && !start.initialise_from_replica)) return {};
   catalog::loader rows;
-  const auto decoded = database->read_rows(std::bind_front(&catalog::loader::add, &rows)).and_then([&] {
+  auto decoded = database->read_rows(std::bind_front(&catalog::loader::add, &rows)).and_then([&] {
     return rows.finish().map([](const catalog::state&) {});
   });
   if (decoded || decoded.error().code != errc::corrupt) return {};
@@ -24,15 +24,15 @@ result<void> check_rows_decode(const os::data_directory& directory, const config
 result<void> handle_damage(const os::data_directory& directory, const config::registry_settings& settings,
                            const error& damage, bool are_rows_usable, event_log& log) {
   if (settings.start.read_only) return fail(damage);
-  const auto report = [&](std::string_view name, const std::filesystem::path& kept, std::string_view outcome) {
-    log.write(event{severity::error, name}
-                  .with("database", settings.database.path)
+  const auto report = [&](event entry, const std::filesystem::path& kept, std::string_view outcome) {
+    log.write(entry.with("database", settings.database.path)
                   .with("message", fmt::format("{}; it is kept as '{}', and {}; check this machine's disk and memory",
                                                damage.message, kept.filename().string(), outcome)));
   };
   const auto repaired = are_rows_usable ? os::drop_harmless_damage(directory) : fail(damage);
   if (repaired) {
-    report("database_repaired", *repaired, "the replica goes on without the damaged part, which it does not need");
+    report(event{severity::error, "database_repaired"}, *repaired,
+           "the replica goes on without the damaged part, which it does not need");
     return {};
   }
   if (repaired.error().code != errc::corrupt) {
@@ -49,7 +49,7 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
   }
   const auto kept = os::set_database_aside(directory, meta);
   if (!kept) return fail(kept.error().code, "{}; it cannot be set aside: {}", damage.message, kept.error().message);
-  report("database_damaged", *kept, "the replica needs the data of another one");
+  report(event{severity::error, "database_damaged"}, *kept, "the replica needs the data of another one");
   return {};
 }
 
@@ -78,7 +78,7 @@ result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_dir
                                         .report = [&log](const event& warning) { log.write(warning); },
                                         .instance_name = settings.instance_name};
   const auto open = [&] { return os::lmdb_store::open(directory, options); };
-  const auto decoded = check_rows_decode(directory, settings.start);
+  auto decoded = check_rows_decode(directory, settings.start);
   auto store = decoded.and_then(open);
   if (!store && store.error().code == errc::corrupt) {
     store = handle_damage(directory, settings, store.error(), decoded.has_value(), log).and_then(open);

@@ -103,8 +103,9 @@ inline constexpr bool has_calls<std::variant<As...>> = (is_call<As> || ...);
 template <typename M>
 void refuse_if_call([[maybe_unused]] const M& message, [[maybe_unused]] const endpoint& receiver) {
   if constexpr (is_call<M>) {
-    if (message.reply_to)
+    if (message.reply_to) {
       refs::target(message.reply_to)->refuse_call(to_result(tell_outcome::stopped, receiver).error());
+    }
   } else if constexpr (has_calls<M>) {
     if (message.valueless_by_exception()) return;
     std::visit([&](const auto& held) { refuse_if_call(held, receiver); }, message);

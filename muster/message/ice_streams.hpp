@@ -4,8 +4,8 @@
 
 #include "muster/base/bytes.hpp"
 
-namespace Ice {  // NOLINT(readability-identifier-naming): this is Ice's namespace
-class InputStream;
+namespace Ice {     // NOLINT(readability-identifier-naming): this is Ice's namespace
+class InputStream;  // NOLINT(readability-identifier-naming)
 }
 
 namespace muster::message {

@@ -6,11 +6,11 @@
 #include "muster/message/reader.hpp"
 #include "muster/message/writer.hpp"
 
-namespace Ice {  // NOLINT(readability-identifier-naming): this is Ice's namespace
-class InputStream;
-class ObjectPrx;
-class OutputStream;
-class Value;
+namespace Ice {      // NOLINT(readability-identifier-naming): this is Ice's namespace
+class InputStream;   // NOLINT(readability-identifier-naming)
+class ObjectPrx;     // NOLINT(readability-identifier-naming)
+class OutputStream;  // NOLINT(readability-identifier-naming)
+class Value;         // NOLINT(readability-identifier-naming)
 }  // namespace Ice
 
 /// Values that only Ice's streams can serialise: proxies and graphs of Slice class instances. This file includes no Ice

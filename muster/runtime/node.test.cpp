@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/os/clock.hpp"
 #include "muster/runtime/programs.test.hpp"
 
 namespace muster::cluster::testing {
@@ -58,10 +59,10 @@ TEST(a_node, takes_its_threads_its_log_and_its_time_to_stop) {
     co_return 1;
   });
   slow.tell({});
-  const auto start = std::chrono::steady_clock::now();
+  const auto start = os::now();
   node.stop();
   (void)node.run();
-  EXPECT_LT(std::chrono::steady_clock::now() - start, 8s);
+  EXPECT_LT(os::now() - start, 8s);
   EXPECT_TRUE(log.wait_for("cluster_joined", "muster"));
 }
 

@@ -133,7 +133,7 @@ TEST_P(a_request, shows_each_coroutine_its_own_deadline) {
 
 TEST_P(a_request, is_answered_again_within_a_timeout_after_a_stall) {
   offer("a");
-  auto stall = ask(2s);
+  (void)ask(2s);
   const auto answered = load(40ms, 5);
   EXPECT_GE(answered[3], 24);
   EXPECT_GE(answered[4], 24);

@@ -97,7 +97,7 @@ void worker::serve(node_protocol::link_id id, link& peer, program_set& stopped) 
   programs_ = std::move(wanted);
 }
 
-void worker::perform(grid_node::ready effects) {
+void worker::perform(const grid_node::ready& effects) {
   for (const auto& action : effects.actions) {
     const auto& content = std::get<grid_node::store_grid>(action.content).content;
     if (defect_ != sabotage::node_forgets_grid) stored_ = node_protocol::decode_known_grid(content).value();

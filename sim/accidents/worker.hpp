@@ -52,7 +52,7 @@ class worker {
   [[nodiscard]] bool reaches(const std::string& machine);
   [[nodiscard]] node_protocol::replica_status status_of(const replica_cluster::node& machine) const;
   void serve(node_protocol::link_id id, link& peer, program_set& stopped);
-  void perform(grid_node::ready effects);
+  void perform(const grid_node::ready& effects);
 
   std::string name_;
   replica_cluster& replicas_;

@@ -194,7 +194,8 @@ class InstallTest(unittest.TestCase):
             with open(os.path.join(folder, name), "w", encoding="utf-8") as file:
                 file.write(text)
         line = ("$MUSTER_CXX -std=c++20 -shared -fPIC plugin.cpp -o libplugin.so -Wl,--no-undefined "
-                "$(pkg-config --cflags --libs --static muster-actors) && $MUSTER_CXX main.cpp ./libplugin.so && ./a.out")
+                "$(pkg-config --cflags --libs --static muster-actors) && "
+                "$MUSTER_CXX main.cpp ./libplugin.so && ./a.out")
         result = subprocess.run(line, shell=True, cwd=folder, capture_output=True, text=True,
                                 env={**os.environ, "PKG_CONFIG_PATH": modules}, timeout=600, check=False)
         self.assertEqual(result.returncode, 0, result.stderr[:4000])

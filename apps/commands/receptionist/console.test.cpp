@@ -147,6 +147,7 @@ class at_a_console : public ::testing::Test {
   void restart_node(const receptionist::options& settings) {
     cluster_.kill("A");
     out_->events.clear();
+    result_.reset();
     start_node(settings);
   }
 

@@ -413,8 +413,9 @@ void follower::observe(const self_description& other, instant now) {
   if (!session_) {
     // The master may have restarted with new endpoints. Remember them for the next search: the default locator and
     // multicast discovery may not find the master there.
-    if (is_suitable(other) && !is_stray_copy(other, shared_.describe_self()))
+    if (is_suitable(other) && !is_stray_copy(other, shared_.describe_self())) {
       shared_.journal.remember_replica({other.name, other.endpoints}, now);
+    }
     // A master that has taken over waits for this slave, so the slave does not finish a search that began too early.
     const bool is_looking = stage_ == stage::backing_off || stage_ == stage::searching;
     if (shared_.options.has_arbiter && is_looking && other.history.terms.current().number > announced_term_.number) {

@@ -18,7 +18,7 @@ APPLICATION = """<icegrid><application name="{name}"><node name="n">
 
 
 class FoundedGridTest(unittest.TestCase):
-    """The founder `a`, the slave `b` and the agent `n`, with TLS. `n` runs the program `web`, whose process is `pid`."""
+    """The founder `a`, the slave `b` and the agent `n`, with TLS. `n` runs the program `web` as the process `pid`."""
 
     def setUp(self) -> None:
         self.grid = self.enterContext(AgentGrid())

@@ -106,8 +106,9 @@ result<void> check_compatible(const std::filesystem::path& path, bool has_lock_f
   const auto database = database_reader::open(path);
   const auto checked = database ? database->check_front() : fail(database.error());
   if (checked || checked.error().code == errc::not_found) return {};
-  if (checked.error().code == errc::permission_denied)
+  if (checked.error().code == errc::permission_denied) {
     return fail(errc::invalid_argument, "{}", checked.error().message);
+  }
   if (checked.error().code != errc::corrupt) return checked;
   if (has_lock_file || (database && database->format() != 0)) return {};
   return fail(errc::incompatible,

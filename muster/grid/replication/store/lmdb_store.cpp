@@ -378,9 +378,7 @@ int lmdb_store::swap_in_replacement(const replication::commit& step) {
   int status = lmdb::drop_rows(txn, lmdb::generations::all_but, replacement_.generation);
   if (status == 0) status = lmdb::clear_log(txn);
   if (status == 0) status = lmdb::append_log(txn, step.log_append);
-  if (status == 0) {
-    status = lmdb::put_meta(txn, format::generation_key, format::encode_number(replacement_.generation));
-  }
+  if (status == 0) status = lmdb::put_meta(txn, format::generation_key, format::encode_number(replacement_.generation));
   if (status == 0) status = lmdb::put_meta(txn, format::digest_key, format::encode_number(replacement_.digest));
   if (status == 0) status = lmdb::put_meta(txn, format::state_key, step.meta);
   if (status == 0) status = preallocate_file(pages_end + free_list_pages);

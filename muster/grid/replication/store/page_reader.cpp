@@ -297,7 +297,7 @@ result<void> page_reader::read_free_list() {
   constexpr std::size_t word_bytes = sizeof(std::uint64_t);
   const auto malformed = fail(errc::corrupt, "its list of free pages is malformed");
   std::vector<bool> is_free(header_.last_page + 1);
-  const auto listed = read(header_.free_list, MDB_INTEGERKEY, [&](const record& freed) -> result<void> {
+  auto listed = read(header_.free_list, MDB_INTEGERKEY, [&](const record& freed) -> result<void> {
     last_freeing_transaction_ = fields_at<std::uint64_t>(freed.key);
     if (freed.value.size() < word_bytes) return malformed;
     const auto count = fields_at<std::uint64_t>(freed.value);
