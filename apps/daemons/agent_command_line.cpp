@@ -53,6 +53,7 @@ void add_agent_options(CLI::App& app, agent_options& to) {
            "Where the agent keeps its data. Default: ~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
   add_text("--tls", "DIR", to.tls, "This machine's folder from `muster tls certificate`.");
   app.add_flag("--insecure", to.is_insecure, "Trust everybody on the network, instead of --tls.");
+  app.add_flag("--require-token", to.requires_token, "HTTP callers on this machine need a token too.");
   app.add_flag("--run-programs", to.runs_programs, "Run the programs that applications deploy on this machine.");
   add_text("--services", "DIR", to.services, "A folder of JSON files that define services and checks.");
   add_text("--meta", "KEY=VALUE", to.meta, "Metadata of this machine. May be repeated.");

@@ -15,6 +15,7 @@ struct agent_options {
   bool is_dev{false};
   bool is_server{false};
   bool is_insecure{false};
+  bool requires_token{false};
   bool runs_programs{false};
   bool prints_config{false};
   std::string name{};

@@ -77,7 +77,7 @@ result<std::string> default_bind_of(const std::vector<agent_plan::server_address
   for (const auto& server : servers) {
     if (auto source = source_address_toward(server.host); !source.empty()) return source;
   }
-  return fail(errc::invalid_argument, "--join {}: this machine finds no way there; give its own address with --bind",
+  return fail(errc::unavailable, "--join {}: this machine finds no way there; give its own address with --bind",
               servers.front().host);
 }
 
@@ -143,7 +143,7 @@ result<void> plan_name(config::agent_options& options) {
     return {};
   }
   const auto certified = os::read_identity(std::filesystem::path{options.tls} / os::certificate_file);
-  if (!certified) return fail(certified.error().code, "--tls: {}", certified.error().message);
+  if (!certified) return fail(errc::invalid_argument, "--tls: {}", certified.error().message);
   if (options.name.empty()) options.name = certified->name;
   if (options.name != certified->name) {
     return fail(errc::invalid_argument, "--name {}: the certificate in '{}' was made for '{}'", options.name,
@@ -224,6 +224,20 @@ result<agent_plan> plan_agent(const config::agent_command_line& line) {
   return plan;
 }
 
+result<void> check_addresses(const agent_plan& plan) {
+  const auto& options = plan.options;
+  if (options.is_server && !os::may_be_own_address(options.bind)) {
+    return fail(errc::unavailable, "--bind {}: this machine does not have this address", options.bind);
+  }
+  if (os::may_be_own_address(options.client)) return {};
+  return fail(errc::unavailable, "--client {}: this machine does not have this address", options.client);
+}
+
+bool has_moved(const agent_plan& plan) {
+  const auto source = default_bind_of(plan.servers);
+  return source && *source != plan.options.bind;
+}
+
 result<void> consider_properties(agent_plan& plan, const config::property_map& given) {
   for (const auto& [name, value] : given) {
     if (!leaves_loopback(name, value, given)) continue;
@@ -249,15 +263,17 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"IceGrid.Node.Output", options.data + "/output"},
       {"Muster.Node.OutputSizeMax", "10"},
       {"Muster.Node.RunsPrograms", options.runs_programs && !plan.trusts_network() ? "1" : "0"},
+      {"Muster.Node.StartsWithoutReplica", "1"},
       {"Muster.Agent.Address", options.bind},
       {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
-      {"Muster.Agent.Http.Anonymous", options.is_insecure ? "register" : "none"},
+      {"Muster.Agent.Http.Anonymous", options.is_insecure && !options.requires_token ? "register" : "none"},
       {"Muster.Agent.Dns.Endpoint", catalog::authority_of(options.client, agent_dns_port)},
   };
   // With --dev, programs run as the user who tries them, and so they can read that user's files.
   if (options.is_dev && ::geteuid() == 0) {
     out.insert({{"IceGrid.Node.AllowRunningServersAsRoot", "1"}, {"Muster.Node.DefaultUser", "root"}});
   }
+  if (options.requires_token) out["Muster.Agent.Http.RequireToken"] = "1";
   if (!options.services.empty()) out["Muster.Agent.Services.Directory"] = options.services;
   for (const auto& pair : options.meta) {
     out["Muster.Agent.Meta." + pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);

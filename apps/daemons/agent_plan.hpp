@@ -30,8 +30,15 @@ struct agent_plan {
 };
 
 /// Reads the certificate and looks at this machine's addresses, but changes nothing. With --dev, the caller sets the
-/// folder for the data. Fails with one sentence if the start would be unsafe.
+/// folder for the data. Fails with one sentence if the start would be unsafe, and with `unavailable` if a route or a
+/// name is missing.
 [[nodiscard]] result<agent_plan> plan_agent(const config::agent_command_line& line);
+
+/// Fails with `unavailable` while the machine lacks an address at which the agent is to listen.
+[[nodiscard]] result<void> check_addresses(const agent_plan& plan);
+
+/// Whether another address than that of the plan now leads to the servers. It may block.
+[[nodiscard]] bool has_moved(const agent_plan& plan);
 
 /// Notes whether the `given` properties take the agent beyond loopback, and fails if the options do not allow that.
 [[nodiscard]] result<void> consider_properties(agent_plan& plan, const config::property_map& given);

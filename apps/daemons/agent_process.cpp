@@ -19,7 +19,7 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
   return {std::bind_front(&front_end::http_door::take_screened, &collocated->door()),
-          collocated->pages().at("/metrics"), std::bind_front(&registry_process::has_lost_database, collocated)};
+          std::bind_front(&registry_process::has_lost_database, collocated)};
 }
 
 }  // namespace
@@ -27,6 +27,7 @@ agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
 agent_process::agent_process(const config::node_settings& settings, registry_process* collocated, node_driver& node,
                              event_log& log)
     : name_{settings.name},
+      directory_{settings.data_directory},
       settings_{*settings.agent},
       collocated_{collocated},
       log_{log},
@@ -37,7 +38,7 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                  door_.wake();
                  resolver_.wake();
                }}},
-      door_{driver_, name_, settings_, door_of(collocated)},
+      door_{driver_, name_, settings_, door_of(collocated), std::bind_front(&agent_process::metrics_page, this)},
       resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 
 agent_process::~agent_process() {
@@ -48,8 +49,11 @@ agent_process::~agent_process() {
   driver_.stop();  // it wakes the door and the resolver, so it ends first
 }
 
-result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator) {
+result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
+                                 std::function<void()> on_address_lost) {
   if (auto opened = driver_.open(); !opened) return opened;
+  machine_.emplace(agent_runtime::machine_watch::subjects{settings_.address, directory_, std::move(on_address_lost)},
+                   driver_, log_);
   auto http = start_http(settings_.http, /*certificate=*/nullptr);
   if (!http) return fail(http.error().code, "Muster.Agent.Http.Endpoint: {}", http.error().message);
   http_ = *std::move(http);
@@ -85,6 +89,11 @@ result<void> agent_process::start_https(const config::property_map& properties,
   return https_files_.emplace(properties, net::tls_use::https, log_).start([this](const net::tls_context& renewed) {
     return https_->replace_certificate(renewed.get());
   });
+}
+
+os::http_response agent_process::metrics_page() const {
+  const auto of_replica = collocated_ != nullptr ? collocated_->metrics_text() : "";
+  return {200, std::string{metrics::prometheus_content_type}, of_replica + machine_->metrics_text()};
 }
 
 os::http_response agent_process::health() const {

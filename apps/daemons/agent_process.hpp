@@ -8,6 +8,7 @@
 #include "apps/daemons/registry_process.hpp"
 #include "muster/grid/agent/agent_door.hpp"
 #include "muster/grid/agent/dns_backend.hpp"
+#include "muster/grid/agent/machine_watch.hpp"
 #include "muster/grid/daemon/settings/node_settings.hpp"
 
 namespace muster::apps {
@@ -22,8 +23,9 @@ class agent_process {
   agent_process& operator=(const agent_process&) = delete;
   ~agent_process();
 
-  /// The node must have locked its directory.
-  [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator);
+  /// The node must have locked its directory. See `machine_watch` for `on_address_lost`.
+  [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
+                                  std::function<void()> on_address_lost);
 
   [[nodiscard]] agent_runtime::agent_driver& driver() noexcept { return driver_; }
 
@@ -33,12 +35,15 @@ class agent_process {
   [[nodiscard]] result<void> start_https(const config::property_map& properties,
                                          const Ice::CommunicatorPtr& communicator);
   [[nodiscard]] os::http_response health() const;
+  [[nodiscard]] os::http_response metrics_page() const;
 
   const std::string name_;
+  const std::filesystem::path directory_;
   const config::agent_settings& settings_;
   registry_process* const collocated_;
   event_log& log_;
   agent_runtime::agent_driver driver_;
+  std::optional<agent_runtime::machine_watch> machine_;
   agent_runtime::agent_door door_;
   dns::dns_door resolver_;
   std::unique_ptr<os::http_server> http_;

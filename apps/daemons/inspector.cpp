@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "muster/grid/daemon/stalled_peers.hpp"
 #include "muster/grid/ice/admin/facet_calls.hpp"
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/ice/base/proxies.hpp"
@@ -19,7 +20,10 @@ void inspector::open(Ice::CommunicatorPtr communicator, std::function<void()> on
 
 void inspector::close() {
   log_.attach_logger(nullptr);
-  if (communicator_) communicator_->destroy();
+  if (communicator_) {
+    const os::stalled_peers bound;
+    communicator_->destroy();
+  }
   files_.stop();
 }
 

@@ -79,6 +79,15 @@ result<void> node_driver::load_grid() {
   return stored ? host_->files().forget_grid() : result<void>{};
 }
 
+std::vector<descriptor::server_plan> node_driver::load_plans() const {
+  auto stored = host_->files().read_plans().and_then(node_protocol::decode_stored_plans);
+  if (stored && grid_ && stored->database == grid_->database) return std::move(stored->servers);
+  if (!stored && stored.error().code != errc::not_found) {
+    log_.write(event{severity::warning, "plans_not_stored"}.with("message", stored.error().message));
+  }
+  return {};
+}
+
 void node_driver::add_known_locators(const Ice::CommunicatorPtr& communicator) {
   if (!grid_) return;
   for (const auto& replica : grid_->replicas) {
@@ -107,7 +116,9 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .is_agent = to_agent_ != nullptr,
           .runs_programs = settings_.runs_programs,
           .grid = grid_,
-          .locator_addresses = locator_addresses_of(settings_)};
+          .locator_addresses = locator_addresses_of(settings_),
+          .starts_without_replica = settings_.starts_without_replica && settings_.runs_programs,
+          .stored_plans = load_plans()};
 }
 
 void node_driver::start(const Ice::CommunicatorPtr& communicator,
@@ -142,6 +153,7 @@ void node_driver::apply_effects() {
   for (const auto& entry : effects.events) log_.write(entry);
   for (auto& record : effects.records) host_->store(std::move(record));
   for (auto& action : effects.actions) perform(std::move(action));
+  if (effects.is_drained && on_drained_) on_drained_(*effects.is_drained);
   for (const auto& message : effects.messages) links_->send(message);
   for (const auto& call : effects.calls) {
     call.changes_process() ? host_->after_queued(call.server, [this, call] { perform(call); }) : perform(call);

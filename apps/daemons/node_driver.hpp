@@ -32,8 +32,13 @@ class node_driver {
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, ice::own_certificate certificate);
-  /// Call it before `start`. `sink` is called on the strand, and must not block.
-  void share_sessions(std::function<void(node_protocol::session_event)> sink) { to_agent_ = std::move(sink); }
+  /// Call it before `start`. The functions are called on the strand, and must not block.
+  void share_sessions(std::function<void(node_protocol::session_event)> sink, std::function<void(bool)> on_drained) {
+    to_agent_ = std::move(sink);
+    on_drained_ = std::move(on_drained);
+  }
+  /// As `open` has found it.
+  [[nodiscard]] bool was_drained() const { return host_->files().is_drained(); }
   /// These act on a session that `sink` has heard of. Any thread may call them.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);
@@ -60,6 +65,7 @@ class node_driver {
   [[nodiscard]] result<void> load_grid();
   /// The configured replicas may be down, or have lost their data.
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
+  [[nodiscard]] std::vector<descriptor::server_plan> load_plans() const;
   void apply_effects();
   void end_with(void (grid_node::node::*last_input)(instant));
   using call_answer = ice::server_calls::answer_callback;
@@ -77,6 +83,7 @@ class node_driver {
   lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
   std::function<void(node_protocol::session_event)> to_agent_;
+  std::function<void(bool)> on_drained_;
 
   prng random_;
   std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start

@@ -71,11 +71,13 @@ result<void> node_process::open(std::function<void()> on_ready) {
 result<void> node_process::open_agent() {
   if (!settings_.agent) return {};
   agent_.emplace(settings_, registry_.get(), driver_, log_);
-  if (auto opened = agent_->open(properties_, communicator_); !opened) {
+  agent_->driver().handle_drained(driver_.was_drained());
+  if (auto opened = agent_->open(properties_, communicator_, on_address_lost_); !opened) {
     agent_.reset();
     return opened;
   }
-  driver_.share_sessions(std::bind_front(&agent_runtime::agent_driver::handle_session, &agent_->driver()));
+  driver_.share_sessions(std::bind_front(&agent_runtime::agent_driver::handle_session, &agent_->driver()),
+                         std::bind_front(&agent_runtime::agent_driver::handle_drained, &agent_->driver()));
   return {};
 }
 

@@ -24,6 +24,8 @@ class node_process final : public daemon_process {
 
   /// This text is printed once the daemon serves, or has waited some seconds for a replica.
   void set_greeting(std::string text) { greeting_ = std::move(text); }
+  /// Call it before `open`; see `machine_watch`.
+  void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
@@ -54,6 +56,7 @@ class node_process final : public daemon_process {
   event_log& log_{inspector_.log()};
   lifetime& lifetime_;
   std::function<void()> on_ready_;
+  std::function<void()> on_address_lost_;
   bool has_printed_ready_{false};
   std::string greeting_;
 

@@ -64,6 +64,7 @@ class registry_process final : public daemon_process {
 
   /// For an agent in this process. Call them after `open`.
   [[nodiscard]] os::http_routes pages();
+  [[nodiscard]] std::string metrics_text();
   [[nodiscard]] front_end::http_door& door() { return *http_door_; }
 
  private:
@@ -84,7 +85,6 @@ class registry_process final : public daemon_process {
   [[nodiscard]] std::string http_url() const;
   void announce_services();
   void pass_role_on();
-  [[nodiscard]] std::string metrics_text();
   [[nodiscard]] os::health health() const;
 
   const config::registry_settings settings_;

@@ -2,8 +2,10 @@
 #include <unistd.h>
 
 #include <cerrno>
+#include <csignal>
 #include <cstdlib>
 #include <filesystem>
+#include <thread>
 
 #include <fmt/format.h>
 
@@ -11,6 +13,7 @@
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {
@@ -61,6 +64,25 @@ std::string escaped_value(std::string_view value) {
   return out;
 }
 
+/// A machine that boots may get its address, its route or the servers' names only after the agent has started.
+result<agent_plan> await_plan(std::string_view program, const config::agent_command_line& line) {
+  constexpr std::chrono::minutes network_wait_max{2};
+  const auto& given = line.options;
+  const bool may_wait = !given.prints_config && (given.is_insecure || !given.tls.empty());
+  const auto deadline = os::now() + network_wait_max;
+  for (std::string said;;) {
+    auto plan = plan_agent(line);
+    if (!may_wait) return plan;
+    const auto usable = plan.and_then(check_addresses);
+    if (usable) return plan;
+    if (usable.error().code != errc::unavailable || os::now() >= deadline) return fail(usable.error());
+    if (std::exchange(said, usable.error().message) != said) {
+      print_error(program, said + "; waiting up to 2 minutes for the network");
+    }
+    std::this_thread::sleep_for(std::chrono::milliseconds{250});  // tidy: allow, because no event tells of a name
+  }
+}
+
 }  // namespace
 
 int run_agent(std::string_view program, const std::vector<std::string>& arguments) {
@@ -74,7 +96,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::run: break;
   }
 
-  auto plan = plan_agent(*line);
+  auto plan = await_plan(program, *line);
   if (!plan) return fail_start(program, plan.error());
   data_folder folder{plan->options};
   // The properties name the temporary folder. Any other is made only once they have proved valid.
@@ -106,13 +128,22 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     auto process = std::make_unique<node_process>(parsed->settings, loaded->properties, /*deploy=*/std::nullopt, log,
                                                   process_lifetime);
     if (parsed->settings.agent) process->set_greeting(greeting_of(*plan, parsed->settings));
+    // The successor finds the new address. A server keeps its own, because the others look for it there.
+    const auto& agent = parsed->settings.agent;
+    if (agent && line->options.bind.empty() && !plan->options.is_server && agent->address == plan->options.bind) {
+      process->on_address_lost([&plan] {
+        if (has_moved(*plan)) ::kill(::getpid(), SIGUSR2);
+      });
+    }
     return process;
   };
   const auto check_configuration = [&]() -> result<void> {
     if (plan->options.is_dev) return fail(errc::unsupported, "--dev keeps nothing, so it cannot be reloaded");
-    auto next_plan = *plan;
-    return load(next_plan).and_then(
-        [&](const configuration& next) { return check_node_configuration(next, line->start); });
+    auto next_plan = plan_agent(*line);
+    if (auto usable = next_plan.and_then(check_addresses); !usable) return usable;
+    return load(*next_plan).and_then([&](const configuration& next) {
+      return check_node_configuration(next, line->start);
+    });
   };
   return run_daemon({program, "agent", parsed->settings.name, line->daemon, parsed->settings.log, *loaded,
                      parsed->warnings, make_process, check_configuration});

@@ -14,6 +14,9 @@ tests:
       - {series: 'muster_replica_role{job="g",instance="b",role="master"}', values: 0x9 1x10}
       - {series: 'muster_slaves_dropped_total{job="g",instance="a"}', values: 0 1x8 1+1x10}
       - {series: 'muster_changes_refused_total{job="g",instance="a",reason="storage_full"}', values: 0x9 1+1x10}
+      - {series: 'muster_agent_stale{job="g",instance="e"}', values: 0x9 1x10}
+      - {series: 'muster_agent_disk_bytes{job="g",instance="e"}', values: 1000x20}
+      - {series: 'muster_agent_disk_free_bytes{job="g",instance="e"}', values: 500x9 50x10}
     promql_expr_test:
       - {eval_time: 9m, expr: 'ALERTS{alertstate="firing"}', exp_samples: []}
       - eval_time: 19m
@@ -25,6 +28,8 @@ tests:
           - {labels: '{alertname="MusterTwoMasters"}', value: 1}
           - {labels: '{alertname="MusterSlavesDropOut"}', value: 1}
           - {labels: '{alertname="MusterStorageFull"}', value: 1}
+          - {labels: '{alertname="MusterAgentStale"}', value: 1}
+          - {labels: '{alertname="MusterAgentDiskLow"}', value: 1}
     alert_rule_test:
       - eval_time: 19m
         alertname: MusterProblem

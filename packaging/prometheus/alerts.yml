@@ -1,4 +1,4 @@
-# Alert rules for Muster's registry. Scrape all replicas of a grid in one job.
+# Alert rules for Muster's registry. Scrape all replicas and agents of a grid in one job.
 groups:
   - name: muster
     rules:
@@ -36,3 +36,15 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: Changes are refused because the database or its disk is full
+      - alert: MusterAgentStale
+        expr: muster_agent_stale == 1 or (up == 0 and on (job, instance) last_over_time(muster_agent_stale[1d]))
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $labels.instance }} reaches no replica, or does not answer"
+      - alert: MusterAgentDiskLow
+        expr: muster_agent_disk_free_bytes < muster_agent_disk_bytes / 10 < 10 * 2 ^ 30
+        for: 2m
+        labels: {severity: warning}
+        annotations:
+          summary: "The disk of {{ $labels.instance }} is nearly full; registrations will fail"

@@ -24,7 +24,7 @@ from support.services import Agent, Web, ttl, wait_equal
 ELSEWHERE = {"X-Forwarded-For": "10.1.2.3"}
 
 
-def application(folder, node):
+def application(folder, node, more=""):
     """The file of an application whose program is an instance of `web`, and writes its process id to `pid`."""
     file = Path(folder, "app.xml")
     file.write_text(f"""<icegrid><application name="app"><node name="{node}">
@@ -33,7 +33,7 @@ def application(folder, node):
         <option>echo $$ >{folder}/pid; exec tail -f --pid={os.getpid()} /dev/null</option>
         <property name="Ice.Admin.Enabled" value="0"/>
         <property name="Muster.Service.Name" value="web"/>
-        <property name="Muster.Service.Port" value="8080"/>
+        <property name="Muster.Service.Port" value="8080"/>{more}
       </server></node></application></icegrid>""")
     return file
 
@@ -48,13 +48,13 @@ class AgentTest(unittest.TestCase):
         self.grid = self.enterContext(AgentGrid())
         self.folder = Path(self.grid.directory)
 
-    def application(self, node):
+    def application(self, node, more=""):
         # As root, a node runs programs as nobody.
         self.folder.chmod(0o755)
         self.scratch = self.folder / "scratch"
         self.scratch.mkdir(exist_ok=True)
         self.scratch.chmod(0o777)
-        return application(self.scratch, node)
+        return application(self.scratch, node, more)
 
     def program_id(self):
         return wait_until(lambda: int((self.scratch / "pid").read_text()), "the program runs")

@@ -32,9 +32,10 @@ agent_driver::call_sink relay_to(const std::shared_ptr<os::http_exchange>& excha
 }  // namespace
 
 agent_door::agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-                       replica_door collocated)
+                       replica_door collocated, std::function<os::http_response()> metrics)
     : agent_{agent},
       collocated_{std::move(collocated)},
+      metrics_{std::move(metrics)},
       backend_{agent, settings},
       consul_{backend_, {name, settings.services.datacenter, settings.address, settings.http.port}, strand_} {
   strand_.at_turn_end([this] {
@@ -51,8 +52,8 @@ void agent_door::take(const std::shared_ptr<os::http_exchange>& exchange, bool u
   const auto& request = exchange->request();
   const bool is_for_consul = front_end::is_for_consul(request.target);
   const auto refuse = [&](const error& cause) { front_end::responder_of(exchange)(api::to_response(cause)); };
-  if (!is_for_consul && !request.target.starts_with("/api/") && !(collocated_.metrics && is_for_metrics(request))) {
-    return refuse({errc::not_found, "this agent serves /ui/, /health, /api/v1/ and /v1/"});
+  if (!is_for_consul && !request.target.starts_with("/api/") && !is_for_metrics(request)) {
+    return refuse({errc::not_found, "this agent serves /ui/, /health, /metrics, /api/v1/ and /v1/"});
   }
   auto sender = front_end::sender_of(request, backend_.rules(), uses_tls);
   if (!sender) return refuse(sender.error());
@@ -66,7 +67,7 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
   const auto& request = exchange->request();
   if (is_for_metrics(request)) {
     const auto user = backend_.judge(sender, api::right::read);
-    return user ? exchange->respond(collocated_.metrics()) : front_end::json_responder_of(exchange)(user.error());
+    return user ? exchange->respond(metrics_()) : front_end::json_responder_of(exchange)(user.error());
   }
   const auto wanted = api::read_instance_request({request.method, request.target});
   if (wanted && !*wanted) return front_end::json_responder_of(exchange)(api::to_response(wanted->error()));

@@ -14,16 +14,15 @@ namespace muster::agent_runtime {
 /// edits of its own instances. It has a thread of its own. Any thread may call it.
 class agent_door {
  public:
-  /// The replica in this process. Both functions are empty if there is none.
+  /// The replica in this process. The functions are empty if there is none.
   struct replica_door {
     /// The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
-    std::function<os::http_response()> metrics{};
     std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
   };
 
   agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
-             replica_door collocated);
+             replica_door collocated, std::function<os::http_response()> metrics);
   agent_door(const agent_door&) = delete;
   agent_door& operator=(const agent_door&) = delete;
   ~agent_door() { stop(); }
@@ -41,6 +40,7 @@ class agent_door {
 
   agent_driver& agent_;
   const replica_door collocated_;
+  const std::function<os::http_response()> metrics_;
   std::atomic<bool> is_awake_{false};
   agent_backend backend_;
   os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};

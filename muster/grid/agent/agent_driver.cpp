@@ -77,6 +77,14 @@ void agent_driver::handle_session(agents::session_event happened) {
   strand_.post([this, happened = std::move(happened)] { core_->handle_session(happened, strand_.now()); });
 }
 
+void agent_driver::handle_drained(bool is_drained) {
+  strand_.post([this, is_drained] { machine_.is_drained = is_drained; });
+}
+
+void agent_driver::handle_address_lost(bool is_lost) {
+  strand_.post([this, is_lost] { machine_.has_lost_address = is_lost; });
+}
+
 void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done) {
   const auto posted = current_guard().admit(wanted, is_from_own_machine).and_then([&] {
     return strand_.try_post([this, wanted = std::move(wanted), done]() mutable {
@@ -153,6 +161,7 @@ void agent_driver::take_notes(const agents::grid_facts& facts) {
 }
 
 void agent_driver::apply_effects() {
+  core_->handle_machine(machine_);
   auto effects = core_->poll_ready(os::wall_clock_ms(), strand_.now());
   for (const auto& [links, content] : effects.messages) {
     for (const auto link : links) ports_.send(link, content);

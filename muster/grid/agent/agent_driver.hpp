@@ -64,6 +64,9 @@ class agent_driver {
   }
 
   void handle_session(agents::session_event happened);
+  /// This may be called before `open`.
+  void handle_drained(bool is_drained);
+  void handle_address_lost(bool is_lost);
   /// Also fails with `permission_denied` for a check that the agent may not run.
   void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
   /// Reads the files of definitions again. If one is invalid, nothing changes.
@@ -96,6 +99,7 @@ class agent_driver {
   std::map<std::uint64_t, call_sink> calls_;
   std::uint64_t last_number_{0};
   grid_notes notes_{found_notes_};
+  agents::machine_state machine_;
 
   std::optional<service_store> store_;  ///< belongs to `disk_`
   os::strand strand_{{.name = "agent"}};

@@ -10,7 +10,6 @@ namespace muster::catalog {
 namespace {
 
 constexpr std::string_view maintenance_prefix = "_service_maintenance:";
-constexpr std::size_t checks_max = 16;
 constexpr std::size_t tagged_addresses_max = 16;
 constexpr std::size_t check_name_bytes_max = 512;
 constexpr std::int64_t interval_ms_min = 100;

@@ -19,6 +19,9 @@ inline constexpr std::size_t agent_instances_max = 10'000;
 /// `instance_id` is empty for the checks of a host.
 [[nodiscard]] result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id);
 
+/// Of an instance or a host, without the check for its maintenance.
+inline constexpr std::size_t checks_max = 16;
+
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
 [[nodiscard]] std::string maintenance_id_of(std::string_view instance_id);
 

@@ -1,11 +1,29 @@
 #include "muster/grid/front_end/exchanges.hpp"
 
+#include <algorithm>
 #include <utility>
 #include "muster/grid/front_end/api/routes.hpp"
 #include "muster/grid/front_end/consul_door.hpp"
 #include "muster/grid/registry/probes/own_machine.hpp"
 
 namespace muster::front_end {
+namespace {
+
+/// Whether the header `Host` names an address beyond loopback that does not lead straight to the agent.
+bool names_a_proxy(std::string_view header, const api::admission_rules& rules) {
+  auto named = config::parse_host_port(header);
+  if (!named) named = config::parse_host_port(fmt::format("{}:80", header));
+  const auto address = named ? config::parse_ip_address(named->host) : std::nullopt;
+  if (!address || address->is_loopback()) return false;
+  return std::ranges::none_of(rules.listeners, [&](const config::host_and_port& listener) {
+    if (listener.port != named->port) return false;
+    const auto own = config::parse_ip_address(listener.host);
+    const bool may_be_any = !own || listener.host == "0.0.0.0" || listener.host == "::";
+    return may_be_any ? probes::own_machine()->has(*address) : own == address;
+  });
+}
+
+}  // namespace
 
 api::credentials credentials_of(const os::http_request& request) {
   bool is_proxied = false;
@@ -18,6 +36,10 @@ api::credentials credentials_of(const os::http_request& request) {
 
 result<api::credentials> sender_of(const os::http_request& request, const api::admission_rules& rules, bool uses_tls) {
   auto sender = credentials_of(request);
+  if (rules.door == api::door_kind::agent && names_a_proxy(request.header("host"), rules)) {
+    sender.is_proxied = true;
+    sender.is_local = false;
+  }
   sender.is_on_this_machine = sender.is_local;
   if (!sender.is_local && !sender.is_proxied) {
     const auto address = config::parse_ip_address(sender.address);

@@ -47,6 +47,11 @@ struct store_grid {
   bytes content;  ///< an encoded `known_grid`
 };
 
+/// Stores durably which servers start without a replica. After a failure none does. This action has no server.
+struct store_plans {
+  bytes content;  ///< encoded `stored_plans`
+};
+
 /// Starts the server's process.
 struct spawn_process {
   shared_plan plan;
@@ -77,7 +82,7 @@ struct host_action {
   std::string server;
   std::uint64_t ticket{0};
   std::variant<install_server, erase_data, store_enabled, spawn_process, signal_process, note_registration,
-               store_drained, store_grid>
+               store_drained, store_grid, store_plans>
       content;
 };
 

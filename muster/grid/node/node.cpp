@@ -108,6 +108,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
     }
   }
   if (!sessions_.may_remove(link)) message.removed.clear();
+  plans_.note(message);
   for (const auto& [id, service] : message.removed) {
     modify_server(id).remove_data(service);
     if (!service.empty()) continue;  // Only this IceBox service is removed, not the whole server.
@@ -140,6 +141,19 @@ void node::receive(link_id link, node_protocol::assignment& message) {
   undecided_removals_.merge(announced);
   assignments_.push_back(
       {link, {message.number}, std::move(changed), message.is_complete, std::move(live), std::move(reviewed)});
+}
+
+void node::assign_stored_plans() {
+  for (auto& plan : plans_.poll_due(/*has_session=*/!sessions_.open_links().empty())) {
+    const auto id = plan.id;
+    auto& life_cycle = servers_.try_emplace(id, found_server{id}, shared_).first->second.life_cycle;
+    if (life_cycle.is_assigned()) continue;  // it has outlived the node's last process
+    shared_.effects.events.push_back(event{severity::warning, "server_without_replica"}.with("server", id));
+    (void)life_cycle.note_assigned_properties(hash_of_properties(plan));
+    life_cycle.assign(
+        std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration)));
+    advance(id);
+  }
 }
 
 template <typename Command>
@@ -191,6 +205,7 @@ void node::set_drained(const node_protocol::drain_node& command) {
   auto& time = shared_.drained_at;
   time = std::min(time.value_or(instant_never), shared_.now + command.delay);
   if (!command.is_drained) time.reset();
+  shared_.effects.is_drained = command.is_drained;
   shared_.effects.events.push_back(event{severity::info, command.is_drained ? "node_drained" : "node_resumed"});
   for (const auto& [id, record] : servers_) advance(id);
 }
@@ -217,7 +232,7 @@ void node::pass_to_server(const Input& input, instant now) {
 
 void node::handle_action_done(const action_done& done, instant now) {
   shared_.now = now;
-  if (grid_.handle(done)) return;
+  if (grid_.handle(done) || plans_.handle(done)) return;
   const auto drain = drains_.extract(done.ticket);
   if (!drain) return pass_to_server(done, now);
   const auto& [command, requester] = drain.mapped();
@@ -270,7 +285,9 @@ ready node::poll_ready(instant now) {
   shared_.now = now;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) advance(std::string{deadlines_.begin()->second});
   if (reload_deadline_ == instant_never) sessions_.advance();
+  if (reload_deadline_ == instant_never) assign_stored_plans();
   grid_.store();
+  plans_.store(grid_.database());
   for (const auto& id : dirty_servers_) servers_.at(id).life_cycle.update_adoption_record();
   settle_assignments();
   send_reports();
@@ -347,7 +364,8 @@ void node::send_reports() {
 instant node::next_deadline() const noexcept {
   if (has_stopped_) return instant_never;
   if (reload_deadline_ != instant_never) return reload_deadline_;
-  return std::min(sessions_.next_deadline(), deadlines_.empty() ? instant_never : deadlines_.begin()->first);
+  return std::min({sessions_.next_deadline(), plans_.next_deadline(),
+                   deadlines_.empty() ? instant_never : deadlines_.begin()->first});
 }
 
 std::vector<node_protocol::server_status> node::statuses() const {

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "muster/grid/node/context.hpp"
+#include "muster/grid/node/plan_store.hpp"
 #include "muster/grid/node/replica_sessions.hpp"
 #include "muster/grid/node/server.hpp"
 
@@ -103,6 +104,7 @@ class node {
   template <typename Input>
   void pass_to_server(const Input& input, instant now);
   void advance(const std::string& id);
+  void assign_stored_plans();
   void settle_assignments();
   void send_reports();
   [[nodiscard]] bool may_end() const;
@@ -110,6 +112,7 @@ class node {
   context shared_;
   own_grid grid_{shared_};
   replica_sessions sessions_{shared_, grid_};
+  plan_store plans_{shared_};
   node_protocol::load_averages load_{};
   node_protocol::daemon_condition condition_;
   node_protocol::node_condition reported_condition_;

@@ -31,7 +31,9 @@ struct options {
   bool runs_programs{true};               ///< only for reports; the driver enforces it
   /// As `store_grid` has last stored it. Nothing if the node is new, or if the operator has sent it to another grid.
   std::optional<node_protocol::known_grid> grid{};
-  std::vector<std::string> locator_addresses{};  ///< see `known_grid::configured`
+  std::vector<std::string> locator_addresses{};         ///< see `known_grid::configured`
+  bool starts_without_replica{false};                   ///< see `plan_store`
+  std::vector<descriptor::server_plan> stored_plans{};  ///< as `store_plans` has last stored them for `grid`
 };
 
 }  // namespace muster::grid_node

@@ -124,6 +124,7 @@ struct ready {
   std::set<std::string> strangers;
   /// Only with `options::is_agent`. The driver sends the agent's own messages without the core.
   std::vector<node_protocol::session_event> for_agent;
+  std::optional<bool> is_drained;  ///< set when an operator has drained or resumed the node
 };
 
 }  // namespace muster::grid_node

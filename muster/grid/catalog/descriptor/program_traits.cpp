@@ -11,7 +11,7 @@ program_traits read_program_traits(const property_source& value_of) {
 }
 
 result<void> check_program_traits(const property_source& value_of) {
-  for (const char* name : {"Muster.Ice", "Muster.Service.OnDemand"}) {
+  for (const char* name : {"Muster.Ice", "Muster.Service.OnDemand", "Muster.StartsWithoutReplica"}) {
     const auto value = value_of(name);
     if (value.empty() || value == "0" || value == "1") continue;
     return fail(errc::invalid_argument, "{}={}: expected 0 or 1", name, value.substr(0, 100));

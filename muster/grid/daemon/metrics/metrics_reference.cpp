@@ -6,6 +6,7 @@
 
 #include <fmt/format.h>
 
+#include "muster/grid/daemon/metrics/agent_metrics.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 
 namespace muster::metrics {
@@ -39,6 +40,15 @@ std::string labels_and_values(const prometheus::MetricFamily& family) {
   return out;
 }
 
+std::string table_of(const std::vector<prometheus::MetricFamily>& families) {
+  std::string out = "| metric | type | labels | meaning |\n| --- | --- | --- | --- |\n";
+  for (const prometheus::MetricFamily& family : families) {
+    out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
+                       family.help);
+  }
+  return out;
+}
+
 }  // namespace
 
 std::string metrics_reference() {
@@ -60,23 +70,25 @@ not change the status.
 
 Counters start at 0 when the process starts. A test compares this table with the program's metrics.
 
-| metric | type | labels | meaning |
-| --- | --- | --- | --- |
 )";
   registry_metrics example;
   // Add a dummy slave, so that the per-slave metrics have a sample that shows their labels.
   example.set_slave("", /*lag_changes=*/0, /*is_active=*/false);
   example.set_problems_and_servers({{"", 0}}, {{"", 0}});
-  for (const prometheus::MetricFamily& family : example.collect(/*version=*/"")) {
-    out += fmt::format("| `{}` | {} | {} | {} |\n", family.name, type_name(family.type), labels_and_values(family),
-                       family.help);
-  }
+  out += table_of(example.collect(/*version=*/""));
+  out += R"(
+## Agents
+
+Each [agent](agent.md) has these at `/metrics` on its HTTP port. A server has those of its replica too.
+
+)";
+  out += table_of(collect(agent_figures{}));
   out += R"(
 ## Alerts
 
 Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.yml)) to Prometheus' `rule_files`. Give
 each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
-slaves that keep dropping out, and changes that are refused for lack of space.
+slaves that keep dropping out, changes that are refused for lack of space, and agents that are stale or short of disk.
 
 See [how to free space](recovery.md#the-disk-or-the-map-is-full), and
 [what to do about a refused replica](guide-master.md#a-replica-is-refused).

@@ -30,6 +30,7 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
                      .http = *std::move(http),
                      .https = read_agent_endpoint(reader, "Muster.Agent.Https.Endpoint"),
                      .anonymous_right = reader.text("Muster.Agent.Http.Anonymous"),
+                     .requires_token = reader.boolean("Muster.Agent.Http.RequireToken"),
                      .services = *std::move(services),
                      .definitions_directory = reader.text("Muster.Agent.Services.Directory")};
   constexpr std::string_view meta_prefix = "Muster.Agent.Meta.";
@@ -39,6 +40,9 @@ result<std::optional<agent_settings>> read_agent_settings(const property_map& pr
   if (auto status = reader.outcome(); !status) return fail(status.error());
   if (auto status = check_anonymous_right("Muster.Agent.Http.Anonymous", out.anonymous_right); !status) {
     return fail(status.error());
+  }
+  if (out.requires_token && out.anonymous_right != "none") {
+    return fail(errc::invalid_argument, "Muster.Agent.Http.RequireToken=1 needs Muster.Agent.Http.Anonymous=none");
   }
   if (auto status = check_limits({.name = "node", .address = out.address, .meta = out.meta}); !status) {
     return fail(errc::invalid_argument, "Muster.Agent.Address or Muster.Agent.Meta: {}", status.error().message);

@@ -16,6 +16,7 @@ struct agent_settings {
   http_settings http{};
   std::optional<http_settings> https{};
   std::string anonymous_right{};  ///< of callers on other machines
+  bool requires_token{false};     ///< also of callers on this machine
   service_settings services{};
   std::string definitions_directory{};  ///< may be empty
 

@@ -36,6 +36,7 @@ result<node_settings> read_node_values(const property_map& properties) {
   if (out.user_account_mapper.empty()) out.user_accounts = reader.text("IceGrid.Node.UserAccounts");
   out.servers_ready_token = reader.text("IceGrid.Node.PrintServersReady");
   out.runs_programs = reader.boolean("Muster.Node.RunsPrograms");
+  out.starts_without_replica = reader.boolean("Muster.Node.StartsWithoutReplica");
   out.output_bytes_max = reader.number_as<std::uint64_t>("Muster.Node.OutputSizeMax") << 20U;
   out.default_user = reader.text("Muster.Node.DefaultUser");
   out.locator = read_locator(properties);

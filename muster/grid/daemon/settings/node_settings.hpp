@@ -49,6 +49,7 @@ struct node_settings {
   std::optional<registry_settings> registry;  ///< present if IceGrid.Node.CollocateRegistry=1
   std::optional<agent_settings> agent{};
   bool runs_programs{true};
+  bool starts_without_replica{false};
   std::uint64_t output_bytes_max{};  ///< of each file in `output_directory`; 0: no limit
   std::string default_user{};
 

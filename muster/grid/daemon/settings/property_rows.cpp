@@ -365,6 +365,10 @@ constexpr auto node_rows = std::to_array<property_spec>({
     // Servers.
     {"Muster.Node.RunsPrograms", boolean, "1", 0, int_max, supported,
      "With 0 the node installs and starts no server, whatever the replicas assign to it.", ""},
+    {"Muster.Node.StartsWithoutReplica", boolean, "0", 0, int_max, supported,
+     "With 1 the node stores the plans of the servers that always run, and starts these if it reaches no replica "
+     "within 5 s. `muster agent` sets it.",
+     ""},
     {"IceGrid.Node.Output", path, "", 0, 0, supported,
      "Directory for the files <server>.out and <server>.err. It is created if it is missing and its parent exists. A "
      "server's own Ice.StdOut or Ice.StdErr takes precedence. If unset, servers write to the node's standard output "
@@ -431,6 +435,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
      "The right of a caller on another machine who has no token: none, read or register. Callers on the agent's own "
      "machine may read and register.",
      ""},
+    {"Muster.Agent.Http.RequireToken", boolean, "0", 0, int_max, supported,
+     "With 1 the callers on the agent's own machine need a token too.", ""},
     {"Muster.Agent.Http.Hosts", text, "", 0, 0, supported,
      "Further host names under which callers without a token reach the agent, separated by commas.", ""},
     {"Muster.Agent.Address", text, "127.0.0.1", 0, 0, supported,

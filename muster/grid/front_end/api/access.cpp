@@ -71,7 +71,11 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
 result<void> check_origin(const browser_headers& headers, bool uses_tls) {
   const auto host = in_lower_case(headers.host);
   // A proxy may add TLS.
-  const auto origin = in_lower_case(headers.origin);
+  auto origin = in_lower_case(headers.origin);
+  // A proxy may drop the port from `Host`. Then only the browser knows that the ports agree.
+  if (const auto port_at = origin.rfind(host + ':'); headers.fetch_site == "same-origin" && port_at != origin.npos) {
+    origin.erase(port_at + host.size());
+  }
   const bool is_own = origin.empty() || origin == "https://" + host || (!uses_tls && origin == "http://" + host);
   if (is_own && headers.fetch_site != "cross-site" && headers.fetch_site != "same-site") return {};
   return fail(errc::permission_denied, "a page from another origin may not use this interface");

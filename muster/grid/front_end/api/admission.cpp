@@ -19,7 +19,7 @@ result<credentials> screen(const admission_rules& rules, credentials sender, con
   if (auto checked = check_host(headers.host, rules.hosts); !checked) {
     sender.foreign_host = std::move(checked).error();
   } else if (rules.door == door_kind::agent) {
-    sender.granted = sender.is_on_this_machine ? right::register_services : rules.anonymous;
+    sender.granted = sender.is_on_this_machine ? rules.local : rules.anonymous;
   }
   return sender;
 }
@@ -35,7 +35,9 @@ verdict judge(const admission_rules& rules, const credentials& sender, right nee
   if (ignores_credentials && granted >= needed) return {principal{"anonymous", granted}};
   if (sender.authorization.empty()) {
     return challenge(fmt::format("{} a token with the right '{}'",
-                                 is_agent ? "a caller on another machine needs" : "this needs a login, or",
+                                 !is_agent                   ? "this needs a login, or"
+                                 : sender.is_on_this_machine ? "this agent requires"
+                                                             : "a caller on another machine needs",
                                  to_string(needed)));
   }
 

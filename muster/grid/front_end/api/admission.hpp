@@ -3,7 +3,9 @@
 #include <functional>
 #include <optional>
 #include <string_view>
+#include <vector>
 
+#include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
@@ -23,6 +25,8 @@ struct admission_rules {
   door_kind door{door_kind::replica};
   right anonymous{right::none};  ///< of every sender without credentials
   host_rules hosts{};
+  right local{right::register_services};           ///< at an agent, of senders on its machine without credentials
+  std::vector<config::host_and_port> listeners{};  ///< an agent's, for HTTP and HTTPS
 };
 
 /// Refuses a page of another origin. Otherwise it fills in the sender's `granted` and `foreign_host`.

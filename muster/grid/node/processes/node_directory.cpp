@@ -108,8 +108,19 @@ result<bytes> node_directory::read_grid() const {
   return read_file(state.path_of("grid"), grid_bytes_max);
 }
 
+result<void> node_directory::store_plans(const bytes& content) const {
+  auto saved = save_file(state.path_of("plans"), content);
+  if (!saved) ::unlinkat(state.fd(), "plans", 0);
+  return saved;
+}
+
+result<bytes> node_directory::read_plans() const {
+  constexpr std::size_t plans_bytes_max = 1U << 28U;
+  return read_file(state.path_of("plans"), plans_bytes_max);
+}
+
 result<void> node_directory::forget_grid() const {
-  for (const char* name : {"services/grid", "grid"}) {
+  for (const char* name : {"plans", "services/grid", "grid"}) {
     if (::unlinkat(state.fd(), name, 0) != 0 && errno != ENOENT) return state.failure("delete", name);
   }
   return sync_directory(state.path());

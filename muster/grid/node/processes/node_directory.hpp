@@ -32,7 +32,10 @@ struct node_directory {
   [[nodiscard]] result<void> store_grid(const bytes& content) const;
   /// Fails with `not_found` if the node belongs to no grid.
   [[nodiscard]] result<bytes> read_grid() const;
-  /// Also deletes the servers that an agent has noted, through which it would find that grid again.
+  /// The file `muster/plans` has encoded `stored_plans`. If they cannot be written, the old ones are deleted.
+  [[nodiscard]] result<void> store_plans(const bytes& content) const;
+  [[nodiscard]] result<bytes> read_plans() const;
+  /// Also deletes the plans, and the servers that an agent has noted, through which it would find that grid again.
   [[nodiscard]] result<void> forget_grid() const;
   /// If it cannot write the record, it deletes the old one.
   void store_adoption(const std::string& server, const bytes& content) const;

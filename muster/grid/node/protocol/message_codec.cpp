@@ -141,4 +141,7 @@ result<running_server> decode_running_server(byte_view input) { return read_stor
 bytes encode_known_grid(const known_grid& grid) { return write_message(grid); }
 result<known_grid> decode_known_grid(byte_view input) { return read_stored_record<known_grid>(input); }
 
+bytes encode_stored_plans(const stored_plans& plans) { return write_message(plans); }
+result<stored_plans> decode_stored_plans(byte_view input) { return read_stored_record<stored_plans>(input); }
+
 }  // namespace muster::node_protocol

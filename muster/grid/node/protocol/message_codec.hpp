@@ -5,6 +5,7 @@
 #include "muster/grid/node/protocol/known_grid.hpp"
 #include "muster/grid/node/protocol/messages.hpp"
 #include "muster/grid/node/protocol/running_server.hpp"
+#include "muster/grid/node/protocol/stored_plans.hpp"
 
 namespace muster::node_protocol {
 
@@ -26,5 +27,8 @@ namespace muster::node_protocol {
 
 [[nodiscard]] bytes encode_known_grid(const known_grid& grid);
 [[nodiscard]] result<known_grid> decode_known_grid(byte_view input);
+
+[[nodiscard]] bytes encode_stored_plans(const stored_plans& plans);
+[[nodiscard]] result<stored_plans> decode_stored_plans(byte_view input);
 
 }  // namespace muster::node_protocol

@@ -224,8 +224,8 @@ void agent::publish(instant now) {
   const bool follows_everything = follows_small_grids_ && replicas_.is_grid_small();
   if (published_ && published_->picture.services.index == mirror_.view().index &&
       published_->picture.local.instances.is_same_as(reported_.instances) &&
-      published_->topics.is_same_as(mirror_.known_topics()) && published_->facts == facts_ &&
-      published_->has_source == has_source && published_->is_starting == is_starting &&
+      published_->picture.local.host == reported_.host && published_->topics.is_same_as(mirror_.known_topics()) &&
+      published_->facts == facts_ && published_->has_source == has_source && published_->is_starting == is_starting &&
       published_->follows_everything == follows_everything) {
     return;
   }

@@ -48,6 +48,7 @@ class agent {
                                                 instant now);
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now) { local_.handle_stored(outcome, now); }
+  void handle_machine(machine_state state) { local_.handle_machine(state); }
   /// A caller reads the topic. Repeat the call more often than `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
   /// Passes the request to the source. The id must be new, and not 0. It gets events, and one last answer unless it is

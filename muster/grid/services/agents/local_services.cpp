@@ -252,13 +252,37 @@ void local_services::show_changes() {
         record.caller = own_.address;
         if (id.empty()) {
           own_.checks = std::move(record.checks);
-          shown_.host = std::make_shared<const catalog::host>(own_);
+          show_host();
         } else if (stored != nullptr) {
           shown_.instances.put(id, {std::make_shared<const catalog::registration>(std::move(record))});
         } else {
           shown_.instances.erase(id);
         }
       });
+}
+
+void local_services::handle_machine(machine_state state) {
+  if (std::exchange(machine_, state) != state) show_host();
+}
+
+void local_services::show_host() {
+  auto host = own_;
+  // The replicas refuse a host with two checks of one id, or with too many.
+  const auto add_failure = [&](catalog::check_definition check) {
+    std::erase_if(host.checks, [&](const auto& other) { return other.definition.id == check.id; });
+    if (host.checks.size() >= catalog::checks_max) host.checks.resize(catalog::checks_max - 1);
+    const catalog::check_result failure{catalog::health::critical, check.notes, /*is_initial=*/false};
+    host.checks.insert(host.checks.begin(), {std::move(check), failure});
+  };
+  if (machine_.has_lost_address) {
+    add_failure({"machineAddress", "Address of the machine", "the machine no longer has the address " + own_.address,
+                 catalog::check_kind::external});
+  }
+  if (machine_.is_drained) {
+    add_failure({catalog::maintenance_id_of(/*instance_id=*/{}), "Node Maintenance Mode", "it is drained",
+                 catalog::check_kind::maintenance});
+  }
+  shown_.host = std::make_shared<const catalog::host>(std::move(host));
 }
 
 instant local_services::next_deadline() const noexcept {

@@ -28,6 +28,14 @@ struct stored_services {
   bool is_from_earlier_boot{false};  ///< the programs have ended since, so the results of their checks are void
 };
 
+/// What takes all instances of an agent out of service. It is not stored.
+struct machine_state {
+  bool is_drained{false};
+  bool has_lost_address{false};
+
+  friend bool operator==(const machine_state&, const machine_state&) = default;
+};
+
 /// The instances and checks that were registered at one agent, with their health. Sans-IO, and owned by one strand.
 ///
 /// An edit shows at once, and is answered when it is on the disk. If the disk refuses, the edit is taken back. A change
@@ -52,6 +60,7 @@ class local_services {
                                                 instant now);
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now);
+  void handle_machine(machine_state state);
 
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -80,8 +89,10 @@ class local_services {
   void take_back(const batch& failed);
   void begin_write(instant now);
   void show_changes();
+  void show_host();
 
   catalog::host own_;
+  machine_state machine_;
   catalog::state current_;
   services::monitor monitor_;
   catalog::state stored_;

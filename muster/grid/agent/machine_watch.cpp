@@ -1,0 +1,60 @@
+#include "muster/grid/agent/machine_watch.hpp"
+
+#include <chrono>
+#include <utility>
+
+#include "muster/grid/daemon/metrics/agent_metrics.hpp"
+#include "muster/os/clock.hpp"
+#include "muster/os/file.hpp"
+#include "muster/os/name_resolver.hpp"
+
+namespace muster::agent_runtime {
+namespace {
+
+constexpr std::size_t address_bytes_max = 1024;
+
+}  // namespace
+
+machine_watch::machine_watch(subjects watched, agent_driver& agent, event_log& log)
+    : watched_{std::move(watched)}, agent_{agent}, log_{log} {
+  has_had_address_ = os::read_file(address_file(), address_bytes_max) == address_as_bytes();
+  look();
+}
+
+void machine_watch::look() {
+  constexpr std::uint64_t misses_per_call = 5;
+  std::error_code failure;
+  if (const auto space = std::filesystem::space(watched_.directory, failure); !failure) {
+    disk_bytes_ = space.capacity;
+    disk_free_bytes_ = space.available;
+  }
+  if (os::may_be_own_address(watched_.address)) {
+    // If the disk refuses, the next process takes a missing address for a router's.
+    if (!std::exchange(has_had_address_, true)) (void)os::save_file(address_file(), address_as_bytes());
+    if (std::exchange(misses_, 0) != 0) agent_.handle_address_lost(/*is_lost=*/false);
+  } else if (has_had_address_) {
+    if (misses_ == 0) {
+      log_.write(event{severity::error, "address_lost"}.with("address", watched_.address));
+      agent_.handle_address_lost(/*is_lost=*/true);
+    }
+    if (++misses_ % misses_per_call == 0 && watched_.on_address_lost) watched_.on_address_lost();
+  }
+  strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
+}
+
+std::string machine_watch::metrics_text() const {
+  const auto known = agent_.current();
+  metrics::agent_figures figures{.is_stale = !known->has_source,
+                                 .since_contact = known->has_source ? duration{} : os::now() - known->last_contact,
+                                 .disk_bytes = disk_bytes_,
+                                 .disk_free_bytes = disk_free_bytes_};
+  const auto& local = known->picture.local;
+  const auto* of_host = catalog::worst_of(local.host->checks);
+  const auto at_best = of_host != nullptr ? of_host->last.status : catalog::health::passing;
+  for (const auto& stored : local.instances) {
+    ++figures.instances.at(static_cast<std::size_t>(std::max(at_best, stored.value.content->status())));
+  }
+  return to_prometheus_text(figures);
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,45 @@
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <string>
+
+#include "muster/grid/agent/agent_driver.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::agent_runtime {
+
+/// Looks at the agent's address and at its disk once a second. It has its own thread, because both may hang.
+class machine_watch {
+ public:
+  struct subjects {
+    std::string address;  ///< one that the machine has never had, such as a router's, is never lost
+    std::filesystem::path directory;
+    /// Optional. It is called every few seconds while the address is lost, and may block.
+    std::function<void()> on_address_lost{};
+  };
+
+  machine_watch(subjects watched, agent_driver& agent, event_log& log);
+
+  /// The agent's part of `/metrics`. Any thread may call it.
+  [[nodiscard]] std::string metrics_text() const;
+
+ private:
+  /// It holds the agent's address once the machine has had that.
+  [[nodiscard]] std::filesystem::path address_file() const { return watched_.directory / "muster" / "address"; }
+  [[nodiscard]] bytes address_as_bytes() const { return {watched_.address.begin(), watched_.address.end()}; }
+  void look();
+
+  const subjects watched_;
+  agent_driver& agent_;
+  event_log& log_;
+  bool has_had_address_{false};
+  std::uint64_t misses_{0};  ///< of the address, in a row
+  std::atomic<std::uint64_t> disk_bytes_{0};
+  std::atomic<std::uint64_t> disk_free_bytes_{0};
+  os::strand strand_{{.name = "agent machine"}};
+};
+
+}  // namespace muster::agent_runtime

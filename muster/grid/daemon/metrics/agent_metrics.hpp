@@ -1,0 +1,25 @@
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <vector>
+
+#include <prometheus/metric_family.h>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::metrics {
+
+struct agent_figures {
+  bool is_stale{false};
+  duration since_contact{};
+  std::array<std::uint64_t, 3> instances{};  ///< passing, warning, critical
+  std::uint64_t disk_bytes{0};
+  std::uint64_t disk_free_bytes{0};
+};
+
+[[nodiscard]] std::vector<prometheus::MetricFamily> collect(const agent_figures& figures);
+[[nodiscard]] std::string to_prometheus_text(const agent_figures& figures);
+
+}  // namespace muster::metrics

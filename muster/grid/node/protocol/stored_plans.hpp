@@ -1,0 +1,18 @@
+#pragma once
+
+#include <cstdint>
+#include <vector>
+
+#include "muster/base/uuid.hpp"
+#include "muster/grid/catalog/descriptor/server_plan.hpp"
+
+namespace muster::node_protocol {
+
+/// The servers that a node starts without a replica. The order of the members is the stored format.
+struct stored_plans {
+  std::uint32_t format{1};
+  uuid database{};
+  std::vector<descriptor::server_plan> servers{};  ///< as a replica has assigned them
+};
+
+}  // namespace muster::node_protocol
