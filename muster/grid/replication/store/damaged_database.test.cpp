@@ -65,7 +65,8 @@ class sample_database {
   void spoil(std::string_view kind, std::uint64_t number) const {
     auto file = whole;
     const auto text = text_of(kind, number, /*size=*/0);
-    for (auto found = std::ranges::search(file, text); found; found = std::ranges::search(file, text)) ++found.front();
+    const auto find = [&] { return std::search(file.begin(), file.end(), text.begin(), text.end()); };
+    for (auto found = find(); found != file.end(); found = find()) ++*found;
     write(file);
   }
   [[nodiscard]] result<tests::store_content> open_and_load() const {
@@ -133,8 +134,9 @@ TEST(a_flipped_bit, is_reported_in_the_page_count_of_a_large_record_and_in_the_f
   const sample_database sample;
   std::vector<std::size_t> bits;
   for (const std::uint64_t row : {80U, 120U}) {
-    const auto found = std::ranges::search(sample.whole, text_of("row", row, /*size=*/0));
-    const auto page = static_cast<std::size_t>(found.begin() - sample.whole.begin()) / 4096 * 4096;
+    const auto text = text_of("row", row, /*size=*/0);
+    const auto found = std::search(sample.whole.begin(), sample.whole.end(), text.begin(), text.end());
+    const auto page = static_cast<std::size_t>(found - sample.whole.begin()) / 4096 * 4096;
     bits.push_back((page + 12) * 8);  // from two pages to three
   }
   for (const auto bit : bits) {
