@@ -1,6 +1,7 @@
 #include "apps/daemons/agent_process.hpp"
 
 #include <boost/json/serialize.hpp>
+#include <chrono>
 #include <filesystem>
 #include <utility>
 
@@ -9,6 +10,8 @@
 
 namespace muster::apps {
 namespace {
+
+constexpr std::chrono::seconds open_request_wait_max{3};
 
 agent_runtime::agent_driver::options driver_options_of(const config::node_settings& node) {
   return {node.name, node.registry.has_value(), *node.agent,
@@ -19,7 +22,8 @@ agent_runtime::agent_driver::options driver_options_of(const config::node_settin
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
   if (collocated == nullptr) return {};
   return {std::bind_front(&front_end::http_door::take_screened, &collocated->door()),
-          std::bind_front(&registry_process::has_lost_database, collocated)};
+          std::bind_front(&registry_process::has_lost_database, collocated),
+          std::bind_front(&registry_process::knows_services, collocated)};
 }
 
 }  // namespace
@@ -30,6 +34,7 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
       directory_{settings.data_directory},
       settings_{*settings.agent},
       collocated_{collocated},
+      knows_grid_{node.knows_grid()},
       log_{log},
       driver_{driver_options_of(settings),
               {log, std::bind_front(&node_driver::send_for_agent, &node),
@@ -50,8 +55,9 @@ agent_process::~agent_process() {
 }
 
 result<void> agent_process::open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
-                                 std::function<void()> on_address_lost) {
-  if (auto opened = driver_.open(); !opened) return opened;
+                                 std::function<void()> on_address_lost, os::passed_sockets inherited) {
+  inherited_ = std::move(inherited);
+  if (auto opened = driver_.open(knows_grid_); !opened) return opened;
   machine_.emplace(agent_runtime::machine_watch::subjects{settings_.address, directory_, std::move(on_address_lost)},
                    driver_, log_);
   auto http = start_http(settings_.http, /*certificate=*/nullptr);
@@ -60,12 +66,27 @@ result<void> agent_process::open(const config::property_map& properties, const I
   if (auto started = start_https(properties, communicator); !started) {
     return fail(started.error().code, "Muster.Agent.Https.Endpoint: {}", started.error().message);
   }
-  const auto& wanted = settings_.services.dns;
-  if (wanted.host.empty()) return {};
-  auto dns = resolver_.listen(wanted);
-  if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
-  dns_ = *std::move(dns);
+  if (const auto& wanted = settings_.services.dns; !wanted.host.empty()) {
+    auto dns = resolver_.listen(wanted, &inherited_);
+    if (!dns) return fail(dns.error().code, "Muster.Agent.Dns.Endpoint: {}", dns.error().message);
+    dns_ = *std::move(dns);
+  }
+  inherited_ = {};
   return {};
+}
+
+os::passed_sockets agent_process::hand_over() {
+  const auto deadline = [] { return std::chrono::steady_clock::now() + open_request_wait_max; };
+  os::passed_sockets sockets;
+  http_->begin_hand_over();
+  if (https_) https_->begin_hand_over();
+  door_.stop_blocking();
+  const auto http_deadline = deadline();
+  http_->finish_hand_over(http_deadline, sockets);
+  if (https_) https_->finish_hand_over(http_deadline, sockets);
+  // Resolvers have the least patience, so they are served longest.
+  if (dns_) dns_->hand_over(deadline(), sockets);
+  return sockets;
 }
 
 result<std::unique_ptr<os::http_server>> agent_process::start_http(const config::http_settings& wanted,
@@ -74,8 +95,8 @@ result<std::unique_ptr<os::http_server>> agent_process::start_http(const config:
   pages.erase("/metrics");  // the door asks who calls
   pages.try_emplace("/health", [this] { return health(); });
   return os::http_server::start(
-      {.host = wanted.host, .port = wanted.port, .certificate = certificate}, std::move(pages),
-      [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });
+      {.host = wanted.host, .port = wanted.port, .certificate = certificate, .inherited = &inherited_},
+      std::move(pages), [this, uses_tls = wanted.uses_tls](const auto& exchange) { door_.take(exchange, uses_tls); });
 }
 
 result<void> agent_process::start_https(const config::property_map& properties,

@@ -25,7 +25,9 @@ class agent_process {
 
   /// The node must have locked its directory. See `machine_watch` for `on_address_lost`.
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
-                                  std::function<void()> on_address_lost);
+                                  std::function<void()> on_address_lost, os::passed_sockets inherited);
+  /// Before a reload, while the node still has its sessions: answers the open requests, and returns the sockets.
+  [[nodiscard]] os::passed_sockets hand_over();
 
   [[nodiscard]] agent_runtime::agent_driver& driver() noexcept { return driver_; }
 
@@ -41,7 +43,9 @@ class agent_process {
   const std::filesystem::path directory_;
   const config::agent_settings& settings_;
   registry_process* const collocated_;
+  const bool knows_grid_;
   event_log& log_;
+  os::passed_sockets inherited_;  ///< only during `open`
   agent_runtime::agent_driver driver_;
   std::optional<agent_runtime::machine_watch> machine_;
   agent_runtime::agent_door door_;

@@ -1,5 +1,7 @@
 #include "apps/daemons/daemon.hpp"
 
+#include <unistd.h>
+
 #include <atomic>
 #include <csignal>
 #include <utility>
@@ -10,32 +12,78 @@
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/service_notify.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
+#include "muster/grid/registry/release.hpp"
 #include "muster/os/signals.hpp"
 
 namespace muster::apps {
 namespace {
 
-bool may_reload(const daemon_description& description, const os::own_program& program, event_log& log) {
-  auto allowed =
-      description.check_configuration ? program.check() : fail(errc::unsupported, "only a node can be reloaded");
-  // The names of the configuration files may be relative.
-  if (allowed && program.is_in_first_directory()) allowed = description.check_configuration();
-  if (!allowed) log.write(event{severity::error, "reload_refused"}.with("message", allowed.error().message));
-  return allowed.has_value();
+/// What a program on trial prints last if it could start.
+constexpr std::string_view trial_passed = "the configuration is valid";
+
+enum class successor : std::uint8_t {
+  recent,
+  older,  ///< than 0.4.0: it knows no trial, and could not open its ports if they stayed open
+};
+
+/// Fails if the installed program would not start.
+result<successor> examine_successor(const daemon_description& description, const os::own_program& program) {
+  using question = os::own_program::question;
+  if (!description.check_configuration) return fail(errc::unsupported, "only a node can be reloaded");
+  const auto version = program.ask(question::version);
+  if (!version) return fail(version.error());
+  constexpr std::string_view name = "muster ";
+  if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
+  if (!registry::is_at_least(version->substr(name.size()), "0.4")) {
+    // The names of the configuration files may be relative.
+    const auto checked = program.is_in_first_directory() ? description.check_configuration() : result<void>{};
+    return checked.map([] { return successor::older; });
+  }
+  auto verdict = program.ask(question::configuration);
+  if (!verdict) return fail(verdict.error());
+  if (*verdict == trial_passed) return successor::recent;
+  const auto prefix = fmt::format("{}: error: ", description.program);
+  if (verdict->starts_with(prefix)) verdict->erase(0, prefix.size());
+  return fail(errc::invalid_argument, "{}",
+              verdict->empty() ? "the installed program has ended without a word" : *verdict);
+}
+
+int stand_trial(const daemon_description& description) {
+  struct : event_log {
+    [[nodiscard]] bool wants(severity /*level*/) const noexcept override { return false; }
+    void write(const event& /*entry*/) override {}
+  } no_log;
+  lifetime process_lifetime;
+  const os::file_descriptor to_parent{::dup(STDOUT_FILENO)};  // Ice.StdOut and Ice.StdErr redirect both streams
+  const auto outcome = description.check_configuration()
+                           .and_then([&] { return os::log::open(description.log); })
+                           .and_then([&](const auto&) { return description.make(no_log, process_lifetime)->check(); });
+  for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::dup2(to_parent.get(), stream);
+  if (!outcome) {
+    return fail_start(description.program,
+                      {outcome.error().code, description.loaded_configuration.explain(outcome.error().message)});
+  }
+  fmt::print("{}\n", trial_passed);
+  return 0;
 }
 
 // Runs the daemon once the log is open. Returns the exit status, and writes the reason for a failure to the log or to
 // standard error. `link` connects a forked daemon to its waiting parent process, and is null in the foreground.
-int serve(const daemon_description& description, const os::own_program& program, event_log& log,
-          os::daemon_link* link) {
+int serve(const daemon_description& description, const os::own_program& program, event_log& log, os::daemon_link* link,
+          os::passed_sockets inherited) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
   const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
+  std::atomic<successor> next_program{};
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
     if (signal == SIGHUP && ignores_hangup) return;
-    if (signal == SIGUSR2 && !may_reload(description, program, log)) return;
+    if (signal == SIGUSR2) {
+      const auto found = examine_successor(description, program);
+      if (!found) return log.write(event{severity::error, "reload_refused"}.with("message", found.error().message));
+      next_program = *found;
+    }
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
     process_lifetime.end(/*reason=*/{});
   });
@@ -43,6 +91,7 @@ int serve(const daemon_description& description, const os::own_program& program,
 
   auto process = description.make(log, process_lifetime);
   auto& process_log = process->log();
+  process->inherit(std::move(inherited));
   auto opened = process->open([&] {
     process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
     os::notify_ready(fmt::format("{} {} serves", description.kind, description.name));
@@ -63,8 +112,9 @@ int serve(const daemon_description& description, const os::own_program& program,
   if (wants_reload) running_listener.reset();  // later signals wait for the successor
   if (reason.empty() && wants_reload && !wants_stop) {
     log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
-    process->hand_over();
-    reason = program.replace().message;
+    auto sockets = process->hand_over();
+    if (next_program == successor::older) sockets = {};
+    reason = program.replace(std::move(sockets)).message;
   }
   os::notify_stopping();
   if (!reason.empty()) {
@@ -121,7 +171,9 @@ int run_daemon(const daemon_description& description) {
   // the calling thread.
   os::ignore_write_signals();
   os::block_signals({SIGINT, SIGTERM, SIGHUP, SIGUSR2});
+  if (os::own_program::is_on_trial() && description.check_configuration) return stand_trial(description);
   const os::own_program program;
+  auto inherited = program.is_successor() ? os::passed_sockets::find() : os::passed_sockets{};
   std::optional<os::daemon_link> link;
   if (const auto& background = description.background; background.is_enabled) {
     auto forked = os::daemonise({.program = std::string{description.program},
@@ -138,7 +190,7 @@ int run_daemon(const daemon_description& description) {
   const auto redirected = os::redirect_standard_streams(description.log.output_file, error_file);
   const auto log = redirected.and_then([&] { return os::log::open(description.log); });
   if (!log) print_error(description.program, description.loaded_configuration.explain(log.error().message));
-  const int status = log ? serve(description, program, **log, link ? &*link : nullptr) : 1;
+  const int status = log ? serve(description, program, **log, link ? &*link : nullptr, std::move(inherited)) : 1;
   // At this point the reason for a failure has been written to standard error.
   if (status != 0 && link) {
     const bool is_in_file = redirected && !error_file.empty();

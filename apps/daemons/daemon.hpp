@@ -14,6 +14,7 @@
 #include "apps/daemons/registry_command_line.hpp"
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/passed_sockets.hpp"
 
 namespace muster::apps {
 
@@ -51,13 +52,17 @@ class daemon_process {
   /// Stops cleanly, within a bounded time, and closes everything that was opened.
   virtual ~daemon_process() = default;
 
+  /// Instead of `open`, while another process runs with these data and ports: fails if `open` would after a reload.
+  [[nodiscard]] virtual result<void> check() = 0;
+  /// After a reload, and before `open`.
+  virtual void inherit(os::passed_sockets /*sockets*/) {}
   /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
   /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;
   /// Starts serving, after `open`.
   virtual void start() = 0;
   /// Before a reload: ends what must end cleanly. The object is then replaced with the process, and not destroyed.
-  virtual void hand_over() {}
+  [[nodiscard]] virtual os::passed_sockets hand_over() { return {}; }
   /// Returns a log that writes each event to the daemon's log, and also shows it to remote administrators.
   [[nodiscard]] virtual event_log& log() = 0;
 };

@@ -113,7 +113,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_adapters = settings_.trace.adapter > 0,
           .traces_replicas = settings_.trace.replica > 0,
           .is_drained = host_->files().is_drained(),
-          .is_agent = to_agent_ != nullptr,
+          .is_agent = agent_.has_value(),
           .runs_programs = settings_.runs_programs,
           .grid = grid_,
           .locator_addresses = locator_addresses_of(settings_),
@@ -153,7 +153,8 @@ void node_driver::apply_effects() {
   for (const auto& entry : effects.events) log_.write(entry);
   for (auto& record : effects.records) host_->store(std::move(record));
   for (auto& action : effects.actions) perform(std::move(action));
-  if (effects.is_drained && on_drained_) on_drained_(*effects.is_drained);
+  if (effects.is_drained && agent_) agent_->drained(*effects.is_drained);
+  if (!effects.changed_servers.empty()) agent_->servers(std::move(effects.changed_servers));
   for (const auto& message : effects.messages) links_->send(message);
   for (const auto& call : effects.calls) {
     call.changes_process() ? host_->after_queued(call.server, [this, call] { perform(call); }) : perform(call);
@@ -163,7 +164,7 @@ void node_driver::apply_effects() {
   for (const auto& link : effects.new_links) links_->open(link);
   if (!effects.strangers.empty()) search_->forget(effects.strangers);
   if (effects.wants_search) search_->ask(effects.connected_replicas);
-  for (auto& happened : effects.for_agent) to_agent_(std::move(happened));
+  for (auto& happened : effects.for_agent) agent_->session(std::move(happened));
   strand_.wake_at(core_->next_deadline());
 
   if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);

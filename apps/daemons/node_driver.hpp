@@ -32,14 +32,18 @@ class node_driver {
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, ice::own_certificate certificate);
-  /// Call it before `start`. The functions are called on the strand, and must not block.
-  void share_sessions(std::function<void(node_protocol::session_event)> sink, std::function<void(bool)> on_drained) {
-    to_agent_ = std::move(sink);
-    on_drained_ = std::move(on_drained);
-  }
-  /// As `open` has found it.
+  /// The functions are called on the strand, and must not block.
+  struct agent_inputs {
+    std::function<void(node_protocol::session_event)> session;
+    std::function<void(bool)> drained;
+    std::function<void(std::vector<node_protocol::server_status>)> servers;
+  };
+  /// Call it before `start`.
+  void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
+  /// As `open` has found them.
   [[nodiscard]] bool was_drained() const { return host_->files().is_drained(); }
-  /// These act on a session that `sink` has heard of. Any thread may call them.
+  [[nodiscard]] bool knows_grid() const noexcept { return grid_.has_value(); }
+  /// These act on a session that the agent has heard of. Any thread may call them.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);
   /// After `start`: a further place at which to look for replicas.
@@ -82,8 +86,7 @@ class node_driver {
   lifetime& lifetime_;
   lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
-  std::function<void(node_protocol::session_event)> to_agent_;
-  std::function<void(bool)> on_drained_;
+  std::optional<agent_inputs> agent_;
 
   prng random_;
   std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start

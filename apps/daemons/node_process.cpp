@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/common/application_file.hpp"
+#include "apps/daemons/port_check.hpp"
 #include "muster/grid/agent/definition_folder.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
 #include "muster/grid/daemon/user_account_file.hpp"
@@ -46,14 +47,35 @@ node_process::~node_process() {
   registry_.reset();   // it calls the driver
 }
 
-void node_process::hand_over() {
+os::passed_sockets node_process::hand_over() {
+  auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
+  // The agent ends first, or it would store that it has lost its replicas.
+  if (agent_) agent_->driver().stop(/*is_reload=*/true);
   driver_.hand_over();
   agent_.reset();
   registry_.reset();
+  return sockets;
+}
+
+result<void> node_process::check() {
+  if (auto opened = open_communicator(); !opened) return opened;
+  if (settings_.agent && settings_.agent->https && ice::tls_context_of(communicator_) == nullptr) {
+    return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
+  }
+  if (auto usable = check_ports(settings_, properties_); !usable) return usable;
+  return settings_.registry ? registry_process{*settings_.registry, properties_, log_, lifetime_}.check()
+                            : result<void>{};
 }
 
 result<void> node_process::open(std::function<void()> on_ready) {
   on_ready_ = std::move(on_ready);
+  if (auto opened = open_communicator(); !opened) return opened;
+  if (auto opened = driver_.open(); !opened) return opened;
+  auto inherited = std::move(inherited_);
+  return open_registry().and_then([&] { return open_agent(std::move(inherited)); });
+}
+
+result<void> node_process::open_communicator() {
   if (auto usable = os::check_encrypted_key(properties_); !usable) return usable;
   const auto own_properties = settings_.registry ? ice::without_registry_plugins(properties_) : properties_;
   if (!own_properties) return fail(own_properties.error());
@@ -63,21 +85,21 @@ result<void> node_process::open(std::function<void()> on_ready) {
   // The inspector answers administrators' requests to read a file or to call an admin facet. It wraps the log, so that
   // events also appear in the facet `Logger`.
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });  // an empty reason means a clean stop
-  if (auto loaded = read_accounts(); !loaded) return loaded;
-  if (auto opened = driver_.open(); !opened) return opened;
-  return open_registry().and_then([this] { return open_agent(); });
+  return read_accounts();
 }
 
-result<void> node_process::open_agent() {
+result<void> node_process::open_agent(os::passed_sockets inherited) {
   if (!settings_.agent) return {};
   agent_.emplace(settings_, registry_.get(), driver_, log_);
   agent_->driver().handle_drained(driver_.was_drained());
-  if (auto opened = agent_->open(properties_, communicator_, on_address_lost_); !opened) {
+  if (auto opened = agent_->open(properties_, communicator_, on_address_lost_, std::move(inherited)); !opened) {
     agent_.reset();
     return opened;
   }
-  driver_.share_sessions(std::bind_front(&agent_runtime::agent_driver::handle_session, &agent_->driver()),
-                         std::bind_front(&agent_runtime::agent_driver::handle_drained, &agent_->driver()));
+  using agent_runtime::agent_driver;
+  driver_.share_with_agent({std::bind_front(&agent_driver::handle_session, &agent_->driver()),
+                            std::bind_front(&agent_driver::handle_drained, &agent_->driver()),
+                            std::bind_front(&agent_driver::handle_servers, &agent_->driver())});
   return {};
 }
 

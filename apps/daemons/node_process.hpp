@@ -26,13 +26,17 @@ class node_process final : public daemon_process {
   void set_greeting(std::string text) { greeting_ = std::move(text); }
   /// Call it before `open`; see `machine_watch`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
+  [[nodiscard]] result<void> check() override;
+  void inherit(os::passed_sockets sockets) override { inherited_ = std::move(sockets); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
-  void hand_over() override;
+  [[nodiscard]] os::passed_sockets hand_over() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
  private:
+  /// Also reads the accounts.
+  [[nodiscard]] result<void> open_communicator();
   /// Fills `users_`, which maps the user in a server's descriptor to the operating system account that runs the server.
   [[nodiscard]] result<void> read_accounts();
   /// Returns the collocated registry's locator, and makes it the default locator if none is configured.
@@ -41,7 +45,7 @@ class node_process final : public daemon_process {
   /// taken. Any other failure is only logged, because the node's other applications must keep running.
   void deploy();
   [[nodiscard]] result<void> open_registry();
-  [[nodiscard]] result<void> open_agent();
+  [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
   /// A script may use the token as soon as the daemon is ready. The wait is bounded.
   void await_first_token();
@@ -59,6 +63,7 @@ class node_process final : public daemon_process {
   std::function<void()> on_address_lost_;
   bool has_printed_ready_{false};
   std::string greeting_;
+  os::passed_sockets inherited_;
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;

@@ -208,6 +208,12 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
   return verifiers ? result<void>{} : fail(verifiers.error());
 }
 
+result<void> registry_process::check() {
+  ice::registry_host_options options;
+  ice::verifier_sources passwords;
+  return apply_settings(options, passwords);
+}
+
 result<void> registry_process::open(std::function<void()> on_ready) {
   ice::registry_host_options options;
   ice::verifier_sources passwords;

@@ -47,6 +47,7 @@ class registry_process final : public daemon_process {
 
   /// Checks password files, certificates and host names before it opens the database or any port.
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
+  [[nodiscard]] result<void> check() override;
   void start() override;
   [[nodiscard]] event_log& log() override { return log_; }
 
@@ -61,6 +62,7 @@ class registry_process final : public daemon_process {
 
   /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
   [[nodiscard]] bool has_lost_database() const { return service_->current()->has_lost_database; }
+  [[nodiscard]] bool knows_services() const { return service_->current()->knows_services; }
 
   /// For an agent in this process. Call them after `open`.
   [[nodiscard]] os::http_routes pages();

@@ -12,6 +12,7 @@
 #include "apps/daemons/agent_plan.hpp"
 #include "apps/daemons/node_process.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/settings/property_reference.hpp"
 #include "muster/os/clock.hpp"
 
@@ -69,7 +70,7 @@ result<agent_plan> await_plan(std::string_view program, const config::agent_comm
   constexpr std::chrono::minutes network_wait_max{2};
   const auto& given = line.options;
   const bool may_wait = !given.prints_config && (given.is_insecure || !given.tls.empty());
-  const auto deadline = os::now() + network_wait_max;
+  const auto deadline = os::now() + (os::own_program::is_on_trial() ? duration{} : network_wait_max);
   for (std::string said;;) {
     auto plan = plan_agent(line);
     if (!may_wait) return plan;

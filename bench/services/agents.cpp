@@ -175,8 +175,8 @@ class fleet {
     using enum agents::session_event::kind;
     if (happened.what == data) {
       const auto message = agents::decode_to_agent(happened.content);
-      const auto* update = message ? std::get_if<agents::topic_update>(&*message) : nullptr;
-      if (update != nullptr && update->is_whole) count_topic(one);
+      const auto* update = message ? std::get_if<agents::stamped_update>(&*message) : nullptr;
+      if (update != nullptr && update->update.is_whole) count_topic(one);
       const bool is_outline = message && std::holds_alternative<agents::outline_update>(*message);
       if (update != nullptr || is_outline) happened.what = pinged;
     }

@@ -7,10 +7,12 @@ import resource
 import signal
 import statistics
 import subprocess
+import sys
 from pathlib import Path
 
 from agents import TARGETS, measure_fleet, measure_pair
 from sides import Figures, Side, figure, started
+from storm import add_storm_options, run_storm
 from wake import measure_wake
 
 
@@ -72,7 +74,8 @@ def main() -> None:
     parser = argparse.ArgumentParser(prog="./dev bench services", description=__doc__)
     parser.add_argument("programs", nargs=3, help=argparse.SUPPRESS)
     parser.add_argument("--rounds", type=int, choices=range(1, 10), default=3)
-    parser.add_argument("--only", choices=["registry", "agents", "wake"], help="measure only this part")
+    parser.add_argument("--only", choices=["registry", "agents", "wake", "storm"], help="run only this part")
+    add_storm_options(parser)
     options = parser.parse_args()
     muster, consul, fleet_program = options.programs
     files_max = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
@@ -85,8 +88,11 @@ def main() -> None:
     if options.only in (None, "wake"):
         results["wake"] = figures = measure_wake(muster)
         print("\nA DNS query wakes a service", *(f"{name:40}{ms:10,.1f}" for name, ms in figures.items()), sep="\n")
-    Path("build/bench").mkdir(exist_ok=True)
-    Path("build/bench/services.json").write_text(json.dumps(results))
+    if results:
+        Path("build/bench").mkdir(exist_ok=True)
+        Path("build/bench/services.json").write_text(json.dumps(results))
+    if options.only in (None, "storm"):
+        sys.exit(run_storm(muster, options.seed, options.storm_seconds))
 
 
 if __name__ == "__main__":

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "muster/base/invariant.hpp"
+
 namespace muster::links {
 namespace {
 
@@ -49,8 +51,10 @@ void bulk_queue::seal() {
 }
 
 bulk_queue::piece bulk_queue::take_piece(std::size_t bytes_max) {
+  MUSTER_INVARIANT(!empty(), "a piece comes from a queued batch");
   if (batches_.size() == 1) seal();
   queued_batch& first = batches_.front();
+  MUSTER_INVARIANT(taken_bytes_ < first.sealed.content.size(), "the first batch is sealed and has bytes left");
   const byte_view rest = byte_view{first.sealed.content}.subspan(taken_bytes_);
   const byte_view taken = rest.first(std::min(rest.size(), bytes_max));
   piece out{{taken.begin(), taken.end()}};

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/base/invariant.hpp"
 #include "muster/links/batch.hpp"
 
 namespace muster::links {
@@ -78,6 +79,7 @@ std::optional<byte_view> receiver::take(body_kind kind, byte_view body) {
 std::optional<byte_view> receiver::take_early() {
   while (!early_.empty() && early_.begin()->first == next_) {
     current_ = std::move(early_.extract(early_.begin()).mapped());
+    MUSTER_INVARIANT(cost_of(current_.body) <= early_bytes_, "each early packet is counted while it is kept");
     early_bytes_ -= cost_of(current_.body);
     if (const auto batch = assemble(current_.kind, current_.body)) return batch;
   }

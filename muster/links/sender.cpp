@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "muster/base/invariant.hpp"
+
 namespace muster::links {
 
 void sender::add(const message& item, const ordering& order) {
@@ -44,6 +46,8 @@ packet sender::empty_packet() const noexcept {
 }
 
 std::optional<packet> sender::poll_packet(instant now) {
+  MUSTER_INVARIANT(oldest_ <= next_ && next_ <= never_sent_, "sending skips no packet and repeats no released one");
+  MUSTER_INVARIANT(never_sent_ - oldest_ <= packets_.size(), "each sent packet is held until it is acknowledged");
   packet out = empty_packet();
   if (may_send()) {
     if (!bulk_.empty() && window_.is_open()) queue_piece(now);
@@ -92,7 +96,9 @@ void sender::handle_ack(const acknowledgement& ack, instant now) {
 }
 
 void sender::release_oldest(std::vector<refusal> refusals, instant now) {
+  MUSTER_INVARIANT(!packets_.empty(), "an acknowledgement releases only packets that are held");
   held_packet& held = packets_.front();
+  MUSTER_INVARIANT(lost_count_ + held.whole.count <= held_count_, "a message is released only once");
   if (held.kind != body_kind::batch) window_.handle_acknowledged(held.piece.size(), now - held.sent_at, now);
   if (refusals.empty()) {
     held_bytes_ -= held.whole.content.size();
@@ -134,6 +140,7 @@ void sender::give_up() {
   seal();
   for (held_packet& held : std::exchange(packets_, {})) add_loss(std::move(held.whole), {});
   for (bulk_queue::batch& held : bulk_.take_all()) add_loss(std::move(held), {});
+  MUSTER_INVARIANT(held_count_ == lost_count_, "giving up turns each held message into a loss");
   if (never_sent_ != 0) ++epoch_;
   oldest_ = next_ = never_sent_ = 0;
   window_ = {};

@@ -35,6 +35,8 @@ class file_descriptor {
   ~file_descriptor();
 
   [[nodiscard]] int get() const noexcept { return fd_; }
+  /// The caller owns the result.
+  [[nodiscard]] int release() noexcept { return std::exchange(fd_, -1); }
   explicit operator bool() const noexcept { return fd_ >= 0; }
 
  private:

@@ -13,6 +13,8 @@ using muster::services::service;
 
 /// Enough to reconnect, to notice silence, for the grace to end, and to change the source.
 constexpr duration settling_time = std::chrono::seconds{8};
+/// The same, and a roll call.
+constexpr duration inquiry_time = std::chrono::seconds{14};
 constexpr duration spreading_time = std::chrono::milliseconds{200};
 /// Two writes of the slowest disk, and the wait for the source.
 constexpr duration answer_time_max = std::chrono::seconds{7};
@@ -51,7 +53,9 @@ void checker::require(bool holds, std::size_t agent, std::string_view problem, s
 
 // --- What happens ---
 
-void checker::on_started(std::size_t agent, const std::shared_ptr<const knowledge>& first) {
+void checker::on_started(std::size_t agent, const std::shared_ptr<const knowledge>& first, bool remembers) {
+  histories_.record(first->picture.local);
+  if (!remembers) histories_.forget_reader(agent);
   auto& self = agents_.at(agent);
   self.keys.try_emplace(std::string{steady}, key_state{.answered = {.version = 1}});
   for (auto& [key, state] : self.keys) {
@@ -127,7 +131,10 @@ void checker::on_turn(std::size_t agent, const std::shared_ptr<const knowledge>&
     if (!before->picture.local.instances.is_same_as(next->picture.local.instances) ||
         before->picture.local.host != next->picture.local.host) {
       self.changed_at = clock_.now();
+      histories_.record(next->picture.local);
     }
+    const auto older = options_.is_mixed ? "" : histories_.find_regression(agent, *next);
+    require(older.empty(), agent, "it shows an older state after a newer one", older);
     check_indices(agent, before->picture.services, next->picture.services, inputs);
     if (options_.is_gentle) check_steadiness(agent);
   }
@@ -176,10 +183,16 @@ void checker::check_steadiness(std::size_t agent) {
   for (const auto* one : shown->callable(health::passing)) passing.insert(one->host_name());
   for (std::size_t owner = 0; owner < agents_.size(); ++owner) {
     const auto name = name_of(at_agent, owner);
-    require(has_node_checks(owner) || passing.contains(name) || !self.steady_hosts.contains(name), agent,
-            "a healthy instance flaps", name);
+    const bool may_fail = has_node_checks(owner) || is_isolated(owner);
+    require(may_fail || passing.contains(name) || !self.steady_hosts.contains(name), agent, "a healthy instance flaps",
+            name);
   }
-  self.steady_hosts = std::move(passing);
+  // What comes from the disk may be old.
+  if (self.known->has_source) self.steady_hosts = std::move(passing);
+}
+
+bool checker::is_isolated(std::size_t agent) const {
+  return isolation_ && isolation_->server == agent && clock_.now() < isolation_->end + settling_time;
 }
 
 // --- What must happen in time ---
@@ -192,6 +205,11 @@ std::size_t checker::check_progress() {
     require(self.calls.empty() || clock_.now() < self.calls.begin()->second.made_at + answer_time_max, reader,
             "a caller has got no answer");
     check_health(reader);
+    if (is_isolated(reader)) {
+      const bool has_noticed = clock_.now() > isolation_->start + settling_time && clock_.now() < isolation_->end;
+      require(!has_noticed || !self.known->has_source, reader, "it is cut off, and does not say that it is stale");
+      continue;
+    }
     for (std::size_t owner = 0; owner < agents_.size(); ++owner) {
       const auto expected = owner == reader ? contact::heard : contact_between(reader, owner);
       if (expected == contact::unsettled) continue;
@@ -226,11 +244,17 @@ checker::contact checker::contact_of(std::size_t agent, std::size_t replica) con
 
 checker::contact checker::contact_between(std::size_t reader, std::size_t owner) const {
   std::set<contact> found;
+  instant changed_at{};
   for (std::size_t replica = 0; replica < options_.replicas; ++replica) {
     const auto& path = network_.between(reader, replica);
+    changed_at = std::max({changed_at, path.changed_at, network_.between(owner, replica).changed_at,
+                           serves_since_[replica].value_or(instant{})});
     const bool is_out_of_reach = !serves_since_[replica] || path.is_cut_towards[at_agent];
     if (is_out_of_reach && clock_.now() >= path.changed_at + settling_time) continue;
     found.insert(contact_of(reader, replica) == contact::heard ? contact_of(owner, replica) : contact::unsettled);
+  }
+  if (found.size() > 1 && found.contains(contact::heard) && !found.contains(contact::unsettled)) {
+    return !options_.is_mixed && clock_.now() >= changed_at + inquiry_time ? contact::heard : contact::unsettled;
   }
   if (found == std::set{contact::lost, contact::removed}) return contact::lost;
   return found.size() == 1 ? *found.begin() : contact::unsettled;

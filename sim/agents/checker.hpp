@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 #include "muster/grid/services/agents/knowledge.hpp"
+#include "sim/agents/histories.hpp"
 #include "sim/agents/sessions.hpp"
 
 namespace muster::sim::agents {
@@ -23,8 +24,10 @@ inline constexpr std::string_view steady = "steady";
 /// - Each caller gets one answer, and soon.
 /// - An agent's health follows its programs. A failure that a program has reported is not taken back.
 /// - An index never falls within a process, and changes exactly when the content does.
-/// - Once the routes have settled, a mirror shows exactly what each agent owns that its replicas hear. The instances of
-///   the others are critical, and later gone.
+/// - Once the routes have settled, a mirror shows exactly what each agent owns that any of its replicas hears. The
+///   instances of the others are critical, and later gone.
+/// - A mirror never shows an older state of an instance after a newer one, unless it has removed the machine.
+/// - A server that is cut off keeps what it knew, and says that it is stale.
 /// - In a gentle run, no steady instance flaps.
 class checker {
  public:
@@ -33,6 +36,7 @@ class checker {
     std::size_t replicas{};
     duration remove_after{};
     bool is_gentle{};
+    bool is_mixed{};  ///< a replica of 0.3.0 gives neither versions nor testimony
   };
 
   checker(const options& settings, const scheduler& clock, const sessions& network)
@@ -45,9 +49,10 @@ class checker {
   /// Only an agent with an odd index gets checks of its node, which would make its steady instance fail.
   [[nodiscard]] static bool has_node_checks(std::size_t agent) { return agent % 2 == 1; }
 
-  void on_started(std::size_t agent, const std::shared_ptr<const muster::agents::knowledge>& first);
+  void on_started(std::size_t agent, const std::shared_ptr<const muster::agents::knowledge>& first, bool remembers);
   void on_stopped(std::size_t agent, bool is_clean);
   void on_serving(std::size_t replica, bool serves);
+  void on_isolated(std::size_t server, instant end) { isolation_ = {server, clock_.now(), end}; }
   void on_edit(std::size_t agent, std::uint64_t ticket, const std::string& key, std::uint16_t version);
   void on_report(std::size_t agent, std::uint64_t ticket, const std::string& id, catalog::health status);
   void on_answer(std::size_t agent, std::uint64_t ticket, bool has_succeeded);
@@ -59,6 +64,9 @@ class checker {
   /// Checks the promises that have a time limit. Returns how many pairs of a mirror and an owner it could judge.
   std::size_t check_progress();
 
+  [[nodiscard]] const muster::agents::knowledge& knowledge_of(std::size_t agent) const {
+    return *agents_.at(agent).known;
+  }
   void require(bool holds, std::size_t agent, std::string_view problem, std::string_view subject = {});
   [[nodiscard]] const std::string& violation() const noexcept { return violation_; }
 
@@ -88,6 +96,11 @@ class checker {
     instant changed_at{};                  ///< what it owns, or its process
     bool has_left{false};                  ///< it has stopped cleanly, and could tell all replicas
   };
+  struct isolation {
+    std::size_t server{};
+    instant start{};
+    instant end{};
+  };
   enum class contact : std::uint8_t { heard, lost, removed, unsettled };
 
   void check_own(std::size_t agent);
@@ -95,6 +108,8 @@ class checker {
   void check_indices(std::size_t agent, const muster::services::view& before, const muster::services::view& after,
                      std::size_t inputs);
   void check_steadiness(std::size_t agent);
+  /// Whether the server is cut off, or has only just returned.
+  [[nodiscard]] bool is_isolated(std::size_t agent) const;
   void check_mirror(std::size_t reader, std::size_t owner, contact expected);
   /// What all the replicas from which the reader may read must think of the owner.
   [[nodiscard]] contact contact_between(std::size_t reader, std::size_t owner) const;
@@ -105,6 +120,8 @@ class checker {
   const sessions& network_;
   std::vector<agent_state> agents_;
   std::vector<std::optional<instant>> serves_since_;
+  std::optional<isolation> isolation_;
+  histories histories_;
   std::string violation_;
 };
 

@@ -51,16 +51,22 @@ class simulation {
         session_timeout_{seconds{10 + random_.below(21)}},
         agents_(2 + random_.below(4)),
         replicas_(1 + random_.below(3)),
+        has_servers_{is_gentle_ && seed % 2 == 0 && agents_.size() >= 3},
+        is_mixed_{!has_servers_ && seed % 7 == 0},
         network_{
             clock_,
             random_,
             {agents_.size(), replicas_.size()},
             session_timeout_,
             [this](side where, std::size_t index, const session_event& happened) { receive(where, index, happened); }},
-        checker_{{agents_.size(), replicas_.size(), settings_.agent_remove_after, is_gentle_}, clock_, network_} {
+        checker_{
+            {agents_.size(), replicas_.size(), settings_.agent_remove_after, is_gentle_, is_mixed_}, clock_, network_} {
+    if (has_servers_) network_.make_servers();
+    if (is_mixed_) network_.make_released(0);
     outcome_.seed = seed;
     outcome_.scenario =
-        fmt::format("{} agents, {} replicas{}", agents_.size(), replicas_.size(), is_gentle_ ? ", gentle" : "");
+        fmt::format("{} agents, {} {}{}{}", agents_.size(), replicas_.size(), has_servers_ ? "servers" : "replicas",
+                    is_gentle_ ? ", gentle" : "", is_mixed_ ? ", mixed" : "");
   }
 
   run_outcome run() {
@@ -100,6 +106,7 @@ class simulation {
     std::size_t inputs{0};  ///< in this turn
     std::map<std::string, catalog::registration> disk;
     std::vector<core::stored_change> being_written;
+    std::optional<core::stored_knowledge> knowledge;
     bool has_rebooted{false};  ///< since the last write
     std::array<bool, programs_per_agent> has_failed{};
   };
@@ -140,13 +147,29 @@ class simulation {
     return *agents_[index].core;
   }
 
+  [[nodiscard]] session_event sabotaged(session_event happened) const {
+    if (defect_ < sabotage::ignores_rolls || happened.what != session_event::kind::data) return happened;
+    auto message = core::decode_to_agent(happened.content).value();
+    auto* given = std::get_if<core::testimony>(&message);
+    auto* update = std::get_if<core::stamped_update>(&message);
+    auto* present = std::get_if<core::attendance>(&message);
+    if (defect_ == sabotage::ignores_rolls && present != nullptr) present->digest = 0;
+    if (defect_ == sabotage::hides_cut && present != nullptr) present->is_cut_off = false;
+    if (defect_ == sabotage::drops_versions && given != nullptr) given->stamp.version = {};
+    if (defect_ == sabotage::drops_versions && update != nullptr) {
+      for (auto& stamp : update->stamps) stamp.version = {};
+    }
+    happened.content = encode(message);
+    return happened;
+  }
+
   void receive(side where, std::size_t index, const session_event& happened) {
     if (happened.what != session_event::kind::pinged) {
       constexpr std::array kinds{"opened", "data", "pinged", "silent", "responsive", "closed"};
       log_.line(clock_.now(), name_of(where, index), "<- {} {} {}", happened.peer,
                 kinds.at(static_cast<std::size_t>(happened.what)), happened.content.size());
     }
-    if (where == at_agent) return input_for(index).handle_session(happened, clock_.now());
+    if (where == at_agent) return input_for(index).handle_session(sabotaged(happened), clock_.now());
     if (defect_ == sabotage::hides_silence && happened.what == session_event::kind::silent) return;
     replicas_[index].hub->handle_session(happened, clock_.now());
     wake(at_replica, index, clock_.now() + milliseconds{random_.below(3)});
@@ -164,9 +187,11 @@ class simulation {
         .name = name, .address = fmt::format("10.0.0.{}", index + 1), .role = catalog::host_role::agent};
     self.core = std::make_unique<core::agent>(core::agent::options{host, settings_, random_(), random_.chance(1, 2)},
                                               found, wall_clock_ms(), clock_.now());
+    const bool remembers = self.knowledge.has_value();
+    if (remembers) self.core->restore(*std::exchange(self.knowledge, std::nullopt), wall_clock_ms(), clock_.now());
     network_.start(at_agent, index);
     auto effects = self.core->poll_ready(wall_clock_ms(), clock_.now());
-    checker_.on_started(index, effects.knowledge);
+    checker_.on_started(index, effects.knowledge, remembers);
     perform(index, std::move(effects));
     want(index, std::string{steady});
   }
@@ -292,7 +317,8 @@ class simulation {
   void start_replica(std::size_t index) {
     auto& self = replicas_[index];
     log_.line(clock_.now(), name_of(at_replica, index), "** starts");
-    self.hub.emplace(settings_).handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end);
+    self.hub.emplace(settings_, has_servers_ ? name_of(at_agent, index) : "")
+        .handle_serving(/*is_new_grid=*/false, clock_.now(), self.old_sessions_end);
     self.view.emplace(wall_clock_ms(), settings_);
     network_.start(at_replica, index);
     turn_replica(index);
@@ -323,11 +349,11 @@ class simulation {
     const auto agent = random_.below(agents_.size());
     const auto target = random_.below(replicas_.size());
     const auto length = fault_length(random_, seconds{random_.chance(1, 2) ? 4 : 45});
-    const auto kind = random_.below(is_gentle_ ? 3 : 5);
+    const auto kind = random_.below(is_gentle_ ? (has_servers_ ? 4 : 3) : 5);
     // A machine that loses its power sends no end of its sessions, and voids the results of its checks.
     const bool has_machine = random_.chance(2, 3);
     // After a reboot, a replica waits until the agents' old sessions have timed out.
-    const auto recovery = seconds{8} + (kind == 1 && !has_machine ? session_timeout_ : duration{});
+    const auto recovery = seconds{has_servers_ ? 16 : 8} + (kind == 1 && !has_machine ? session_timeout_ : duration{});
     const auto pause =
         is_gentle_ ? (kind == 0 ? seconds{4} : length) + recovery : until_next_fault(random_, seconds{6});
     clock_.after(pause, [this] { inject_fault(); });
@@ -342,9 +368,18 @@ class simulation {
         for (std::size_t i = 0; i < agents_.size(); ++i) cut(i, target, {true, true}, length);
         return;
       case 3:
+        if (has_servers_) return isolate_server(target, length);
         for (std::size_t i = 0; i < replicas_.size(); ++i) cut(agent, i, {true, true}, length);
         return;
       default: return cut(agent, target, {random_.chance(2, 3), random_.chance(2, 3)}, length);
+    }
+  }
+
+  void isolate_server(std::size_t index, duration length) {
+    checker_.on_isolated(index, clock_.now() + length);
+    for (std::size_t i = 0; i < agents_.size(); ++i) {
+      if (i != index) cut(i, index, {true, true}, length);
+      if (i != index && i < replicas_.size()) cut(index, i, {true, true}, length);
     }
   }
 
@@ -367,6 +402,10 @@ class simulation {
     if (is_clean) {
       self.core->handle_stop();
       turn_agent(index);
+      if (const auto& known = checker_.knowledge_of(index); known.facts) {
+        self.knowledge = known.to_store(wall_clock_ms(), clock_.now());
+        self.knowledge->is_handed_over = has_machine;
+      }
     }
     checker_.on_stopped(index, is_clean && has_machine);
     end_write(self, /*is_stored=*/random_.chance(1, 2));
@@ -403,6 +442,8 @@ class simulation {
   const duration session_timeout_;
   std::vector<machine> agents_;
   std::vector<replica> replicas_;
+  const bool has_servers_;
+  const bool is_mixed_;  ///< the first replica is of 0.3.0
   sessions network_;
   checker checker_;
   std::uint64_t last_ticket_{0};
@@ -413,7 +454,8 @@ class simulation {
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none", "forgets_writes", "drops_reports", "outlasts_grace", "drops_answers", "hides_silence"};
+  return {"none",          "forgets_writes", "drops_reports",  "outlasts_grace", "drops_answers",
+          "hides_silence", "ignores_rolls",  "drops_versions", "hides_cut"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return simulation{seed, options}.run(); }

@@ -14,7 +14,10 @@ enum class sabotage : std::uint8_t {
   drops_reports,
   outlasts_grace,
   drops_answers,
-  hides_silence
+  hides_silence,
+  ignores_rolls,
+  drops_versions,
+  hides_cut
 };
 
 /// The names of the sabotages, in the order of the enumerators.
@@ -23,7 +26,8 @@ enum class sabotage : std::uint8_t {
 /// Simulates 2 to 5 agents and 1 to 3 replicas. Programs register, fail and read, while disks refuse, the network is
 /// cut, and processes stop or are killed.
 ///
-/// A third of the seeds are *gentle*: they have one fault at a time, and only those that must make nothing flap.
+/// A third of the seeds are *gentle*: they have one fault at a time, and only those that must make nothing flap. In
+/// some of these the replicas are servers, and a server is cut off as a whole.
 [[nodiscard]] run_outcome run_seed(std::uint64_t seed, const seed_options& options);
 
 }  // namespace muster::sim::agents

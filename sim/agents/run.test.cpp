@@ -22,6 +22,9 @@ TEST(simulated_agents, report_the_promise_that_each_sabotage_breaks) {
   EXPECT_TRUE(is_found(sabotage::outlasts_grace, "flaps"));
   EXPECT_TRUE(is_found(sabotage::drops_answers, "no answer"));
   EXPECT_TRUE(is_found(sabotage::hides_silence, "a silent agent passes"));
+  EXPECT_TRUE(is_found(sabotage::ignores_rolls, "the mirror"));
+  EXPECT_TRUE(is_found(sabotage::drops_versions, "an older state"));
+  EXPECT_TRUE(is_found(sabotage::hides_cut, "flaps"));
 }
 
 }  // namespace

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 #include "muster/base/prng.hpp"
@@ -37,6 +38,11 @@ class sessions {
   };
 
   sessions(scheduler& clock, prng& random, std::array<std::size_t, 2> counts, duration timeout, receiver receive);
+
+  /// The sessions with this replica use the protocol of 0.3.0.
+  void make_released(std::size_t replica) { released_ = replica; }
+  /// Each replica gets the name of the agent with its index, as in a server.
+  void make_servers() { has_servers_ = true; }
 
   void start(side where, std::size_t index);
   /// The process ends. Its peers learn that at once only if its machine still runs.
@@ -72,6 +78,8 @@ class sessions {
   scheduler& clock_;
   prng& random_;
   duration timeout_;
+  std::optional<std::size_t> released_;
+  bool has_servers_{false};
   receiver receive_;
   std::array<std::vector<bool>, 2> is_up_;
   std::vector<route> routes_;

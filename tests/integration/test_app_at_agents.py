@@ -54,6 +54,7 @@ class AppAtAgentsTest(unittest.TestCase):
         self.assertIn("601", self.app(at, "describe", "app"))
         self.assertIn("removed", self.app(at, "remove", "app"))
         self.assertEqual(self.app(at, "list"), "")
+        wait_until(lambda: "event=remove_application" in at.muster("events"), "the master's events are shown")
 
     def test_all_verbs_work_at_a_plain_agent(self):
         self.check_all_verbs(self.agent)

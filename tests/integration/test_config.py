@@ -1,6 +1,7 @@
 """How the registry handles its configuration and its command line."""
 
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -35,8 +36,15 @@ class RunningRegistry:
         return self
 
     def __exit__(self, *_):
-        self.process.terminate()
-        self.process.communicate(timeout=PATIENCE_S)
+        def has_ended():
+            # The stock registry answers before it has finished its start, and until then it drops the signal.
+            self.process.terminate()
+            self.process.communicate(timeout=1)
+            return True
+        try:
+            wait_until(has_ended, "the registry has ended")
+        finally:
+            self.process.kill()
 
 
 def write(path, text):
@@ -253,9 +261,9 @@ class SampleConfigurationTest(DirectoryTest):
 
     def check_master_and_slave(self, master_text, slave_text, *options):
         ports = {"12000": str(free_port()), "12001": str(free_port())}
-        for sample_port, port in ports.items():
-            master_text = master_text.replace(f"-p {sample_port}", f"-p {port}")
-            slave_text = slave_text.replace(f"-p {sample_port}", f"-p {port}")
+        # One pass replaces both ports, because a free port may be a port of the samples.
+        master_text, slave_text = (re.sub(r"(?<=-p )\d+", lambda match: ports[match[0]], text)
+                                   for text in (master_text, slave_text))
         # The registry creates the database's directory, but not its parent.
         os.mkdir(self.path("db"))
         self.start("master.conf", master_text, *options)
@@ -454,7 +462,7 @@ class ExitStatusTest(DirectoryTest):
         locator = replica.grid.locator_of(replica)
 
         def ping(*arguments):
-            return run("ping", *arguments, program=(MUSTER,))
+            return run("ping", "--timeout", str(PATIENCE_S / 2), *arguments, program=(MUSTER,))
         for options in (["--locator", locator], [f"--Ice.Default.Locator={locator}"]):
             result = ping(*options)
             self.assertEqual((result.returncode, result.stderr), (0, ""))

@@ -55,8 +55,12 @@ void print_stored_event(const std::string& json_line, const config::events_comma
 
 int print_remote_events(const config::events_command_line& options) {
   const operate::api_client registry{options.properties};
+  // The master records the changes, so a slave's log is nearly empty.
+  const bool asks_master = registry.can_pass_to_master();
   for (std::string cursor;;) {
-    const auto page = registry.call("GET", {"events"}, {{"since", options.since_time}, {"cursor", cursor}});
+    operate::pairs parameters{{"since", options.since_time}, {"cursor", cursor}};
+    if (asks_master) parameters.emplace_back("at", "master");
+    const auto page = registry.call("GET", {"events"}, parameters);
     if (!page) return fail_events_command(page.error().message, /*exit_code=*/1);
     if (page->at("gap").as_bool()) print_warning(events_program, gap_warning);
     for (const auto& record : page->at("events").as_array()) {

@@ -45,6 +45,8 @@ result<json::value> call_route(const route_caller& call, const std::string& meth
 api_client::api_client(const pairs& properties, ice::admin_client::purpose use) : login_{properties, use} {
   if (const auto& grid = login_.address(); grid && is_answered_at_agent(*grid, use)) {
     agent_ = &*grid->agent;
+    can_pass_to_master_ = agent_->peer().takes_changes && !agent_->peer().master.empty() &&
+                          config::value_of(grid->properties, "IceGridAdmin.Replica").empty();
   } else {
     session_ = &login_.client();
   }

@@ -27,9 +27,12 @@ class api_client {
   /// refused; any other means that the session is of no further use.
   [[nodiscard]] result<json::value> call(const std::string& method, std::initializer_list<std::string_view> path,
                                          const pairs& parameters = {}, std::string body = {}) const;
+  /// Whether an agent takes the calls, no replica is named, and a master answers those with `at=master`.
+  [[nodiscard]] bool can_pass_to_master() const { return can_pass_to_master_; }
 
  private:
   registry_login login_;
+  bool can_pass_to_master_{false};
   const agent_client* agent_{};
   const result<ice::admin_client>* session_{};  ///< null if there is `agent_`
 };

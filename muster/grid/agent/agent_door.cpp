@@ -1,10 +1,15 @@
 #include "muster/grid/agent/agent_door.hpp"
 
+#include <chrono>
 #include <utility>
 #include "muster/grid/front_end/exchanges.hpp"
 
 namespace muster::agent_runtime {
 namespace {
+
+/// A replica that starts waits up to 15 s for the agents.
+constexpr duration replica_start_time_max = std::chrono::seconds{16};
+constexpr duration replica_poll_interval = std::chrono::milliseconds{50};
 
 bool is_for_metrics(const os::http_request& request) {
   return request.method == "GET" && request.target.substr(0, request.target.find('?')) == "/metrics";
@@ -76,7 +81,15 @@ void agent_door::take_api(const std::shared_ptr<os::http_exchange>& exchange, co
                                  agent_.current()->picture.local.instances.get((*wanted)->id) != nullptr);
   if (is_own) return edit(exchange, sender, **wanted);
   const bool has_replica = collocated_.take && !collocated_.has_lost_database();
-  has_replica ? collocated_.take(exchange, sender) : pass_on(exchange, sender);
+  has_replica ? give_to_replica(exchange, sender) : pass_on(exchange, sender);
+}
+
+void agent_door::give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender) {
+  const bool may_wait = agent_.has_resumed() && strand_.now() < opened_at_ + replica_start_time_max;
+  if (!may_wait || collocated_.knows_services()) return collocated_.take(exchange, sender);
+  strand_.post([this, exchange, sender] {
+    strand_.at(strand_.now() + replica_poll_interval, [this, exchange, sender] { give_to_replica(exchange, sender); });
+  });
 }
 
 void agent_door::edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,

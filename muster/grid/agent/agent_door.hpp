@@ -19,6 +19,7 @@ class agent_door {
     /// The credentials have passed `api::screen`.
     std::function<void(const std::shared_ptr<os::http_exchange>&, const api::credentials&)> take{};
     std::function<bool()> has_lost_database{};  ///< while it is true, the agent does without its replica
+    std::function<bool()> knows_services{};     ///< after a reload, requests wait some seconds until it is true
   };
 
   agent_door(agent_driver& agent, const std::string& name, const config::agent_settings& settings,
@@ -30,10 +31,15 @@ class agent_door {
   void take(const std::shared_ptr<os::http_exchange>& exchange, bool uses_tls);
   /// Makes the waiting queries look at the services.
   void wake();
+  /// Answers the blocking queries, and holds no further one.
+  void stop_blocking() {
+    strand_.post([this] { consul_.stop_blocking(); });
+  }
   void stop() { strand_.stop(); }
 
  private:
   void take_api(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
+  void give_to_replica(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
   void edit(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender,
             const api::instance_request& wanted);
   void pass_on(const std::shared_ptr<os::http_exchange>& exchange, const api::credentials& sender);
@@ -44,6 +50,7 @@ class agent_door {
   std::atomic<bool> is_awake_{false};
   agent_backend backend_;
   os::strand strand_{{.name = "agent http", .turn_tasks_max = 64}};
+  const instant opened_at_{strand_.now()};
   front_end::consul_door consul_;
 };
 

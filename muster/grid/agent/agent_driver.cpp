@@ -15,9 +15,7 @@ constexpr duration unknown_want_repeat_interval = std::chrono::milliseconds{100}
 
 /// Consul's clients expect a node to keep its id, so it follows from the name.
 std::string node_id_of(std::string_view name) {
-  std::uint64_t seed = 0;
-  for (const char letter : name) seed = prng{seed + static_cast<std::uint8_t>(letter)}();
-  prng random{seed};
+  prng random{agents::hash_of_name(name)};
   return uuid::random(random).str();
 }
 
@@ -26,7 +24,7 @@ std::string node_id_of(std::string_view name) {
 agent_driver::agent_driver(options settings, ports dependencies)
     : options_{std::move(settings)}, ports_{std::move(dependencies)} {}
 
-result<void> agent_driver::open() {
+result<void> agent_driver::open(bool knows_grid) {
   const catalog::host own{.name = options_.name,
                           .address = options_.settings.address,
                           .id = node_id_of(options_.name),
@@ -39,6 +37,10 @@ result<void> agent_driver::open() {
   store_.emplace(*std::move(store));
   core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
+  if (!knows_grid) knowledge_file_.remove();
+  if (auto stored = knowledge_file_.load()) {
+    has_resumed_ = core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
+  }
   auto edits = read_definition_folder(options_.settings);
   if (!edits) return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
   // The files are valid, so a caller has taken one of their ids. Only a running agent can give that up.
@@ -53,6 +55,7 @@ result<void> agent_driver::open() {
     started.set_value();
   });
   started.get_future().wait();
+  knowledge_file_.start();
   return {};
 }
 
@@ -66,9 +69,10 @@ void agent_driver::say_farewell() {
   if (is_posted) said.get_future().wait();
 }
 
-void agent_driver::stop() {
+void agent_driver::stop(bool is_reload) {
   strand_.stop();
   disk_.stop();
+  knowledge_file_.stop(is_reload);
 }
 
 // --- Inputs ---
@@ -79,6 +83,12 @@ void agent_driver::handle_session(agents::session_event happened) {
 
 void agent_driver::handle_drained(bool is_drained) {
   strand_.post([this, is_drained] { machine_.is_drained = is_drained; });
+}
+
+void agent_driver::handle_servers(std::vector<node_protocol::server_status> changed) {
+  strand_.post([this, changed = std::move(changed)] {
+    for (const auto& status : changed) core_->handle_server(status);
+  });
 }
 
 void agent_driver::handle_address_lost(bool is_lost) {

@@ -13,6 +13,7 @@
 #include <vector>
 #include "muster/grid/agent/check_guard.hpp"
 #include "muster/grid/agent/grid_notes.hpp"
+#include "muster/grid/agent/knowledge_file.hpp"
 #include "muster/grid/agent/service_store.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
@@ -49,12 +50,16 @@ class agent_driver {
   agent_driver& operator=(const agent_driver&) = delete;
   ~agent_driver() { stop(); }
 
-  /// Loads the disk and the files of definitions, and starts. Call it first.
-  [[nodiscard]] result<void> open();
+  /// Loads the disk and the files of definitions, and starts. Call it first. Unless the node `knows_grid`, the agent
+  /// forgets what it knew of its former one.
+  [[nodiscard]] result<void> open(bool knows_grid);
   /// Returns when the message for the replicas has been passed to `ports::send`.
   void say_farewell();
   /// Finishes the write that is under way. Callers that still wait get no answer.
-  void stop();
+  void stop(bool is_reload = false);
+
+  /// Whether a reload has started this process, which goes on from the knowledge of the previous one.
+  [[nodiscard]] bool has_resumed() const noexcept { return has_resumed_; }
 
   /// The `HOST:PORT` of the servers that the agent knew before this start.
   [[nodiscard]] const std::vector<std::string>& former_servers() const noexcept { return found_notes_.servers; }
@@ -66,6 +71,7 @@ class agent_driver {
   void handle_session(agents::session_event happened);
   /// This may be called before `open`.
   void handle_drained(bool is_drained);
+  void handle_servers(std::vector<node_protocol::server_status> changed);
   void handle_address_lost(bool is_lost);
   /// Also fails with `permission_denied` for a check that the agent may not run.
   void edit(catalog::service_edit wanted, bool is_from_own_machine, const edit_done& done);
@@ -89,6 +95,8 @@ class agent_driver {
   const std::filesystem::path notes_file_{options_.directory / "grid"};
   const grid_notes found_notes_{grid_notes::load(notes_file_)};
   std::atomic<std::shared_ptr<const agents::knowledge>> current_{std::make_shared<const agents::knowledge>()};
+  knowledge_file knowledge_file_{options_.directory / "knowledge", [this] { return current(); }, ports_.log};
+  bool has_resumed_{false};
 
   std::mutex wants_mutex_;
   std::unordered_map<std::string, instant> wanted_at_;  ///< when the core last heard of each topic

@@ -1,19 +1,29 @@
 #include "muster/grid/daemon/own_program.hpp"
 
 #include <fcntl.h>
+#include <poll.h>
+#include <spawn.h>
 #include <sys/auxv.h>
+#include <sys/wait.h>
 #include <unistd.h>
 
+#include <array>
+#include <chrono>
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
+#include <optional>
 
 #include "muster/config/number_text.hpp"
+#include "muster/os/clock.hpp"
 
 namespace muster::os {
 namespace {
 
 constexpr const char* successor_variable = "MUSTER_IS_SUCCESSOR";
+constexpr const char* trial_variable = "MUSTER_IS_ON_TRIAL";
+constexpr std::chrono::seconds trial_time_max{20};
 
 std::vector<char*> to_pointers(const std::vector<std::string>& texts) {
   std::vector<char*> pointers;
@@ -26,6 +36,29 @@ std::vector<char*> to_pointers(const std::vector<std::string>& texts) {
 error execution_failure(const std::filesystem::path& path) {
   return {errc::unavailable,
           fmt::format("cannot execute '{}': {}", path.string(), std::generic_category().message(errno))};
+}
+
+/// The thread that takes the signals is the one that asks.
+bool is_stop_pending() {
+  sigset_t pending;
+  ::sigpending(&pending);
+  return ::sigismember(&pending, SIGTERM) == 1 || ::sigismember(&pending, SIGINT) == 1;
+}
+
+/// Nothing if the writer has not closed the pipe in time, or this process is to stop.
+std::optional<std::string> read_last_line(int pipe, instant deadline) {
+  std::string text;
+  for (std::array<char, 4096> piece{};;) {
+    pollfd input{pipe, POLLIN, 0};
+    if (now() >= deadline || is_stop_pending()) return std::nullopt;
+    if (::poll(&input, 1, /*timeout=*/100) <= 0) continue;
+    const auto size = ::read(pipe, piece.data(), piece.size());
+    if (size <= 0) break;
+    text.erase(0, text.size() - std::min(text.size(), piece.size()))
+        .append(piece.data(), static_cast<std::size_t>(size));
+  }
+  if (text.ends_with('\n')) text.pop_back();
+  return text.substr(text.rfind('\n') + 1);
 }
 
 }  // namespace
@@ -47,17 +80,45 @@ bool own_program::is_in_first_directory() const {
   return std::filesystem::current_path(ignored) == directory_;
 }
 
-result<void> own_program::check() const {
-  return ::access(path_.c_str(), X_OK) == 0 ? result<void>{} : fail(execution_failure(path_));
+bool own_program::is_on_trial() { return std::getenv(trial_variable) != nullptr; }
+
+result<std::string> own_program::ask(question asked) const {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(execution_failure(path_));
+  const file_descriptor output{ends[0]};
+  file_descriptor for_child{ends[1]};
+  posix_spawn_file_actions_t actions;
+  ::posix_spawn_file_actions_init(&actions);
+  ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
+  for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::posix_spawn_file_actions_adddup2(&actions, ends[1], stream);
+  ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  if (!is_in_first_directory()) ::posix_spawn_file_actions_addchdir_np(&actions, directory_.c_str());
+  const auto arguments = asked == question::version ? std::vector<std::string>{"muster", "--version"} : arguments_;
+  auto variables = variables_;
+  variables.push_back(std::string{trial_variable} + "=1");
+  pid_t child = 0;
+  const int failure = ::posix_spawn(&child, path_.c_str(), &actions, nullptr, to_pointers(arguments).data(),
+                                    to_pointers(variables).data());
+  ::posix_spawn_file_actions_destroy(&actions);
+  errno = failure;
+  if (failure != 0) return fail(execution_failure(path_));
+  for_child = {};
+  auto line = read_last_line(output.get(), now() + trial_time_max);
+  if (!line) ::kill(child, SIGKILL);
+  ::waitpid(child, nullptr, 0);
+  if (!line) return fail(errc::unavailable, "'{}' has not answered in time", path_.string());
+  return *std::move(line);
 }
 
-error own_program::replace() const {
+error own_program::replace(passed_sockets sockets) const {
   // Ice does not mark its sockets to be closed.
   std::error_code ignored;
   for (const auto& entry : std::filesystem::directory_iterator{"/proc/self/fd", ignored}) {
     const auto number = config::parse_integer(entry.path().filename().string()).value_or(0);
     if (number > STDERR_FILENO) ::fcntl(static_cast<int>(number), F_SETFD, FD_CLOEXEC);
   }
+  // The successor starts with the first limit of open files, and needs the numbers below it.
+  sockets.keep_open(static_cast<int>(std::min<rlim_t>(open_files_.rlim_cur, FD_SETSIZE)));
   std::fflush(nullptr);
   std::filesystem::current_path(directory_, ignored);
   ::setrlimit(RLIMIT_NOFILE, &open_files_);

@@ -2,11 +2,13 @@
 
 #include <sys/resource.h>
 
+#include <cstdint>
 #include <filesystem>
 #include <string>
 #include <vector>
 
 #include "muster/base/result.hpp"
+#include "muster/grid/daemon/passed_sockets.hpp"
 
 namespace muster::os {
 
@@ -19,10 +21,18 @@ class own_program {
   /// Whether `replace` has started this program.
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
   [[nodiscard]] bool is_in_first_directory() const;
-  /// Fails if the program cannot be executed.
-  [[nodiscard]] result<void> check() const;
+  /// Whether `ask` has started this program with `question::configuration`. Call it before the constructor.
+  [[nodiscard]] static bool is_on_trial();
+
+  enum class question : std::uint8_t {
+    version,
+    configuration,  ///< it gets this process's arguments, and must only check whether it could start
+  };
+  /// Runs the installed program, and returns the last line of its standard output and error. Fails if it cannot be
+  /// executed, or has not ended after 20 s.
+  [[nodiscard]] result<std::string> ask(question asked) const;
   /// Returns only if it fails. The process keeps its id, its children, its standard streams and its blocked signals.
-  [[nodiscard]] error replace() const;
+  [[nodiscard]] error replace(passed_sockets sockets) const;
 
  private:
   std::filesystem::path directory_;

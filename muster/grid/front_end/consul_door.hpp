@@ -23,6 +23,8 @@ class consul_door {
   void take(const std::shared_ptr<os::http_exchange>& exchange, api::credentials sender);
   /// Call it when the backend's state has changed. Returns when to call it again at the latest.
   [[nodiscard]] instant turn();
+  /// See `query_table`.
+  void stop_blocking() noexcept { queries_.stop_blocking(); }
 
  private:
   struct held_read {

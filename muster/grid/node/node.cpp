@@ -332,6 +332,10 @@ void node::send_reports() {
   for (const auto& id : std::exchange(dirty_servers_, {})) {
     auto& record = servers_.at(id);
     const auto status = record.life_cycle.status();
+    // The status of an adopted process says nothing until the node has its plan.
+    const bool is_known = record.last_reported || record.life_cycle.is_assigned() ||
+                          status.state == node_protocol::server_state::destroyed;
+    if (shared_.settings.is_agent && is_known) shared_.effects.changed_servers.push_back(status);
     if (record.last_reported ? *record.last_reported != status : record.life_cycle.is_assigned()) {
       changes.servers.push_back(status);
       record.last_reported = status;

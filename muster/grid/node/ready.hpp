@@ -122,6 +122,7 @@ struct ready {
   std::set<std::string> connected_replicas;
   /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
   std::set<std::string> strangers;
+  std::vector<node_protocol::server_status> changed_servers;  ///< only with `options::is_agent`
   /// Only with `options::is_agent`. The driver sends the agent's own messages without the core.
   std::vector<node_protocol::session_event> for_agent;
   std::optional<bool> is_drained;  ///< set when an operator has drained or resumed the node

@@ -85,7 +85,7 @@ void replica_sessions::handle(link_id link, const node_protocol::welcome& messag
   if (!master_wait_deadline_) master_wait_deadline_ = shared_.now + master_wait_timeout;
   shared_.effects.events.push_back(event{severity::info, "session_opened"}.with("replica", peer.name));
   if (peer.version >= node_protocol::version_with_agents) {
-    shared_.tell_agent({node_protocol::session_event::kind::opened, link, peer.name});
+    shared_.tell_agent({node_protocol::session_event::kind::opened, link, peer.name, /*content=*/{}, peer.version});
   } else if (shared_.settings.is_agent) {
     shared_.effects.events.push_back(event{severity::warning, "replica_too_old"}
                                          .with("replica", peer.name)

@@ -4,10 +4,10 @@
 
 namespace muster::registry {
 
-agent_registry::agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints,
-                               roster_file file, const ports& dependencies)
+agent_registry::agent_registry(const std::string& replica_name, const config::service_settings& settings,
+                               std::vector<std::string> arbiter_endpoints, roster_file file, const ports& dependencies)
     : ports_{dependencies},
-      hub_{settings},
+      hub_{settings, replica_name},
       roster_{settings, std::move(file), ports_.wall_clock_ms, hub_, ports_.log},
       facts_{.arbiter_endpoints = std::move(arbiter_endpoints)} {}
 

@@ -37,8 +37,8 @@ class agent_registry {
     std::function<std::int64_t()> wall_clock_ms;
   };
 
-  agent_registry(const config::service_settings& settings, std::vector<std::string> arbiter_endpoints, roster_file file,
-                 const ports& dependencies);
+  agent_registry(const std::string& replica_name, const config::service_settings& settings,
+                 std::vector<std::string> arbiter_endpoints, roster_file file, const ports& dependencies);
 
   /// Call it before the replica starts. `take` must not block.
   void offer_routes(std::function<void(agent_call)> take) { routes_ = std::move(take); }

@@ -19,6 +19,8 @@ namespace {
 
 using node_protocol::server_state;
 
+constexpr std::string_view disabled_reason = "its server is disabled, or its node is drained";
+
 verdict failing(std::string_view reason) { return {health::critical, catalog::to_check_output(reason)}; }
 verdict idle(std::string reason) { return {health::critical, std::move(reason), /*is_idle=*/true}; }
 
@@ -55,7 +57,7 @@ verdict judge_deployed(const descriptor::server_entry& server, const descriptor:
   const auto* reported = grid.servers.find(server.id);
   if (reported == nullptr) return idle("its node has not reported it yet");
   const auto& status = reported->status;
-  if (!status.is_enabled) return failing("its server is disabled, or its node is drained");
+  if (!status.is_enabled) return failing(disabled_reason);
   const bool is_active = status.state == server_state::active;
   if (adapter != nullptr ? grid.activity.adapters.find(adapter->id) != nullptr : is_active) {
     return judge_running(status.condition);
@@ -85,12 +87,17 @@ descriptor::program_traits traits_of(const descriptor::server_entry& server) {
   return descriptor::read_program_traits([&](const std::string& name) { return properties[name]; });
 }
 
-service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node) {
+service_instance declared_by(const descriptor::server_entry& server, const deployment::active_node* node,
+                             const catalog::host* agent) {
   if (!descriptor::has_service_properties(*server.server)) return {};
   const auto resolved =
       node != nullptr ? resolved_descriptor(server, node->facts).value_or(server.server) : server.server;
   auto out = descriptor::read_service_properties(*resolved).value_or(service_instance{});
-  if (node == nullptr || out.address.empty()) out.address = node != nullptr ? config::without_port(node->address) : "";
+  if (node == nullptr) {
+    out.address.clear();
+  } else if (out.address.empty()) {
+    out.address = agent != nullptr ? agent->address : config::without_port(node->address);
+  }
   return out;
 }
 
@@ -161,8 +168,8 @@ instance instance_of(const catalog::adapter& adapter, const catalog::withdrawal*
 
 std::vector<instance> instances_of(const descriptor::server_entry& server,
                                    const std::vector<const descriptor::adapter_entry*>& adapters,
-                                   const deployment::grid_state& grid) {
-  auto declared = declared_by(server, grid.nodes.find(server.node));
+                                   const deployment::grid_state& grid, const catalog::host* agent) {
+  auto declared = declared_by(server, grid.nodes.find(server.node), agent);
   const auto traits = traits_of(server);
   // Otherwise only a locate request or an allocation is a demand.
   const bool can_be_demanded =
@@ -196,6 +203,29 @@ std::vector<instance> instances_of(const descriptor::server_entry& server,
   out.push_back(
       {source::deployed, record_of(std::move(declared)), std::move(judged), server.node, server.id, can_be_demanded});
   return out;
+}
+
+instance as_reported(instance deployed, const node_protocol::server_status& status) {
+  auto described = deployed.record->instance;
+  bool serves = status.state == server_state::active;
+  if (deployed.source == source::ice) {
+    const auto adapter =
+        std::ranges::find(status.adapters, described.id, [](const auto& one) { return escape_invalid_utf8(one.id); });
+    serves = adapter != status.adapters.end();
+    if (serves) {
+      described.address.clear();
+      set_endpoint(described, adapter->proxy.content());
+    }
+  } else if (status.port.number != 0) {
+    described.port = status.port.number;
+  }
+  if (described != deployed.record->instance) deployed.record = record_of(std::move(described));
+  if (!status.is_enabled) {
+    deployed.verdict = failing(disabled_reason);
+  } else {
+    deployed.verdict = serves ? judge_running(status.condition) : failing("its server does not run");
+  }
+  return deployed;
 }
 
 }  // namespace muster::services

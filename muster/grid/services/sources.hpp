@@ -29,9 +29,14 @@ namespace muster::services {
 void for_each_hosted_change(const catalog::hosted* before, const catalog::hosted* after,
                             const std::function<void(std::optional<instance>, std::optional<instance>)>& visit);
 
-/// One for each of the server's adapters, and one if it sets `Muster.Service.Name`.
+/// One for each of the server's adapters, and one if it sets `Muster.Service.Name`. `agent` is null unless the
+/// server's node is one.
 [[nodiscard]] std::vector<instance> instances_of(const descriptor::server_entry& server,
                                                  const std::vector<const descriptor::adapter_entry*>& adapters,
-                                                 const deployment::grid_state& grid);
+                                                 const deployment::grid_state& grid,
+                                                 const catalog::host* agent = nullptr);
+
+/// A deployed instance as its own node sees it, without the word of a replica.
+[[nodiscard]] instance as_reported(instance deployed, const node_protocol::server_status& status);
 
 }  // namespace muster::services

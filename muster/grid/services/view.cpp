@@ -34,6 +34,11 @@ std::vector<const instance*> service::callable(health worst) const {
 
 const service* view::find(std::string_view name) const { return by_name.get(in_lower_case(name)); }
 
+const instance* view::find(const place& at) const {
+  const auto* whole = by_name.get(at.first);
+  return whole != nullptr ? whole->instances.get(at.second) : nullptr;
+}
+
 const catalog::host* view::find_host(std::string_view name) const {
   const auto* found = hosts.get(in_lower_case(name));
   return found != nullptr ? found->get() : nullptr;

@@ -56,9 +56,19 @@ struct instance {
   [[nodiscard]] std::uint16_t port() const noexcept { return record->instance.port; }
   /// The name of its node for Consul's clients. An address without a host counts as a node.
   [[nodiscard]] const std::string& host_name() const noexcept { return host ? host->name : address(); }
+  /// The agent, node or replica on whose life it depends. Empty if there is none.
+  [[nodiscard]] std::string_view machine() const noexcept {
+    if (source == source::registered) {
+      return host && host->role != catalog::host_role::external ? host->name : std::string_view{};
+    }
+    return source == source::actors ? std::string_view{} : node;
+  }
   /// Ignores case.
   [[nodiscard]] bool has_tags(std::span<const std::string> tags) const;
 };
+
+/// A service's name in lower case, and the key of an instance in it.
+using place = std::pair<std::string, std::string>;
 
 struct service {
   std::string name{};
@@ -105,9 +115,12 @@ struct view {
   services::claims claims{};                                         ///< no instance in `by_name` violates them
   catalog::named_map<std::shared_ptr<const catalog::host>> hosts{};  ///< by name in lower case
   catalog::named_map<outline> outlines{};                            ///< by name in lower case; empty at a replica
+  /// Where the instances of each `instance::machine` are. An entry is replaced whenever its instance changes.
+  catalog::named_map<catalog::named_map<place>> by_machine{};
 
   /// Ignores case. Null if there is none.
   [[nodiscard]] const service* find(std::string_view name) const;
+  [[nodiscard]] const instance* find(const place& at) const;
   [[nodiscard]] const catalog::host* find_host(std::string_view name) const;
   /// Whether the service exists, even if only its outline is known.
   [[nodiscard]] bool has(std::string_view name) const;

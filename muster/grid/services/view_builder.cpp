@@ -143,11 +143,12 @@ void view_builder::update_server(const std::string& id) {
       adapters.push_back(&inputs_.stored.find_deployed_adapter(adapter)->entry);
     }
     follow_reload(server->entry, known);
-    for (auto& one : instances_of(server->entry, adapters, inputs_.grid)) {
+    const auto agent = host_of_agent(server->entry.node);
+    for (auto& one : instances_of(server->entry, adapters, inputs_.grid, agent.get())) {
       const auto& at = *known.shown.insert(place_of(one, one.id())).first;
       stale.erase(at);
       const bool is_kept = known.is_in_reload && one.verdict.is_idle && passes_on(at, one.node);
-      if (!is_kept) put(at, on_host(std::move(one), host_of_agent(server->entry.node)));
+      if (!is_kept) put(at, on_host(std::move(one), agent));
     }
   } else if (known.adapters.empty()) {
     servers_.erase(id);

@@ -2,6 +2,7 @@
 
 #include <tuple>
 #include "muster/base/ascii.hpp"
+#include "muster/base/invariant.hpp"
 
 namespace muster::services {
 namespace {
@@ -11,6 +12,7 @@ constexpr std::size_t transitions_max = 10;
 /// `step` is 1 for an instance that comes, and -1 for one that goes.
 void tally(service& whole, const instance& one, int step) {
   whole.by_status.at(static_cast<std::size_t>(one.verdict.status)) += step;
+  MUSTER_INVARIANT(whole.count(one.verdict.status) >= 0, "only an instance that was counted goes");
   whole.by_source.at(static_cast<std::size_t>(one.source)) += step;
   whole.idle += one.verdict.is_idle ? step : 0;
   whole.wakeable += one.verdict.can_wake ? step : 0;
@@ -55,9 +57,19 @@ view_editor::view_editor(std::int64_t wall_clock_ms) {
   view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
 }
 
-const instance* view_editor::find(const place& at) const {
-  const auto* whole = view_.by_name.get(at.first);
-  return whole != nullptr ? whole->instances.get(at.second) : nullptr;
+void view_editor::list_on_machine(std::string_view machine, const place& at, bool is_there) {
+  if (machine.empty()) return;
+  const auto* known = view_.by_machine.get(machine);
+  auto places = known != nullptr ? *known : catalog::named_map<place>{};
+  const auto key = std::to_string(at.first.size()) + ':' + at.first + at.second;
+  if (is_there) {
+    places.put(key, at);
+  } else {
+    MUSTER_INVARIANT(places.get(key) != nullptr, "each instance is listed on its machine");
+    places.erase(key);
+  }
+  if (!places.empty()) return view_.by_machine.put(machine, std::move(places));
+  view_.by_machine.erase(machine);
 }
 
 bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
@@ -71,6 +83,7 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   if (known != nullptr) {
     next.history = known->history;
     tally(whole, *known, -1);
+    if (known->machine() != next.machine()) list_on_machine(known->machine(), at, /*is_there=*/false);
   }
   if (known == nullptr || known->verdict.status != next.verdict.status) {
     if (next.history.size() == transitions_max) next.history.erase(next.history.begin());
@@ -81,17 +94,21 @@ bool view_editor::put(const place& at, instance next, std::int64_t now_ms) {
   const bool is_new_entry = known == nullptr || !have_same_entry(*known, next);
   if (is_new_entry) view_.catalog_index = view_.index;
   tally(whole, next, 1);
+  list_on_machine(next.machine(), at, /*is_there=*/true);
   whole.instances.put(at.second, std::move(next));
   view_.by_name.put(at.first, std::move(whole));
   return is_new_entry;
 }
 
 void view_editor::erase(const place& at) {
-  if (find(at) == nullptr) return;
+  const auto* known = find(at);
+  if (known == nullptr) return;
+  list_on_machine(known->machine(), at, /*is_there=*/false);
   auto whole = *view_.by_name.get(at.first);
   tally(whole, whole.instances.erase(at.second)->value, -1);
   whole.index = view_.catalog_index = ++view_.index;
   if (!whole.instances.empty()) return view_.by_name.put(at.first, std::move(whole));
+  MUSTER_INVARIANT(whole.by_tag.empty() && whole.idle == 0 && whole.wakeable == 0, "the counts end with the instances");
   view_.by_name.erase(at.first);
   view_.absence_index = view_.index;
 }

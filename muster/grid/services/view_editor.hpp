@@ -9,9 +9,6 @@
 
 namespace muster::services {
 
-/// A service's name in lower case, and the key of an instance in it.
-using place = std::pair<std::string, std::string>;
-
 /// `key` tells the instance from the others of its source, its server and its host.
 [[nodiscard]] place place_of(const instance& one, std::string_view key);
 
@@ -23,7 +20,7 @@ class view_editor {
 
   [[nodiscard]] const view& current() const noexcept { return view_; }
   /// Null if there is none.
-  [[nodiscard]] const instance* find(const place& at) const;
+  [[nodiscard]] const instance* find(const place& at) const { return view_.find(at); }
   [[nodiscard]] services::claims& claims() noexcept { return view_.claims; }
 
   /// `now_ms` stamps a change of status. Returns whether the instance is new or has changed its entry in the catalog.
@@ -38,6 +35,8 @@ class view_editor {
   void set_outline(std::string_view name, const outline* known);
 
  private:
+  void list_on_machine(std::string_view machine, const place& at, bool is_there);
+
   view view_;
 };
 

@@ -20,6 +20,8 @@ constexpr std::size_t body_read_bytes = std::size_t{32} << 10U;  // Beast throws
 constexpr std::size_t bytes_per_second_min = std::size_t{256} << 10U;
 constexpr std::size_t backlog_events_max = 256;
 constexpr std::size_t small_response_bytes = std::size_t{32} << 10U;
+/// A successor cannot take over a connection with TLS. A busy client uses it once more, and learns that it closes.
+constexpr std::chrono::milliseconds last_request_wait{250};
 
 /// The value of the header `Date` (RFC 9110, section 5.6.7). It is formatted once a second.
 const std::string& current_http_date() {
@@ -71,7 +73,7 @@ http_connection::http_connection(http_socket::tcp::socket socket, pool& owner)
       socket_{std::move(socket), owner.tls ? &*owner.tls : nullptr},
       timer_{socket_.plain().get_executor(), time_point::max()} {}
 
-void http_connection::start() {
+void http_connection::start(std::chrono::milliseconds timeout) {
   namespace ip = boost::asio::ip;
   boost::system::error_code failure;
   auto address = socket_.plain().remote_endpoint(failure).address();
@@ -81,8 +83,19 @@ void http_connection::start() {
   is_from_loopback_ = address.is_loopback();
   pool_.open.insert(shared_from_this());
   // The deadline is for the whole header, so a client cannot extend it by sending a byte now and then.
-  close_after(pool_.options.request_timeout);
+  close_after(timeout);
   socket_.open(then([this](std::size_t) { read_request(); }));
+}
+
+void http_connection::begin_hand_over() {
+  if (phase_ == phase::streaming) return close();
+  if (!is_idle()) return;
+  boost::system::error_code ignored;
+  if (!pool_.tls) {
+    socket_.plain().cancel(ignored);  // see `read_more`
+  } else if (has_had_request_) {
+    close_after(last_request_wait);
+  }
 }
 
 void http_connection::close() {
@@ -156,18 +169,33 @@ void http_connection::parse() {
   if (failure && failure != http::error::need_more) return refuse(failure);
   if (!is_complete()) {
     if (input_.size() > pool_.options.header_bytes_max) return refuse(http::error::header_limit);  // of a chunk
-    const auto room = input_.prepare(phase_ == phase::header ? header_read_bytes : body_read_bytes);
-    return socket_.read_some(room, then([this](std::size_t size) {
-                               input_.commit(size);
-                               parse();
-                             }));
+    return read_more();
   }
   clear_timeout();
   if (std::exchange(phase_, phase::waiting) == phase::header) return hand_over_header();
   std::exchange(use_body_, {})(std::move(parser_->get().body()));
 }
 
+void http_connection::read_more() {
+  if (pool_.handed_over && is_idle()) {
+    if (pool_.tls && has_had_request_) close_after(last_request_wait);
+    if (!pool_.tls) {
+      boost::system::error_code ignored;
+      pool_.handed_over->emplace_back(socket_.plain().release(ignored));
+      return close();
+    }
+  }
+  const auto room = input_.prepare(phase_ == phase::header ? header_read_bytes : body_read_bytes);
+  socket_.read_some(room, [self = shared_from_this()](boost::system::error_code failure, std::size_t size) {
+    const bool has_failed = failure && failure != boost::asio::error::operation_aborted;
+    if (has_failed || self->phase_ == phase::closed) return self->close();
+    self->input_.commit(size);
+    self->parse();
+  });
+}
+
 void http_connection::hand_over_header() {
+  has_had_request_ = true;
   const auto& header = parser_->get();
   http_request request{.method = header.method() == http::verb::head ? "GET" : std::string{header.method_string()},
                        .target = std::string{header.target()},
@@ -232,7 +260,8 @@ void http_connection::respond(http_response response) {
     large_body_ = body;
   }
   // After a body that was not read, the next request cannot be found.
-  keeps_open_ = phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive();
+  keeps_open_ =
+      phase_ == phase::waiting && parser_->is_done() && parser_->keep_alive() && !(pool_.handed_over && pool_.tls);
   phase_ = phase::responding;
   send({head_of(response, keeps_open_, body->size()), parser_->get().method() == http::verb::head ? nullptr : body});
 }

@@ -6,6 +6,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include <boost/asio/steady_timer.hpp>
 #include <boost/beast/core/flat_buffer.hpp>
@@ -33,11 +34,17 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
     std::set<std::shared_ptr<http_connection>> open{};
     std::size_t unsent_bytes{0};
     std::map<const std::string*, std::size_t> senders_of_body{};  ///< a shared body counts once
+    /// Set once the server hands over. A connection without TLS leaves its socket here when it awaits a request.
+    std::optional<std::vector<file_descriptor>> handed_over{};
   };
 
   http_connection(http_socket::tcp::socket socket, pool& owner);
 
-  void start();
+  /// The first header must have come within `timeout`.
+  void start(std::chrono::milliseconds timeout);
+  void begin_hand_over();
+  /// Whether the last response is written, and the connection only waits for the client to close it.
+  [[nodiscard]] bool has_answered() const noexcept { return phase_ == phase::draining; }
   /// Cancels all pending operations, and leaves the pool.
   void close();
 
@@ -67,6 +74,10 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   [[nodiscard]] std::string_view unparsed() const {
     return {static_cast<const char*>(input_.data().data()), input_.size()};
   }
+  [[nodiscard]] bool is_idle() const {
+    return phase_ == phase::header && input_.size() == 0 && parser_ && !parser_->got_some();
+  }
+  void read_more();
   void read_request();
   void parse();
   void hand_over_header();
@@ -88,6 +99,7 @@ class http_connection : public std::enable_shared_from_this<http_connection> {
   std::function<void(std::string)> use_body_;
   std::size_t parsed_bytes_{0};
   bool keeps_open_{false};
+  bool has_had_request_{false};
   std::list<piece> output_;  ///< the first is being written
   std::size_t output_bytes_{0};
   std::shared_ptr<const std::string> large_body_;  ///< while it counts in `pool::unsent_bytes`

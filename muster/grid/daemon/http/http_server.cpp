@@ -2,11 +2,14 @@
 
 #include <sys/resource.h>
 
+#include <algorithm>
 #include <atomic>
 #include <exception>
+#include <future>
 #include <thread>
 #include <utility>
 
+#include <boost/asio/executor_work_guard.hpp>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/post.hpp>
 
@@ -124,6 +127,8 @@ class http_server::loop {
     const auto endpoint = resolve(context_, options);
     if (!endpoint) return fail(endpoint.error());
     error_code ec;
+    auto* inherited = std::exchange(options.inherited, nullptr);
+    if (inherited != nullptr && adopt(*inherited, *endpoint)) return {};
     acceptor_.open(endpoint->protocol(), ec);
     if (!ec) acceptor_.set_option(tcp::acceptor::reuse_address{true}, ec);
     if (!ec) acceptor_.bind(*endpoint, ec);
@@ -151,7 +156,49 @@ class http_server::loop {
     return {};
   }
 
+  void begin_hand_over() {
+    keeps_running_.emplace(context_.get_executor());
+    asio::post(context_, [this] {
+      pool_.handed_over.emplace();
+      error_code ignored;
+      pool_.handed_over->emplace_back(acceptor_.release(ignored));
+      for (const auto all = pool_.open; const auto& connection : all) connection->begin_hand_over();
+    });
+  }
+
+  void finish_hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) {
+    std::promise<void> finished;
+    asio::post(context_, [&] { await_connections(deadline, finished); });
+    finished.get_future().wait();
+    thread_.join();
+    for (auto& socket : *pool_.handed_over) out.add(std::move(socket));
+  }
+
  private:
+  /// Returns false if there is no listening socket for the endpoint.
+  bool adopt(passed_sockets& inherited, const tcp::endpoint& endpoint) {
+    auto listener = inherited.take_bound(SOCK_STREAM, endpoint.data(), endpoint.size());
+    if (!listener) return false;
+    acceptor_.assign(endpoint.protocol(), listener.release());
+    port_ = endpoint.port();
+    for (auto& connection : inherited.take_connections(port_)) {
+      std::make_shared<http_connection>(tcp::socket{context_, endpoint.protocol(), connection.release()}, pool_)
+          ->start(pool_.options.idle_timeout);
+    }
+    return true;
+  }
+
+  /// It first waits, because a connection may have been accepted and not yet started.
+  void await_connections(std::chrono::steady_clock::time_point deadline, std::promise<void>& finished) {
+    retry_timer_.expires_after(std::chrono::milliseconds{2});
+    retry_timer_.async_wait([this, deadline, &finished](error_code) {
+      const bool is_done = std::ranges::all_of(pool_.open, &http_connection::has_answered);
+      if (!is_done && std::chrono::steady_clock::now() < deadline) return await_connections(deadline, finished);
+      stop();
+      finished.set_value();
+    });
+  }
+
   void accept() {
     acceptor_.async_accept([this](error_code ec, tcp::socket socket) { on_accepted(ec, std::move(socket)); });
   }
@@ -159,7 +206,10 @@ class http_server::loop {
   void on_accepted(error_code ec, tcp::socket socket) {
     // `stop` closes the acceptor. Checking `ec` is not enough: if the accept or the retry timer had already completed,
     // `stop` could not cancel it.
-    if (!acceptor_.is_open()) return;
+    if (!acceptor_.is_open()) {
+      if (!ec && pool_.handed_over) start_connection(std::move(socket));
+      return;
+    }
     if (ec) {
       // Most likely the process has no free file descriptors. An immediate retry would only waste processor time.
       constexpr std::chrono::milliseconds pause{100};
@@ -170,11 +220,15 @@ class http_server::loop {
       return;
     }
     if (pool_.open.size() < pool_.options.connections_max) {
-      std::make_shared<http_connection>(std::move(socket), pool_)->start();
+      start_connection(std::move(socket));
     } else if (!pool_.tls) {
       refuse_connection(socket);
     }
     accept();
+  }
+
+  void start_connection(tcp::socket socket) {
+    std::make_shared<http_connection>(std::move(socket), pool_)->start(pool_.options.request_timeout);
   }
 
   void dispatch(http_connection& connection, http_request request) {
@@ -201,6 +255,7 @@ class http_server::loop {
     error_code ignored;
     acceptor_.close(ignored);
     retry_timer_.cancel();
+    keeps_running_.reset();
     while (!pool_.open.empty()) (*pool_.open.begin())->close();
   }
 
@@ -208,6 +263,8 @@ class http_server::loop {
   const http_service service_;
   std::uint16_t port_{0};
   asio::io_context context_{1};
+  /// During a hand-over the thread may have nothing else to wait for.
+  std::optional<asio::executor_work_guard<asio::io_context::executor_type>> keeps_running_;
   tcp::acceptor acceptor_{context_};
   asio::steady_timer retry_timer_{context_};
   const std::shared_ptr<loop_inbox> inbox_{std::make_shared<loop_inbox>(context_)};
@@ -231,6 +288,12 @@ std::uint16_t http_server::port() const noexcept { return loop_->port(); }
 
 result<void> http_server::replace_certificate(ssl_ctx_st* certificate) {
   return loop_->replace_certificate(certificate);
+}
+
+void http_server::begin_hand_over() { loop_->begin_hand_over(); }
+
+void http_server::finish_hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) {
+  loop_->finish_hand_over(deadline, out);
 }
 
 }  // namespace muster::os

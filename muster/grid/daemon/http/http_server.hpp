@@ -10,6 +10,7 @@
 
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/http/http_exchange.hpp"
+#include "muster/grid/daemon/passed_sockets.hpp"
 
 struct ssl_ctx_st;
 
@@ -28,6 +29,7 @@ struct http_options {
   std::uint16_t port{};  ///< 0 means any free port
   /// If set, the server speaks TLS with a copy of this context's certificate, chain and key.
   ssl_ctx_st* certificate{nullptr};
+  passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
   /// The server also leaves a quarter of the process's hard limit of open files to others.
   std::size_t connections_max{16'384};
   std::size_t header_bytes_max{8192};
@@ -63,6 +65,12 @@ class http_server {
   /// New connections get a copy of this context's certificate, chain and key; open ones keep theirs. Fails with
   /// `invalid_argument` if the context lacks them, or if the server was started without TLS. Thread-safe.
   [[nodiscard]] result<void> replace_certificate(ssl_ctx_st* certificate);
+
+  /// Before a reload: begins no further request, and ends the streams.
+  void begin_hand_over();
+  /// Waits until the open requests are answered, or until `deadline`. Adds the listening socket and the idle
+  /// connections without TLS to `out`.
+  void finish_hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out);
 
  private:
   class loop;

@@ -21,7 +21,7 @@ bool query_table::handle_query(query asked, caller from, const state_pointer& st
   const bool is_wide = asked.scope > index_scope::service;
   const bool is_current = asked.known_index == index_of(asked);
   const bool rests = is_wide && asked.known_index != 0 && now < wide_rest_ends_;
-  if (asked.scope == index_scope::none || !(is_current || rests)) {
+  if (!blocks_ || asked.scope == index_scope::none || !(is_current || rests)) {
     from.respond(answer_to(asked));
     return false;
   }
@@ -36,7 +36,7 @@ bool query_table::handle_query(query asked, caller from, const state_pointer& st
 instant query_table::handle_turn(const state_pointer& state, instant now) {
   follow(state, now);
   if (now >= wide_rest_ends_ && std::exchange(has_wide_news_, false)) wake(/*service=*/{});
-  while (!waiters_.empty() && waiters_.begin()->first.first <= now) {
+  while (!waiters_.empty() && (!blocks_ || waiters_.begin()->first.first <= now)) {
     const auto overdue = take(waiters_.begin()->first);
     overdue.from.respond(answer_to(overdue.asked));
   }

@@ -35,6 +35,8 @@ class query_table {
   bool handle_query(query asked, caller from, const state_pointer& state, instant now);
   /// Call it when the services have changed. Returns when to call it at the latest.
   [[nodiscard]] instant handle_turn(const state_pointer& state, instant now);
+  /// From the next turn on, no caller waits.
+  void stop_blocking() noexcept { blocks_ = false; }
 
  private:
   using waiter_id = std::pair<instant, std::uint64_t>;  ///< begins with the deadline
@@ -55,6 +57,7 @@ class query_table {
   instant now_{};
   std::map<waiter_id, waiter> waiters_;
   std::map<std::string, std::set<waiter_id>> by_service_;
+  bool blocks_{true};
   std::uint64_t last_number_{0};
   instant sweep_at_{};
   /// Watchers of all services rest in proportion to the size of their answers, or they would take the whole thread.

@@ -61,19 +61,34 @@ bool is_negative(byte_view reply) {
 
 bytes responder::answer(byte_view query, const config::ip_address& sender, carrier over, const services::view* view) {
   if (!is_query(query)) return {};
-  limit_memory();
-  auto asked = read_question(query);
-  if (view == nullptr) asked.fault = response_code::server_failure;
-  if (!is_in_any(settings_.dns.networks, sender)) asked.fault = response_code::refused;
-  if (asked.fault != response_code::no_error) return with_id_of(query, write_reply(asked, {asked.fault}));
-  return with_id_of(query, reply_to(asked, sender, over, *view));
+  auto& kept = kept_query_for(query);
+  auto fault = view != nullptr ? kept.asked.fault : response_code::server_failure;
+  if (!is_in_any(settings_.dns.networks, sender)) fault = response_code::refused;
+  if (fault != response_code::no_error) return with_id_of(query, write_reply(kept.asked, {fault}));
+  return with_id_of(query, reply_to(kept, sender, over, *view));
 }
 
-lookups responder::lookups_of(byte_view query, const config::ip_address& sender, const services::view& view) {
-  if (!is_query(query) || !is_in_any(settings_.dns.networks, sender)) return {};
-  const auto asked = read_question(query);
-  if (asked.fault != response_code::no_error) return {};
+responder::kept_query& responder::kept_query_for(byte_view query) {
   limit_memory();
+  query_key_.assign(reinterpret_cast<const char*>(query.data()) + 2, query.size() - 2);
+  const auto [entry, is_new] = queries_.try_emplace(query_key_);
+  if (is_new) {
+    entry->second.asked = read_question(query);
+    written_bytes_ += entry_overhead_bytes + 4 * query.size();
+  }
+  return entry->second;
+}
+
+const lookups& responder::lookups_of(byte_view query, const config::ip_address& sender, const services::view& view) {
+  static const lookups none;
+  if (!is_query(query) || !is_in_any(settings_.dns.networks, sender)) return none;
+  auto& kept = kept_query_for(query);
+  if (kept.asked.fault != response_code::no_error) return none;
+  if (std::exchange(kept.view_index, view.index) != view.index) kept.reads = find_lookups(kept.asked, view);
+  return kept.reads;
+}
+
+lookups responder::find_lookups(const question& asked, const services::view& view) {
   lookups out;
   std::set<std::string> names{asked.name};
   for (std::size_t depth = 0; depth <= aliases_max && !names.empty(); ++depth) {
@@ -98,6 +113,7 @@ lookups responder::lookups_of(byte_view query, const config::ip_address& sender,
 
 void responder::limit_memory() {
   if (written_bytes_ <= written_bytes_max) return;
+  queries_.clear();
   kept_.clear();
   written_bytes_ = 0;
 }
@@ -107,19 +123,24 @@ responder::kept_reply& responder::kept_for(std::string key, std::string_view nam
   const auto [entry, is_new] = kept_.try_emplace(std::move(key));
   auto& kept = entry->second;
   if (is_new) kept.name = interpret(name, settings_);
+  refresh(kept, type, view);
+  return kept;
+}
+
+void responder::refresh(kept_reply& kept, record_type type, const services::view& view) {
+  const bool is_new = kept.by_first.empty();
   const bool is_node = kept.name.meaning == zone_name::kind::node;
   const auto* service = is_node ? nullptr : choose_service(kept.name.prefix, view).service;
   const std::pair indexes{service != nullptr ? service->index : 0, view.catalog_index};
   // Only a name without records depends on other services. A node has no index.
   const bool is_current = kept.content.answers.empty() ? kept.indexes == indexes : kept.indexes.first == indexes.first;
-  if (is_current && !is_new && !is_node) return kept;
+  if (is_current && !is_new && !is_node) return;
   kept.indexes = indexes;
   auto content = content_of(kept.name, type, view, settings_);
-  if (content == kept.content && !is_new) return kept;
+  if (content == kept.content && !is_new) return;
   kept.content = std::move(content);
   kept.by_first.assign(std::max<std::size_t>(kept.content.answers.size(), 1), {});
   written_bytes_ += entry_overhead_bytes + 2 * sizeof(record) * kept.content.answers.size();
-  return kept;
 }
 
 const responder::kept_reply& responder::kept_for(std::string_view name, record_type type, const services::view& view) {
@@ -127,14 +148,21 @@ const responder::kept_reply& responder::kept_for(std::string_view name, record_t
   return kept_for(fmt::format("name {} {}", static_cast<int>(type), name), name, type, view);
 }
 
-bytes responder::reply_to(const question& asked, const config::ip_address& sender, carrier over,
+bytes responder::reply_to(kept_query& query, const config::ip_address& sender, carrier over,
                           const services::view& view) {
+  const auto& asked = query.asked;
   const auto limits = limits_of(asked, over);
-  auto key =
-      fmt::format("{} {} {:d}{:d}{:d}{:d}", static_cast<int>(asked.type), limits.bytes_max, asked.wants_recursion,
-                  asked.edns_bytes.has_value(), asked.accepts_dnssec, limits.selection_bytes_max > limits.bytes_max);
-  key.append(asked.wire_name.begin(), asked.wire_name.end());
-  auto& kept = kept_for(std::move(key), asked.name, asked.type, view);
+  auto*& known = query.replies.at(static_cast<std::size_t>(over));
+  if (known == nullptr) {
+    auto key =
+        fmt::format("{} {} {:d}{:d}{:d}{:d}", static_cast<int>(asked.type), limits.bytes_max, asked.wants_recursion,
+                    asked.edns_bytes.has_value(), asked.accepts_dnssec, limits.selection_bytes_max > limits.bytes_max);
+    key.append(asked.wire_name.begin(), asked.wire_name.end());
+    known = &kept_for(std::move(key), asked.name, asked.type, view);
+  } else {
+    refresh(*known, asked.type, view);
+  }
+  auto& kept = *known;
   if (kept.content.is_alias() && follows_aliases(asked.type)) return follow_aliases(asked, kept.content, limits, view);
   const auto wire_from = [&](std::size_t first) -> const bytes& {
     auto& wire = kept.by_first[first];

@@ -1,8 +1,10 @@
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -46,7 +48,9 @@ class responder {
   /// For a caller whose view has only the services that were asked for. A service that arrives may bring aliases, so
   /// call it again until the view covers the result, and then call `answer`. The result is empty for a query that is
   /// refused or malformed. It may have one name for each label, because a tag and a service's name both may have dots.
-  [[nodiscard]] lookups lookups_of(byte_view query, const config::ip_address& sender, const services::view& view);
+  /// It is valid until the next call of any function.
+  [[nodiscard]] const lookups& lookups_of(byte_view query, const config::ip_address& sender,
+                                          const services::view& view);
 
  private:
   /// A question that was asked before. Writing a reply costs far more than sending it.
@@ -58,13 +62,24 @@ class responder {
     std::map<config::ip_address, std::size_t> progress_by_sender{};  ///< see `first_for_sender`
   };
 
+  /// The bytes of a query that has come before, without its id. Reading a query costs more than answering it.
+  struct kept_query {
+    question asked{};
+    std::array<kept_reply*, 2> replies{};       ///< by `carrier`; null until it is needed
+    std::optional<std::uint64_t> view_index{};  ///< of the view for which `reads` holds
+    lookups reads{};
+  };
+
+  [[nodiscard]] kept_query& kept_query_for(byte_view query);
+  [[nodiscard]] lookups find_lookups(const question& asked, const services::view& view);
   /// Brings the entry up to date, or makes it.
   [[nodiscard]] kept_reply& kept_for(std::string key, std::string_view name, record_type type,
                                      const services::view& view);
   [[nodiscard]] const kept_reply& kept_for(std::string_view name, record_type type, const services::view& view);
+  void refresh(kept_reply& kept, record_type type, const services::view& view);
   void limit_memory();
 
-  [[nodiscard]] bytes reply_to(const question& asked, const config::ip_address& sender, carrier over,
+  [[nodiscard]] bytes reply_to(kept_query& query, const config::ip_address& sender, carrier over,
                                const services::view& view);
   [[nodiscard]] bytes follow_aliases(const question& asked, const reply& start, const reply_limits& limits,
                                      const services::view& view);
@@ -73,7 +88,9 @@ class responder {
   config::service_settings settings_;
   prng random_;
   std::unordered_map<std::string, kept_reply> kept_;
-  std::size_t written_bytes_{0};  ///< since `kept_` was cleared
+  std::unordered_map<std::string, kept_query> queries_;
+  std::string query_key_;         ///< kept for its memory
+  std::size_t written_bytes_{0};  ///< since both maps were cleared
 };
 
 }  // namespace muster::dns

@@ -33,6 +33,8 @@ inline constexpr std::uint32_t version_with_conditions = 4;
 inline constexpr std::uint32_t version_with_agents = 5;
 /// From this version on, a master sends its `member_list`, a node its `complaint`, and a status has `terms`.
 inline constexpr std::uint32_t version_with_members = 6;
+/// From this version on, an agent's reports have versions, and a replica testifies about machines.
+inline constexpr std::uint32_t version_with_witnesses = 6;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include "muster/base/invariant.hpp"
 #include "muster/base/overloaded.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
@@ -14,7 +15,9 @@ constexpr duration confirmation_wait_max = std::chrono::milliseconds{250};
 constexpr duration topic_sweep_interval = std::chrono::minutes{1};
 /// The cause of a rejection may pass, but each new session costs a whole report.
 constexpr duration session_retry_delay = std::chrono::seconds{30};
-constexpr std::size_t calls_max = 1024;
+/// DNS waits three seconds for an answer.
+constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
+constexpr duration reload_time_max = std::chrono::seconds{30};
 
 machine_report report_of(const catalog::hosted& before, const catalog::hosted& after) {
   machine_report out{.is_whole = !before.host};
@@ -30,12 +33,30 @@ machine_report report_of(const catalog::hosted& before, const catalog::hosted& a
 
 agent::agent(const options& settings, const stored_services& found, std::int64_t wall_clock_ms, instant now)
     : follows_small_grids_{settings.follows_small_grids},
+      remove_after_{settings.services.agent_remove_after},
       local_{settings.host, settings.services, found, now},
       replicas_{settings.host.name, settings.seed, now},
       mirror_{local_.shown(), wall_clock_ms},
       reported_{local_.shown()},
+      version_{static_cast<std::uint64_t>(wall_clock_ms) * 1024 + settings.seed % 1024},
+      last_contact_{now},
       start_ends_at_{now + start_time_max},
       next_sweep_{now + topic_sweep_interval} {}
+
+bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now) {
+  const auto age_of = [&](std::int64_t time_ms) {
+    return std::chrono::milliseconds{wall_clock_ms - std::clamp<std::int64_t>(time_ms, 0, wall_clock_ms)};
+  };
+  const bool is_reload = stored.is_handed_over && age_of(stored.saved_at_ms) < reload_time_max;
+  stored.is_handed_over = is_reload;
+  if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
+  last_contact_ = now - age_of(stored.last_contact_ms);
+  is_cut_off_ = stored.was_cut_off;
+  if (is_cut_off_) replicas_.doubt_lone_replica(now + remove_after_);
+  facts_ = std::make_shared<const grid_facts>(std::move(stored.facts));
+  mirror_.restore(std::move(stored), now);
+  return is_reload;
+}
 
 // --- Replicas ---
 
@@ -43,8 +64,8 @@ void agent::handle_session(const session_event& happened, instant now) {
   using enum session_event::kind;
   const auto link = happened.link;
   if (happened.what == opened) {
-    replicas_.handle_opened(link, happened.peer, now);
-    send({link}, report_of(/*before=*/{}, reported_));
+    replicas_.handle_opened(link, happened.peer, happened.version >= node_protocol::version_with_witnesses, now);
+    send_report({link}, report_of(/*before=*/{}, reported_));
     if (is_stopping_) send({link}, farewell{});
     return;
   }
@@ -76,13 +97,10 @@ void agent::receive(link_id link, to_agent message, instant now) {
                    if (is_from_source) facts_ = std::make_shared<const grid_facts>(std::move(facts));
                  },
                  [&](sync_mark& mark) { marks_returned_ = std::max(marks_returned_, mark.number); },
-                 [&](http_answer& given) {
-                   const auto found = calls_.find(given.id);
-                   if (found == calls_.end() || found->second != link) return;
-                   if (!given.is_event) calls_.erase(found);
-                   const auto id = given.id;
-                   ready_.http_answers.emplace_back(id, std::move(given));
-                 },
+                 [&](http_answer& given) { tunnel_.handle_answer(link, std::move(given), now); },
+                 [&](attendance& present) { replicas_.handle_attendance(link, present); },
+                 [&](roll& given) { inquiries_.handle(link, given); },
+                 [&](testimony& given) { inquiries_.handle(link, std::move(given), now); },
                  [&](auto& update) {
                    if (is_from_source) mirror_.handle(std::move(update));
                  },
@@ -91,25 +109,36 @@ void agent::receive(link_id link, to_agent message, instant now) {
 }
 
 void agent::follow_source(instant now) {
-  const bool was_heard = replicas_.is_source_heard();
   const bool has_changed = replicas_.advance(now);
-  if (was_heard && !replicas_.is_source_heard()) {
-    ready_.events.push_back(event{severity::warning, "services_stale"}.with(
-        "message", "the agent reaches no replica, and answers from what it last knew"));
-  }
-  fail_lost_calls(now);
+  note_contact(now);
   if (follows_small_grids_ && replicas_.is_grid_small()) mirror_.handle_want(std::string{everything}, now);
   if (now >= next_sweep_) {
     next_sweep_ = now + topic_sweep_interval;
-    if (replicas_.is_source_heard()) mirror_.drop_unwanted(now);
+    if (has_source_) mirror_.drop_unwanted(now);
   }
   const bool leaves_source = subscribed_ && subscribed_ != replicas_.source();
   if (leaves_source && replicas_.has(*subscribed_)) send({*subscribed_}, unsubscribe{});
   subscribed_ = replicas_.source();
   if (!subscribed_) return;
   if (has_changed) return send({*subscribed_}, mirror_.subscribe_again());
+  if (replicas_.is_source_cut_off()) return;  // it would call all instances of a new topic critical
   auto changes = mirror_.poll_topic_changes();
   if (!changes.added.empty() || !changes.dropped.empty()) send({*subscribed_}, std::move(changes));
+}
+
+void agent::note_contact(instant now) {
+  if (replicas_.is_source_heard()) is_cut_off_ = replicas_.is_source_cut_off();
+  const bool has_source = replicas_.is_source_heard() && !is_cut_off_;
+  if (has_source || has_source_) last_contact_ = replicas_.last_contact();
+  if (std::exchange(has_source_, has_source) && !has_source) {
+    ready_.events.push_back(event{severity::warning, "services_stale"}.with(
+        "message", fmt::format("{}, and answers from what it last knew",
+                               replicas_.is_source_heard() ? "the agent is cut off from all other machines"
+                                                           : "the agent reaches no replica")));
+  }
+  mirror_.own().handle_source(replicas_.is_source_heard());
+  if (has_source || now >= start_ends_at_) start_ends_at_ = instant_never;
+  if (now >= withheld_until_) withheld_until_ = instant_never;
 }
 
 void agent::handle_stop() {
@@ -142,35 +171,8 @@ void agent::handle_probe(const services::probe& finished, const services::probe_
   local_.handle_probe(finished, outcome, now);
 }
 
-void agent::handle_call(http_call call) {
-  const auto source = replicas_.source();
-  if (!source || !replicas_.is_source_heard()) {
-    ready_.http_answers.emplace_back(call.id, fail(errc::unavailable, "this agent reaches no replica"));
-  } else if (calls_.size() >= calls_max) {
-    ready_.http_answers.emplace_back(call.id, fail(errc::unavailable, "too many requests wait for a replica"));
-  } else {
-    calls_.emplace(call.id, *source);
-    send({*source}, std::move(call));
-  }
-}
-
-void agent::handle_cancel(std::uint64_t id) {
-  const auto call = calls_.extract(id);
-  if (call && replicas_.has(call.mapped())) send({call.mapped()}, http_cancel{id});
-}
-
 void agent::handle_wake(const services::wake_request& wanted) {
   if (replicas_.is_source_heard()) send({*replicas_.source()}, wanted);
-}
-
-void agent::fail_lost_calls(instant now) {
-  // A silent replica may never answer, and its callers can try again with the next one. It need not be the source.
-  for (auto next = calls_.begin(); next != calls_.end();) {
-    const auto [id, target] = *next++;
-    if (replicas_.is_heard(target, now)) continue;
-    ready_.http_answers.emplace_back(id, fail(errc::outcome_unknown, "the replica has not answered this agent"));
-    handle_cancel(id);
-  }
 }
 
 // --- Effects ---
@@ -182,8 +184,12 @@ agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
   ready_.probes = std::move(local.probes);
   follow_source(now);
   report();
+  auto calls = tunnel_.poll_ready(now);
+  ready_.http_answers = std::move(calls.answers);
+  for (auto& message : calls.messages) ready_.messages.push_back(std::move(message));
+  for (auto& message : inquiries_.advance(now)) ready_.messages.push_back(std::move(message));
   answer(local.answers, now);
-  publish(now);
+  publish();
   for (; !closes_at_.empty() && closes_at_.begin()->first <= now; closes_at_.erase(closes_at_.begin())) {
     ready_.links_to_close.push_back(closes_at_.begin()->second);
   }
@@ -193,10 +199,19 @@ agent::ready agent::poll_ready(std::int64_t wall_clock_ms, instant now) {
 void agent::report() {
   const auto& shown = local_.shown();
   if (shown.host == reported_.host && shown.instances.is_same_as(reported_.instances)) return;
-  send(replicas_.links(), report_of(reported_, shown));
+  ++version_.counter;
+  send_report(replicas_.links(), report_of(reported_, shown));
   reported_ = shown;
-  mirror_.handle_local(shown);
+  mirror_.own().handle_local(shown);
   if (subscribed_) send({*subscribed_}, sync_mark{++marks_sent_});
+}
+
+void agent::send_report(const std::vector<link_id>& links, machine_report changes) {
+  std::vector<link_id> recent;
+  std::vector<link_id> released;
+  for (const auto link : links) (replicas_.can_testify(link) ? recent : released).push_back(link);
+  if (!released.empty()) send(std::move(released), changes);
+  send(std::move(recent), versioned_report{version_, std::move(changes)});
 }
 
 void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now) {
@@ -217,30 +232,42 @@ void agent::answer(const std::vector<std::pair<ticket, result<void>>>& answers, 
   }
 }
 
-void agent::publish(instant now) {
-  const bool has_source = replicas_.is_source_heard();
-  if (has_source || now >= start_ends_at_) start_ends_at_ = instant_never;
+void agent::publish() {
+  // The source has replaced the stored knowledge once all topics have come.
+  if (withheld_until_ != instant_never && has_source_ && mirror_.is_current() && mirror_.doubts().empty()) {
+    withheld_until_ = instant_never;
+  }
+  const bool is_withheld = withheld_until_ != instant_never;
   const bool is_starting = start_ends_at_ != instant_never;
   const bool follows_everything = follows_small_grids_ && replicas_.is_grid_small();
+  const bool knows_master = facts_ && facts_->knows_master && replicas_.is_source_heard();
   if (published_ && published_->picture.services.index == mirror_.view().index &&
       published_->picture.local.instances.is_same_as(reported_.instances) &&
       published_->picture.local.host == reported_.host && published_->topics.is_same_as(mirror_.known_topics()) &&
-      published_->facts == facts_ && published_->has_source == has_source && published_->is_starting == is_starting &&
-      published_->follows_everything == follows_everything) {
+      published_->facts == facts_ && published_->has_source == has_source_ && published_->is_starting == is_starting &&
+      published_->follows_everything == follows_everything && published_->is_withheld == is_withheld &&
+      published_->is_cut_off == is_cut_off_ && published_->picture.knows_master == knows_master) {
     return;
   }
-  knowledge next{{mirror_.view(), reported_}, mirror_.known_topics(),  facts_, has_source, is_starting,
-                 follows_everything,          replicas_.last_contact()};
+  knowledge next{.picture = {mirror_.view(), reported_, knows_master},
+                 .topics = mirror_.known_topics(),
+                 .facts = facts_,
+                 .has_source = has_source_,
+                 .is_starting = is_starting,
+                 .follows_everything = follows_everything,
+                 .last_contact = last_contact_,
+                 .stamps = mirror_.stamps(),
+                 .is_cut_off = is_cut_off_,
+                 .is_withheld = is_withheld};
   if (facts_) next.picture.peers = facts_->peers;
-  if (facts_ && has_source) {
-    next.picture.knows_master = facts_->knows_master;
-    next.picture.leader = facts_->leader;
-  }
+  if (facts_ && replicas_.is_source_heard()) next.picture.leader = facts_->leader;
+  MUSTER_INVARIANT(!published_ || next.picture.services.index >= published_->picture.services.index, "no index falls");
   ready_.knowledge = published_ = std::make_shared<const knowledge>(std::move(next));
 }
 
 instant agent::next_deadline() const noexcept {
-  return std::min({local_.next_deadline(), replicas_.next_deadline(), start_ends_at_, next_sweep_,
+  return std::min({local_.next_deadline(), replicas_.next_deadline(), inquiries_.next_deadline(),
+                   tunnel_.next_deadline(), start_ends_at_, withheld_until_, next_sweep_,
                    closes_at_.empty() ? instant_never : closes_at_.begin()->first,
                    unconfirmed_.empty() ? instant_never : unconfirmed_.begin()->second.deadline});
 }

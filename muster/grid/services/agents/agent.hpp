@@ -7,10 +7,12 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "muster/grid/services/agents/inquiries.hpp"
 #include "muster/grid/services/agents/knowledge.hpp"
 #include "muster/grid/services/agents/local_services.hpp"
 #include "muster/grid/services/agents/mirror.hpp"
 #include "muster/grid/services/agents/source_choice.hpp"
+#include "muster/grid/services/agents/tunnel.hpp"
 
 namespace muster::agents {
 
@@ -39,7 +41,11 @@ class agent {
   };
 
   agent(const options& settings, const stored_services& found, std::int64_t wall_clock_ms, instant now);
+  agent(const agent&) = delete;
+  agent& operator=(const agent&) = delete;
 
+  /// Call it first. The agent answers from this until a replica has spoken. Returns whether a reload has just left it.
+  bool restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now);
   void handle_session(const session_event& happened, instant now);
   /// See `local_services`. Also fails like `services::claims::check`. While the source answers promptly, an edit is
   /// answered only when that replica shows it.
@@ -49,12 +55,13 @@ class agent {
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now) { local_.handle_stored(outcome, now); }
   void handle_machine(machine_state state) { local_.handle_machine(state); }
+  /// The agent's node has seen a change.
+  void handle_server(const node_protocol::server_status& status) { mirror_.own().handle_server(status); }
   /// A caller reads the topic. Repeat the call more often than `mirror::topic_life`.
   void handle_want(const std::string& topic, instant now) { mirror_.handle_want(topic, now); }
-  /// Passes the request to the source. The id must be new, and not 0. It gets events, and one last answer unless it is
-  /// cancelled. That fails with `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
-  void handle_call(http_call call);
-  void handle_cancel(std::uint64_t id);
+  /// See `tunnel`.
+  void handle_call(http_call call) { tunnel_.handle_call(std::move(call)); }
+  void handle_cancel(std::uint64_t id) { tunnel_.handle_cancel(id); }
   /// Passes the request to the source, if there is one.
   void handle_wake(const services::wake_request& wanted);
   /// Tells the replicas that the agent stops.
@@ -73,26 +80,34 @@ class agent {
   void receive(link_id link, to_agent message, instant now);
   void follow_source(instant now);
   void report();
+  void send_report(const std::vector<link_id>& links, machine_report changes);
   void answer(const std::vector<std::pair<ticket, result<void>>>& answers, instant now);
-  void fail_lost_calls(instant now);
-  void publish(instant now);
+  void note_contact(instant now);
+  void publish();
   void send(std::vector<link_id> links, const from_agent& message);
 
   bool follows_small_grids_;
+  duration remove_after_;
   bool is_stopping_{false};
   local_services local_;
   source_choice replicas_;
   mirror mirror_;
+  inquiries inquiries_{mirror_, replicas_};
+  tunnel tunnel_{replicas_};
   std::optional<link_id> subscribed_;
   std::shared_ptr<const grid_facts> facts_;
   catalog::hosted reported_;  ///< to all replicas that have a session
+  machine_version version_;   ///< of `reported_`
   std::uint64_t marks_sent_{0};
   std::uint64_t marks_returned_{0};
   std::map<std::uint64_t, unconfirmed> unconfirmed_;  ///< by the mark that they await
-  std::map<std::uint64_t, link_id> calls_;
-  std::multimap<instant, link_id> closes_at_;  ///< the sessions that were rejected, or are unreadable
+  std::multimap<instant, link_id> closes_at_;         ///< the sessions that were rejected, or are unreadable
   std::string logged_rejection_;
+  bool has_source_{false};  ///< one that is heard, and is not cut off
+  bool is_cut_off_{false};  ///< the last source has said so
+  instant last_contact_;
   instant start_ends_at_;
+  instant withheld_until_{instant_never};  ///< see `knowledge::is_withheld`
   instant next_sweep_;
   std::shared_ptr<const knowledge> published_;
   ready ready_;

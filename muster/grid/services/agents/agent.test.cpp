@@ -234,10 +234,11 @@ TEST_F(an_agent, does_not_stop_reporting_to_a_replica_that_it_cannot_read) {
 
 TEST_F(an_agent, passes_on_the_events_of_a_call_and_one_last_answer) {
   core.handle_call({.id = 1});
-  turn();
+  pass(seconds{6}, {});
   EXPECT_EQ(last.http_answers.at(0).second.error().code, errc::unavailable);
   connect();
   core.handle_call({.id = 2});
+  turn();
   for (const bool is_event : {true, false}) {
     receive(http_answer{2, is_event});
     EXPECT_EQ(last.http_answers.at(0).second->is_event, is_event);
@@ -245,6 +246,7 @@ TEST_F(an_agent, passes_on_the_events_of_a_call_and_one_last_answer) {
   receive(http_answer{2});
   EXPECT_TRUE(last.http_answers.empty());
   core.handle_call({.id = 3});
+  turn();
   core.handle_session({event_kind::closed, first_link}, now);
   turn();
   EXPECT_EQ(last.http_answers.at(0).second.error().code, errc::outcome_unknown);
@@ -253,10 +255,69 @@ TEST_F(an_agent, passes_on_the_events_of_a_call_and_one_last_answer) {
 TEST_F(an_agent, does_not_let_a_call_hang_at_a_former_source_that_falls_silent) {
   connect();
   core.handle_call({.id = 1});
+  turn();
   connect(second_link, /*agents_heard=*/2);
   pass(seconds{6}, {first_link, second_link});
   pass(seconds{3}, {second_link});
   EXPECT_EQ(last.http_answers.at(0).second.error().code, errc::outcome_unknown);
+}
+
+TEST_F(an_agent, fails_no_read_while_its_only_replica_reloads) {
+  connect();
+  core.handle_call({.id = 1, .method = "GET"});
+  turn();
+  core.handle_session({event_kind::closed, first_link}, now);
+  pass(seconds{1}, {});
+  connect(second_link);
+  pass(seconds{2}, {second_link});
+  ASSERT_TRUE(sent<http_call>());
+  receive(http_answer{1}, second_link);
+  EXPECT_TRUE(last.http_answers.at(0).second);
+}
+
+// --- Deployed copies ---
+
+class an_agent_with_a_copy : public an_agent {
+ public:
+  an_agent_with_a_copy() {
+    connect();
+    core.handle_want("web", now);
+    receive(topic_update{"web",
+                         /*is_whole=*/true,
+                         {*with_presence(host_named("a"), /*is_heard=*/true)},
+                         {{"copy", services::source::deployed, record_of("web"), {}, "a", "server", 0}}});
+  }
+  void report(node_protocol::server_state state, std::uint16_t port, bool awaits_check = false) {
+    core.handle_server({.id = "server", .state = state, .condition = {.awaits_check = awaits_check}, .port = {port}});
+    turn();
+  }
+  [[nodiscard]] const services::instance& copy() const {
+    return *known->picture.services.find(services::place{"web", "copy"});
+  }
+};
+
+TEST_F(an_agent_with_a_copy, does_not_call_it_passing_when_it_has_ended_without_a_replica) {
+  using enum node_protocol::server_state;
+  pass(seconds{10}, {});
+  report(inactive, 80);
+  EXPECT_EQ(copy().verdict.status, health::critical);
+  report(active, 81, /*awaits_check=*/true);
+  EXPECT_EQ(copy().verdict.status, health::critical);
+  report(active, 81);
+  EXPECT_EQ(copy().verdict.status, health::passing);
+  EXPECT_EQ(copy().port(), 81);
+}
+
+TEST_F(an_agent_with_a_copy, keeps_it_passing_across_a_reload_but_not_across_a_reboot) {
+  for (const bool is_reload : {true, false}) {
+    auto stored = decode_stored_knowledge(encode(known->to_store(/*wall_clock_ms=*/1, now))).value();
+    stored.is_handed_over = is_reload;
+    agent next{{host_named("a")}, {}, /*wall_clock_ms=*/2, now};
+    EXPECT_EQ(next.restore(std::move(stored), /*wall_clock_ms=*/2, now), is_reload);
+    const auto first = next.poll_ready(/*wall_clock_ms=*/2, now).knowledge;
+    EXPECT_EQ(first->of_topic("web"), is_reload ? coverage::known : coverage::awaited);
+    EXPECT_EQ(first->picture.services.find("web")->count(health::passing), is_reload ? 1 : 0);
+  }
 }
 
 /// One replica's hub. The test plays the agent `a`.
@@ -325,6 +386,25 @@ TEST_F(a_hub, does_not_drop_the_last_topic_of_an_agent_that_also_follows_everyth
   for (std::size_t i = 0; i < topics_max + 5; ++i) wanted.topics.push_back(std::to_string(i));
   receive(wanted);
   EXPECT_EQ(count_sent<topic_update>(), topics_max + 1);
+}
+
+TEST_F(a_hub, takes_itself_for_cut_off_only_if_several_machines_fall_silent_at_once) {
+  const auto tell = [this](std::uint64_t number, event_kind what) {
+    const auto name = "m" + std::to_string(number);
+    const from_agent report = machine_report{/*is_whole=*/true, host_named(name)};
+    core.handle_session({what, link_id{number}, name, encode(report)}, now);
+  };
+  for (const std::uint64_t number : {1U, 2U, 3U}) tell(number, event_kind::data);
+  tell(1, event_kind::silent);
+  pass(seconds{3});
+  tell(2, event_kind::silent);
+  EXPECT_FALSE(core.reports().is_cut_off());
+  tell(3, event_kind::silent);
+  pass(seconds{60});
+  EXPECT_TRUE(core.reports().is_cut_off());
+  EXPECT_EQ(core.reports().current().size(), 3U);
+  core.forget("m2");
+  EXPECT_FALSE(core.reports().is_cut_off());
 }
 
 TEST_F(a_hub, rejects_agents_unless_it_is_set_to_accept_them) {

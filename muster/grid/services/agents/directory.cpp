@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include "muster/base/invariant.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
 
 namespace muster::agents {
@@ -10,10 +11,16 @@ namespace {
 /// An agent without a session tries again at least once a second.
 constexpr duration arrival_gap_max = std::chrono::seconds{2};
 constexpr duration arrival_wait_max = std::chrono::seconds{15};
+/// Each session has its own rhythm of pings, so one cut silences them over a second.
+constexpr duration loss_gap_max = std::chrono::seconds{2};
+/// After a cut, the other machines return one by one.
+constexpr duration return_time_max = std::chrono::seconds{5};
+constexpr duration removal_retry_interval = std::chrono::seconds{1};
 
 }  // namespace
 
-result<void> directory::handle_report(const std::string& agent, machine_report report, instant now) {
+result<void> directory::handle_report(const std::string& agent, versioned_report received, instant now) {
+  auto& report = received.report;
   restore(agent, now);
   const bool is_new = !agents_.contains(agent);
   if ((is_new || report.is_whole) && !(report.is_whole && report.host)) {
@@ -28,6 +35,8 @@ result<void> directory::handle_report(const std::string& agent, machine_report r
     if (auto valid = check_rules(*report.host); !valid) return valid;
   }
   auto& known = agents_[agent];
+  known.version = received.version;
+  if (is_new) note_heard(agent, now);
   if (report.is_whole && !is_new) {
     known.has_session = true;
     known.is_leaving = false;
@@ -101,7 +110,23 @@ void directory::handle_silence(const std::string& agent, bool is_silent, instant
   // An agent that has said farewell has not failed, even if the end of its session gets lost.
   if (is_silent && known.is_leaving) return begin_grace(agent, known, now);
   set_silent(agent, known, is_silent, now);
-  if (!is_silent) set_deadline(agent, known, instant_never);
+  is_silent ? note_missed_pings(agent, now) : set_deadline(agent, known, instant_never);
+}
+
+void directory::note_missed_pings(const std::string& agent, instant now) {
+  if (agent == own_name_) return;
+  if (now > std::exchange(last_loss_at_, now) + loss_gap_max && !is_cut_off_) lost_together_.clear();
+  lost_together_.insert(agent);
+  const std::size_t own_heard = stamp_of(own_name_).hearing >= hearing::closed ? 1 : 0;
+  if (lost_together_.size() < 2 || agents_heard() > own_heard) return;
+  is_cut_off_ = true;
+  cut_off_ends_at_ = instant_never;
+}
+
+void directory::note_heard(const std::string& agent, instant now) {
+  if (agent == own_name_) return;
+  lost_together_.erase(agent);
+  if (is_cut_off_) cut_off_ends_at_ = std::min(cut_off_ends_at_, now + return_time_max);
 }
 
 void directory::handle_closed(const std::string& agent, instant now) {
@@ -119,10 +144,20 @@ void directory::begin_grace(const std::string& agent, entry& known, instant now)
 
 void directory::handle_tick(instant now) {
   if (now >= quiet_at_) quiet_at_ = instant_never;
+  if (now >= cut_off_ends_at_) {
+    cut_off_ends_at_ = instant_never;
+    is_cut_off_ = false;
+  }
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const auto agent = deadlines_.begin()->second;
     auto& known = agents_.at(agent);
-    known.is_silent || known.is_leaving ? remove(agent) : set_silent(agent, known, /*is_silent=*/true, now);
+    if (is_cut_off_ && known.is_silent) {
+      set_deadline(agent, known, now + removal_retry_interval);
+    } else if (known.is_silent || known.is_leaving) {
+      remove(agent);
+    } else {
+      set_silent(agent, known, /*is_silent=*/true, now);
+    }
   }
 }
 
@@ -132,12 +167,36 @@ void directory::await_agents(instant from) {
 }
 
 instant directory::next_deadline() const noexcept {
-  return std::min(quiet_at_, deadlines_.empty() ? instant_never : deadlines_.begin()->first);
+  return std::min({quiet_at_, cut_off_ends_at_, deadlines_.empty() ? instant_never : deadlines_.begin()->first});
+}
+
+machine_stamp directory::stamp_of(const std::string& agent) const {
+  const auto found = agents_.find(agent);
+  if (found == agents_.end()) return {agent};
+  const auto& known = found->second;
+  const auto unless_silent = known.has_session ? hearing::heard : hearing::closed;
+  return {agent, known.is_silent ? hearing::silent : unless_silent, known.version};
+}
+
+std::vector<std::string> directory::names_heard() const {
+  std::vector<std::string> out;
+  for (const auto& [agent, known] : agents_) {
+    if (!known.is_silent) out.push_back(agent);
+  }
+  MUSTER_INVARIANT(out.size() == agents_heard(), "the silent agents are counted");
+  return out;
+}
+
+std::uint64_t directory::digest() const {
+  std::uint64_t out = 0;
+  for (const auto& agent : names_heard()) out ^= hash_of_name(agent);
+  return out;
 }
 
 void directory::set_silent(const std::string& agent, entry& known, bool is_silent, instant now) {
   if (std::exchange(known.is_silent, is_silent) == is_silent) return;
   is_silent ? ++silent_count_ : --silent_count_;
+  if (!is_silent) note_heard(agent, now);
   note_presence(agent, known);
   set_deadline(agent, known, is_silent ? now + remove_after_ : instant_never);
   shown_.put(agent, {with_presence(known.host, !is_silent), shown_.get(agent)->instances});
@@ -156,6 +215,9 @@ void directory::remove(const std::string& agent) {
   if (known.is_silent) --silent_count_;
   if (known.has_session) hidden_.try_emplace(agent, known, *shown_.get(agent));
   shown_.erase(agent);
+  MUSTER_INVARIANT(shown_.size() == agents_.size() && silent_count_ <= agents_.size(), "each known agent is shown");
+  // An operator who removes the lost machines says that they are dead.
+  if (lost_together_.erase(agent) != 0 && lost_together_.size() < 2) is_cut_off_ = false;
   events_.push_back(event{severity::info, known.is_leaving ? "agent_left" : "agent_removed"}.with("node", agent));
 }
 

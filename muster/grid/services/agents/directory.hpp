@@ -23,11 +23,12 @@ class directory {
   static constexpr duration grace = std::chrono::seconds{5};
   static constexpr std::size_t agents_max = 20'000;
 
-  /// A silent agent is forgotten after `remove_after`.
-  explicit directory(duration remove_after) : remove_after_{remove_after} {}
+  /// A silent agent is forgotten after `remove_after`. The agent named `own_name` runs beside this replica.
+  directory(duration remove_after, std::string own_name)
+      : remove_after_{remove_after}, own_name_{std::move(own_name)} {}
 
   /// An invalid instance is left out, with a warning. Fails if the whole report must be refused.
-  [[nodiscard]] result<void> handle_report(const std::string& agent, machine_report report, instant now);
+  [[nodiscard]] result<void> handle_report(const std::string& agent, versioned_report received, instant now);
   void handle_farewell(const std::string& agent);
   void handle_silence(const std::string& agent, bool is_silent, instant now);
   void handle_closed(const std::string& agent, instant now);
@@ -43,6 +44,13 @@ class directory {
   /// By the agents' names.
   [[nodiscard]] const catalog::named_map<catalog::hosted>& current() const noexcept { return shown_; }
   [[nodiscard]] std::size_t agents_heard() const noexcept { return agents_.size() - silent_count_; }
+  [[nodiscard]] std::vector<std::string> names_heard() const;
+  /// See `attendance::digest`.
+  [[nodiscard]] std::uint64_t digest() const;
+  [[nodiscard]] machine_stamp stamp_of(const std::string& agent) const;
+  /// The replica has lost several machines at once, without a farewell or a closed connection, and hears no other. It
+  /// is then more likely cut off than the last one alive, and removes no agent by itself.
+  [[nodiscard]] bool is_cut_off() const noexcept { return is_cut_off_; }
   [[nodiscard]] std::vector<event> poll_events() { return std::exchange(events_, {}); }
   [[nodiscard]] std::vector<presence_change> poll_presence() { return std::exchange(presence_changes_, {}); }
   [[nodiscard]] instant next_deadline() const noexcept;
@@ -50,6 +58,7 @@ class directory {
  private:
   struct entry {
     catalog::host host{};  ///< as reported
+    machine_version version{};
     bool has_session{true};
     bool is_silent{false};
     bool is_leaving{false};
@@ -62,16 +71,23 @@ class directory {
   void show_instances(const std::string& agent, machine_report report, catalog::hosted& shown);
   void set_silent(const std::string& agent, entry& known, bool is_silent, instant now);
   void set_deadline(const std::string& agent, entry& known, instant deadline);
+  void note_missed_pings(const std::string& agent, instant now);
+  void note_heard(const std::string& agent, instant now);
   void note_presence(const std::string& agent, const entry& known);
   void remove(const std::string& agent);
 
   duration remove_after_;
+  std::string own_name_;
   std::map<std::string, entry> agents_;
   /// Removed for their silence, while their sessions last. If one is heard again, it reports only what has changed.
   std::map<std::string, std::pair<entry, catalog::hosted>> hidden_;
   std::set<std::pair<instant, std::string>> deadlines_;
   std::size_t silent_count_{0};
   catalog::named_map<catalog::hosted> shown_;
+  std::set<std::string> lost_together_;  ///< the machines that have last missed their pings
+  instant last_loss_at_{};
+  bool is_cut_off_{false};
+  instant cut_off_ends_at_{instant_never};
   instant quiet_at_{instant_never};
   instant wait_ends_at_{};
   std::vector<event> events_;

@@ -1,76 +1,14 @@
 #include "muster/grid/services/agents/feed.hpp"
 
-#include <unordered_map>
-#include "muster/grid/catalog/registration_rules.hpp"
+#include <algorithm>
+#include "muster/base/invariant.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
+#include "muster/grid/services/agents/differences.hpp"
 
 namespace muster::agents {
-namespace {
-
-using observation::for_each_changed;
-using observation::for_each_difference;
-using named_service = catalog::named<services::service>;
-
-/// What has changed in a topic. All of it has changed if `before` is empty.
-topic_update difference_of(const std::string& topic, const services::view& before, const services::view& after) {
-  topic_update out{topic};
-  std::unordered_map<const catalog::host*, std::uint32_t> positions;
-  const auto add_instance = [&](std::string_view key, const services::instance& one) {
-    auto& shown = out.changed.emplace_back(
-        shown_instance{std::string{key}, one.source, *one.record, one.verdict, one.node, one.server});
-    for (auto& check : shown.record.checks) check = without_request(check);
-    if (!one.host) return;
-    const auto [position, is_new] = positions.emplace(one.host.get(), static_cast<std::uint32_t>(out.owners.size()));
-    if (is_new) out.owners.push_back(*one.host);
-    shown.owner = position->second;
-  };
-  const auto add_service = [&](const named_service* old_one, const named_service* next) {
-    const catalog::named_map<services::instance> none;
-    for_each_changed(old_one != nullptr ? old_one->value.instances : none,
-                     next != nullptr ? next->value.instances : none, [&](std::string_view key, const auto* one) {
-                       if (one != nullptr) return add_instance(key, one->value);
-                       out.removed.push_back({old_one->name, std::string{key}});
-                     });
-  };
-  if (topic != everything && topic != all_hosts) {
-    add_service(before.by_name.find(topic), after.by_name.find(topic));
-    return out;
-  }
-  if (topic == everything) for_each_difference(before.by_name, after.by_name, add_service);
-  for_each_changed(before.hosts, after.hosts, [&](std::string_view name, const auto* host) {
-    if (host != nullptr) return out.changed_hosts.push_back(*host->value);
-    out.removed_hosts.emplace_back(name);
-  });
-  return out;
-}
-
-bool have_same_tags(const services::service& left, const services::service& right) {
-  bool are_same = true;
-  for_each_difference(left.by_tag, right.by_tag, [&](const auto* before, const auto* after) {
-    are_same &= before != nullptr && after != nullptr;
-  });
-  return are_same;
-}
-
-outline_update outline_difference(const services::view& before, const services::view& after) {
-  outline_update out;
-  for_each_difference(before.by_name, after.by_name, [&](const named_service* old_one, const named_service* next) {
-    if (next == nullptr) return out.removed.push_back(old_one->name);
-    const bool is_claimed = after.claims.names.get(next->name) != nullptr;
-    if (old_one != nullptr && old_one->value.name == next->value.name && have_same_tags(old_one->value, next->value) &&
-        is_claimed == (before.claims.names.get(next->name) != nullptr)) {
-      return;
-    }
-    const auto tags = next->value.sorted_tags();
-    out.changed.push_back({next->value.name, {tags.begin(), tags.end()}, is_claimed});
-  });
-  return out;
-}
-
-}  // namespace
 
 void feed::handle(link_id link, const subscribe& message) {
-  forget(link);
+  handle(link, unsubscribe{});
   topics_of_[link];
   new_subscribers_.insert(link);
   handle(link, change_topics{.added = message.topics});
@@ -91,7 +29,30 @@ void feed::handle(link_id link, const change_topics& message) {
   }
 }
 
+void feed::handle(link_id link, const change_inquiries& message) {
+  auto& machines = machines_of_[link];
+  for (const auto& machine : message.dropped) {
+    if (machines.erase(machine) == 0) continue;
+    const auto found = inquiries_.find(machine);
+    MUSTER_INVARIANT(found != inquiries_.end(), "both indices have the same inquiries");
+    found->second.followers.erase(link);
+    found->second.newcomers.erase(link);
+  }
+  for (const auto& machine : message.added) {
+    const bool is_allowed = machines.size() < directory::agents_max && machine.size() <= topic_bytes_max;
+    if (is_allowed && machines.insert(machine).second) inquiries_[machine].newcomers.insert(link);
+  }
+}
+
 void feed::forget(link_id link) {
+  handle(link, unsubscribe{});
+  const auto& machines = machines_of_[link];
+  handle(link, change_inquiries{.dropped = {machines.begin(), machines.end()}});
+  machines_of_.erase(link);
+  stamped_.erase(link);
+}
+
+void feed::handle(link_id link, const unsubscribe& /*message*/) {
   const auto entry = topics_of_.extract(link);
   if (entry.empty()) return;
   for (const auto& topic : entry.mapped()) drop_topic(link, topic);
@@ -106,8 +67,13 @@ void feed::drop_topic(link_id link, const std::string& topic) {
   }
 }
 
-std::vector<outgoing> feed::poll_messages(const services::view& view, const grid_facts& facts) {
-  if (view.index != view_.index) send_changes(std::exchange(view_, view));
+std::vector<outgoing> feed::poll_messages(const services::view& view, const directory& reports,
+                                          const grid_facts& facts) {
+  MUSTER_INVARIANT(view.index >= view_.index, "a replica's view only advances");
+  const auto before = std::exchange(view_, view);
+  // An agent ignores the topics' word of a machine until a testimony has settled its doubt, so that comes first.
+  testify(before, reports);
+  if (before.index != view.index) send_changes(before, reports);
   if (facts != facts_) send(subscribers_, facts_ = facts);
   if (!new_subscribers_.empty()) {
     auto outlines = outline_difference(/*before=*/{}, view_);
@@ -117,27 +83,63 @@ std::vector<outgoing> feed::poll_messages(const services::view& view, const grid
     subscribers_.merge(new_subscribers_);
   }
   for (auto& [topic, links] : std::exchange(new_followers_, {})) {
-    auto whole = difference_of(topic, /*before=*/{}, view_);
-    whole.is_whole = true;
-    send(links, std::move(whole));
+    send_topic(links, topic, /*before=*/nullptr, reports);
     followers_[topic].merge(links);
   }
   for (const auto& [link, mark] : std::exchange(marks_, {})) send({link}, mark);
   return std::exchange(messages_, {});
 }
 
-void feed::send_changes(const services::view& before) {
+void feed::send_changes(const services::view& before, const directory& reports) {
   if (subscribers_.empty()) return;
-  const auto send_topic = [&](std::string_view topic, const void* /*service*/) {
+  const auto send_if_followed = [&](std::string_view topic, const void* /*service*/) {
     const auto found = followers_.find(topic);
-    if (found != followers_.end()) send(found->second, difference_of(found->first, before, view_));
+    if (found != followers_.end()) send_topic(found->second, found->first, &before, reports);
   };
   // The instances come first. A client that sees a new service in the list then finds its instances.
-  for_each_changed(before.by_name, view_.by_name, send_topic);
-  send_topic(everything, nullptr);
-  if (!before.hosts.is_same_as(view_.hosts)) send_topic(all_hosts, nullptr);
+  observation::for_each_changed(before.by_name, view_.by_name, send_if_followed);
+  send_if_followed(everything, nullptr);
+  if (!before.hosts.is_same_as(view_.hosts)) send_if_followed(all_hosts, nullptr);
   auto outlines = outline_difference(before, view_);
   if (!outlines.changed.empty() || !outlines.removed.empty()) send(subscribers_, std::move(outlines));
+}
+
+void feed::send_topic(const link_set& links, const std::string& topic, const services::view* before,
+                      const directory& reports) {
+  std::vector<std::string> machines;
+  stamped_update out{topic_difference(topic, before != nullptr ? *before : services::view{}, view_, machines)};
+  out.update.is_whole = before == nullptr;
+  std::ranges::sort(machines);
+  machines.erase(std::unique(machines.begin(), machines.end()), machines.end());
+  for (const auto& machine : machines) {
+    if (auto stamp = reports.stamp_of(machine); stamp.hearing != hearing::absent) {
+      out.stamps.push_back(std::move(stamp));
+    }
+  }
+  std::vector<link_id> recent;
+  std::vector<link_id> released;
+  for (const auto link : links) (stamped_.contains(link) ? recent : released).push_back(link);
+  if (!released.empty()) messages_.push_back({std::move(released), encode(to_agent{out.update})});
+  if (!recent.empty()) messages_.push_back({std::move(recent), encode(to_agent{std::move(out)})});
+}
+
+void feed::testify(const services::view& before, const directory& reports) {
+  std::erase_if(inquiries_,
+                [](const auto& entry) { return entry.second.followers.empty() && entry.second.newcomers.empty(); });
+  for (auto& [machine, open] : inquiries_) {
+    const auto stamp = reports.stamp_of(machine);
+    const bool has_changed = std::exchange(open.stamp, stamp) != stamp ||
+                             before.by_machine.find(machine) != view_.by_machine.find(machine) ||
+                             before.find_host(machine) != view_.find_host(machine);
+    if (has_changed && !open.followers.empty()) {
+      send(open.followers, testimony{stamp, machine_difference(machine, before, view_)});
+    }
+    if (open.newcomers.empty()) continue;
+    testimony whole{stamp, machine_difference(machine, /*before=*/{}, view_)};
+    whole.update.is_whole = true;
+    send(open.newcomers, std::move(whole));
+    open.followers.merge(open.newcomers);
+  }
 }
 
 void feed::send(const link_set& links, const to_agent& message) {

@@ -5,28 +5,44 @@
 #include <string>
 #include <utility>
 #include <vector>
-#include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/services/agents/directory.hpp"
 
 namespace muster::agents {
 
-/// Keeps the agents that have chosen this replica as their source up to date. Each change is encoded once, however
-/// many follow it. Sans-IO, and owned by one strand.
+/// Keeps the agents that have chosen this replica as their source up to date, and those that inquire about a
+/// machine. Each change is encoded once, however many follow it. Sans-IO, and owned by one strand.
 class feed {
  public:
   void handle(link_id link, const subscribe& message);
   void handle(link_id link, const change_topics& message);
   void handle(link_id link, const sync_mark& message) { marks_.emplace_back(link, message); }
-  /// The agent has unsubscribed, or its session has ended.
+  void handle(link_id link, const unsubscribe& message);
+  void handle(link_id link, const change_inquiries& message);
+  /// The agent has sent a `versioned_report`.
+  void use_stamps(link_id link) { stamped_.insert(link); }
+  [[nodiscard]] bool uses_stamps(link_id link) const { return stamped_.contains(link); }
+  /// The agent's session has ended.
   void forget(link_id link);
 
-  /// Returns the changes since the last call, and then the answers to the messages since.
-  [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const grid_facts& facts);
+  /// Returns the changes since the last call, and then the answers to the messages since. The view must show these
+  /// reports.
+  [[nodiscard]] std::vector<outgoing> poll_messages(const services::view& view, const directory& reports,
+                                                    const grid_facts& facts);
 
  private:
   using link_set = std::set<link_id>;
+  struct inquiry {
+    link_set followers;
+    link_set newcomers;  ///< these await the whole testimony
+    machine_stamp stamp;
+  };
 
   void drop_topic(link_id link, const std::string& topic);
-  void send_changes(const services::view& before);
+  void send_changes(const services::view& before, const directory& reports);
+  /// Sends the whole topic if `before` is null.
+  void send_topic(const link_set& links, const std::string& topic, const services::view* before,
+                  const directory& reports);
+  void testify(const services::view& before, const directory& reports);
   void send(const link_set& links, const to_agent& message);
 
   services::view view_;
@@ -38,6 +54,9 @@ class feed {
   // These await the whole state.
   link_set new_subscribers_;
   std::map<std::string, link_set, std::less<>> new_followers_;
+  link_set stamped_;
+  std::map<link_id, std::set<std::string>> machines_of_;
+  std::map<std::string, inquiry> inquiries_;  ///< by machine
   std::vector<std::pair<link_id, sync_mark>> marks_;
   std::vector<outgoing> messages_;
 };

@@ -57,15 +57,22 @@ result<void> hub::receive(const std::string& agent, session& from, byte_view con
   if (!message) return fail(message.error());
   const auto link = from.link;
   if (!std::exchange(from.has_reported, true)) {
-    const auto* first = std::get_if<machine_report>(&*message);
+    const auto* versioned = std::get_if<versioned_report>(&*message);
+    if (versioned != nullptr) feed_.use_stamps(link);
+    const auto* first = versioned != nullptr ? &versioned->report : std::get_if<machine_report>(&*message);
     if (first == nullptr || !first->is_whole) return fail(errc::invalid_argument, "the agent has sent no whole report");
     newcomers_.push_back(link);
   }
   result<void> outcome;
   std::visit(overloaded{
-                 [&](machine_report& report) { outcome = directory_.handle_report(agent, std::move(report), now); },
+                 [&](machine_report& report) {
+                   outcome = directory_.handle_report(agent, {/*version=*/{}, std::move(report)}, now);
+                 },
+                 [&](versioned_report& report) { outcome = directory_.handle_report(agent, std::move(report), now); },
+                 [&](roll_call&) {
+                   ready_.messages.push_back({{link}, encode(roll{directory_.names_heard()})});
+                 },
                  [&](farewell&) { directory_.handle_farewell(agent); },
-                 [&](unsubscribe&) { feed_.forget(link); },
                  [&](http_call& call) {
                    ready_.tunnel.push_back({link, std::move(call)});
                  },
@@ -89,13 +96,13 @@ void hub::end_session(const std::string& agent, const session& ended, instant no
 hub::ready hub::poll_ready(const services::view& view, bool knows_services, const grid_facts& facts, instant now) {
   for (auto& entry : directory_.poll_events()) ready_.events.push_back(std::move(entry));
   ready_.presence = directory_.poll_presence();
-  for (auto& message : feed_.poll_messages(view, facts)) ready_.messages.push_back(std::move(message));
+  for (auto& message : feed_.poll_messages(view, directory_, facts)) ready_.messages.push_back(std::move(message));
   for (auto& [link, answer] : std::exchange(answers_, {})) {
     ready_.messages.push_back({{link}, encode(std::move(answer))});
   }
   if (sessions_.empty()) {
     is_census_due_ = false;
-  } else if (now >= next_census_ || !newcomers_.empty() || knows_services != census_.knows_services) {
+  } else if (now >= next_census_ || !newcomers_.empty() || has_urgent_news(knows_services)) {
     const bool is_small = sessions_.size() <= small_grid_agents_max && has_few_instances(view);
     send_census({directory_.agents_heard(), knows_services, facts.knows_master, is_small}, now);
   } else {
@@ -104,20 +111,32 @@ hub::ready hub::poll_ready(const services::view& view, bool knows_services, cons
   return std::exchange(ready_, {});
 }
 
+bool hub::has_urgent_news(bool knows_services) const {
+  return knows_services != census_.knows_services || directory_.is_cut_off() != attendance_.is_cut_off;
+}
+
+std::vector<link_id> hub::all_links() const {
+  std::vector<link_id> out;
+  for (const auto& [agent, known] : sessions_) {
+    if (!known.is_rejected) out.push_back(known.link);
+  }
+  return out;
+}
+
 void hub::send_census(const census& current, instant now) {
-  auto links = std::exchange(newcomers_, {});
-  is_census_due_ = now < next_census_ && current.knows_services == census_.knows_services;
+  auto for_census = std::exchange(newcomers_, {});
+  auto for_attendance = for_census;
+  is_census_due_ = now < next_census_ && !has_urgent_news(current.knows_services);
   if (!is_census_due_) {
     next_census_ = now + census_interval;
-    if (std::exchange(census_, current) != current) {
-      links.clear();
-      for (const auto& [agent, known] : sessions_) {
-        if (!known.is_rejected) links.push_back(known.link);
-      }
-    }
+    if (std::exchange(census_, current) != current) for_census = all_links();
+    const attendance present{directory_.digest(), directory_.is_cut_off()};
+    if (std::exchange(attendance_, present) != present) for_attendance = all_links();
   }
-  // A newcomer gets the census that all have got. If its own differed, nothing might ever correct it.
-  if (!links.empty()) ready_.messages.push_back({std::move(links), encode(census_)});
+  // A newcomer gets what all have got. If its own differed, nothing might ever correct it.
+  std::erase_if(for_attendance, [this](link_id link) { return !feed_.uses_stamps(link); });
+  if (!for_attendance.empty()) ready_.messages.push_back({std::move(for_attendance), encode(attendance_)});
+  if (!for_census.empty()) ready_.messages.push_back({std::move(for_census), encode(census_)});
 }
 
 instant hub::next_deadline() const noexcept {

@@ -34,8 +34,9 @@ class hub {
     std::vector<presence_change> presence;
   };
 
-  explicit hub(const config::service_settings& settings)
-      : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after} {}
+  /// `own_name` is the replica's.
+  explicit hub(const config::service_settings& settings, std::string own_name = {})
+      : accepts_agents_{settings.accepts_agents}, directory_{settings.agent_remove_after, std::move(own_name)} {}
 
   /// The replica begins to serve. Agents may be on their way, unless it has just founded the grid. Until
   /// `old_sessions_end` they may not have noticed that the replica's machine has lost power.
@@ -59,7 +60,10 @@ class hub {
 
   [[nodiscard]] result<void> receive(const std::string& agent, session& from, byte_view content, instant now);
   void end_session(const std::string& agent, const session& ended, instant now);
+  /// The attendance goes with it.
   void send_census(const census& current, instant now);
+  [[nodiscard]] bool has_urgent_news(bool knows_services) const;
+  [[nodiscard]] std::vector<link_id> all_links() const;
 
   bool accepts_agents_;
   directory directory_;
@@ -67,6 +71,7 @@ class hub {
   std::map<std::string, session> sessions_;  ///< by the agents' names
   std::vector<link_id> newcomers_;           ///< these have got no census yet
   census census_;                            ///< the last one that all have got
+  attendance attendance_;                    ///< likewise
   instant next_census_{};
   bool is_census_due_{false};
   std::vector<std::pair<link_id, http_answer>> answers_;

@@ -25,16 +25,22 @@ struct knowledge {
   bool is_starting{true};                     ///< the agent has had no time yet to find a replica
   bool follows_everything{false};             ///< and will go on, whether or not anybody wants it
   instant last_contact{};                     ///< with a source; up to date only without one
+  catalog::named_map<machine_stamp> stamps{};
+  bool is_cut_off{false};   ///< its last source was
+  bool is_withheld{false};  ///< it comes from the disk and may be old, so callers wait a moment for a replica
 
-  [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr); }
+  [[nodiscard]] coverage of_outlines() const noexcept { return coverage_if(facts != nullptr && !is_withheld); }
   /// Without a replica, the agent's own instances of a service are better than no answer.
   [[nodiscard]] coverage of_topic(std::string_view topic) const {
+    if (is_withheld) return coverage::awaited;
     if (topics.get(everything) != nullptr || topics.get(topic) != nullptr) return coverage::known;
     if (topic == everything || topic == all_hosts) return coverage_if(false);
     const auto& view = picture.services;
     const auto found = coverage_if(facts != nullptr && view.outlines.get(topic) == nullptr);
     return found == coverage::unknown && view.by_name.get(topic) != nullptr ? coverage::known : found;
   }
+  /// There must be `facts`.
+  [[nodiscard]] stored_knowledge to_store(std::int64_t wall_clock_ms, instant now) const;
 
  private:
   [[nodiscard]] coverage coverage_if(bool is_known) const noexcept {

@@ -1,6 +1,7 @@
 #include "muster/grid/services/agents/messages.hpp"
 
 #include <utility>
+#include "muster/base/prng.hpp"
 #include "muster/base/record_codec.hpp"
 
 namespace muster::agents {
@@ -17,6 +18,7 @@ struct agent_reader : record_reader<agent_reader> {
   void get(catalog::check_kind& kind) { kind = get_enum(in_, catalog::check_kind::external); }
   void get(catalog::host_role& role) { role = get_enum(in_, catalog::host_role::server); }
   void get(services::source& source) { source = get_enum(in_, services::source::replicas); }
+  void get(hearing& heard) { heard = get_enum(in_, hearing::heard); }
   void get(topic_update& update) {
     get<topic_update>(update);
     for (const auto& one : update.changed) require(!one.owner || *one.owner < update.owners.size());
@@ -43,15 +45,26 @@ result<Message> read_message(byte_view input) {
 
 bytes encode(const from_agent& message) { return write_message(message); }
 bytes encode(const to_agent& message) { return write_message(message); }
+bytes encode(const stored_knowledge& stored) { return write_message(stored); }
 
 result<from_agent> decode_from_agent(byte_view input) { return read_message<from_agent>(input); }
 result<to_agent> decode_to_agent(byte_view input) { return read_message<to_agent>(input); }
+result<stored_knowledge> decode_stored_knowledge(byte_view input) { return read_message<stored_knowledge>(input); }
+
+std::uint64_t hash_of_name(std::string_view name) {
+  std::uint64_t hash = 0;
+  for (const char letter : name) hash = prng{hash + static_cast<std::uint8_t>(letter)}();
+  return hash;
+}
 
 std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard) {
   const catalog::service_check presence{
       {.id = std::string{presence_check_id}, .name = "Serf Health Status", .kind = catalog::check_kind::external},
       {is_heard ? catalog::health::passing : catalog::health::critical,
        is_heard ? "Agent alive and reachable" : "Agent not live or unreachable", /*is_initial=*/false}};
+  if (!host.checks.empty() && host.checks.front().definition.id == presence_check_id) {
+    host.checks.erase(host.checks.begin());
+  }
   host.checks.insert(host.checks.begin(), presence);
   return std::make_shared<const catalog::host>(std::move(host));
 }

@@ -36,6 +36,30 @@ struct machine_report {
   std::vector<std::string> removed{};
 };
 
+/// Orders the states of one machine. An agent of 0.3.0 has only the version 0.
+struct machine_version {
+  std::uint64_t incarnation{0};  ///< follows the wall clock at the agent's start, so it nearly always rises
+  std::uint64_t counter{0};
+
+  friend auto operator<=>(const machine_version&, const machine_version&) = default;
+};
+
+/// Replaces `machine_report` from `version_with_witnesses` on. The replica then sends `stamped_update` instead of
+/// `topic_update`, and its `attendance`.
+struct versioned_report {
+  machine_version version{};
+  machine_report report{};
+};
+
+/// The replica gives its `testimony` about each added machine, and then about each change of it.
+struct change_inquiries {
+  std::vector<std::string> dropped{};
+  std::vector<std::string> added{};
+};
+
+/// The replica answers with its `roll`.
+struct roll_call {};
+
 /// The agent stops. Unless it is back soon, its instances go instead of turning critical.
 struct farewell {};
 
@@ -72,7 +96,7 @@ struct http_cancel {
 };
 
 using from_agent = std::variant<machine_report, farewell, subscribe, unsubscribe, change_topics, sync_mark, http_call,
-                                http_cancel, services::wake_request>;
+                                http_cancel, services::wake_request, versioned_report, change_inquiries, roll_call>;
 
 // --- From a replica to every agent ---
 
@@ -89,6 +113,19 @@ struct census {
   bool is_small{false};  ///< the grid is so small that each agent may follow `everything`
 
   friend bool operator==(const census&, const census&) = default;
+};
+
+struct attendance {
+  /// The exclusive or of a hash of each agent that the replica hears. So the difference between two replicas stays the
+  /// same when other agents come or go.
+  std::uint64_t digest{0};
+  bool is_cut_off{false};  ///< see `directory::is_cut_off`
+
+  friend bool operator==(const attendance&, const attendance&) = default;
+};
+
+struct roll {
+  std::vector<std::string> heard{};
 };
 
 // --- From a source to its agents ---
@@ -135,6 +172,34 @@ struct topic_update {
   std::vector<std::string> removed_hosts{};
 };
 
+/// From worst to best.
+enum class hearing : std::uint8_t {
+  absent,
+  silent,
+  closed,  ///< its session has just ended; its registered instances still pass, but not its deployed ones
+  heard,
+};
+
+/// What a replica knows of an agent.
+struct machine_stamp {
+  std::string name{};
+  agents::hearing hearing{};
+  machine_version version{};
+
+  friend bool operator==(const machine_stamp&, const machine_stamp&) = default;
+};
+
+struct stamped_update {
+  topic_update update{};
+  std::vector<machine_stamp> stamps{};  ///< of the machines that the update concerns, except the absent ones
+};
+
+/// One machine as a replica shows it. Any replica sends it, before the updates of topics that have the same cause.
+struct testimony {
+  machine_stamp stamp{};
+  topic_update update{};  ///< its topic is unused
+};
+
 struct http_header {
   std::string name{};
   std::string value{};
@@ -148,7 +213,21 @@ struct http_answer {
   std::vector<http_header> headers{};
 };
 
-using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer>;
+using to_agent = std::variant<rejection, census, grid_facts, outline_update, topic_update, sync_mark, http_answer,
+                              attendance, roll, stamped_update, testimony>;
+
+// --- From an agent to its next process ---
+
+struct stored_knowledge {
+  std::int64_t saved_at_ms{0};
+  std::int64_t last_contact_ms{0};
+  bool is_handed_over{false};  ///< by a reload, so nothing has changed since
+  bool was_cut_off{false};
+  grid_facts facts{};
+  outline_update outlines{};
+  std::vector<std::string> topics{};
+  stamped_update content{};  ///< of all these topics
+};
 
 /// One encoded message for one or more links.
 struct outgoing {
@@ -158,11 +237,17 @@ struct outgoing {
 
 [[nodiscard]] bytes encode(const from_agent& message);
 [[nodiscard]] bytes encode(const to_agent& message);
-/// Both decoders accept untrusted input, and fail with `corrupt` if it is malformed.
+[[nodiscard]] bytes encode(const stored_knowledge& stored);
+/// The decoders accept untrusted input, and fail with `corrupt` if it is malformed.
 [[nodiscard]] result<from_agent> decode_from_agent(byte_view input);
 [[nodiscard]] result<to_agent> decode_to_agent(byte_view input);
+[[nodiscard]] result<stored_knowledge> decode_stored_knowledge(byte_view input);
 
-/// The host with the check `serfHealth`, by which Consul's clients know whether an agent is alive.
+/// The same in every release.
+[[nodiscard]] std::uint64_t hash_of_name(std::string_view name);
+
+/// The host with the check `serfHealth`, by which Consul's clients know whether an agent is alive. It replaces
+/// an earlier one.
 [[nodiscard]] std::shared_ptr<const catalog::host> with_presence(catalog::host host, bool is_heard);
 inline constexpr std::string_view presence_check_id = "serfHealth";
 

@@ -1,43 +1,28 @@
 #include "muster/grid/services/agents/mirror.hpp"
 
-#include <memory>
-#include <set>
+#include <algorithm>
 #include "muster/base/ascii.hpp"
+#include "muster/base/invariant.hpp"
+#include "muster/grid/services/agents/differences.hpp"
 #include "muster/grid/services/sources.hpp"
 
 namespace muster::agents {
 
-// Only replicas show an instance's history, so the mirror has no use for the time of a change.
-constexpr std::int64_t no_time = 0;
-
-mirror::mirror(const catalog::hosted& local, std::int64_t wall_clock_ms) : editor_{wall_clock_ms} {
-  const auto any = services::instance_of(std::make_shared<const catalog::registration>());
-  own_prefix_ = place_of(on_host(any, local.host), /*key=*/{}).second;
-  handle_local(local);
-}
-
-// --- The agent's own instances ---
-
-void mirror::handle_local(const catalog::hosted& local) {
-  const auto before = own_;
-  if (std::exchange(local_host_, local.host) != local.host) {
-    own_.host = with_presence(*local.host, /*is_heard=*/true);
-    editor_.set_host(own_.host->name, own_.host);
+void mirror::restore(stored_knowledge stored, instant now) {
+  stored.outlines.is_whole = true;
+  handle(stored.outlines);
+  has_current_outlines_ = false;
+  for (const auto& topic : stored.topics) {
+    topics_[topic].wanted_at = now;
+    known_.put(topic, true);
   }
-  own_.instances = local.instances;
-  show_own(&before);
-}
-
-void mirror::show_own(const catalog::hosted* before) {
-  using maybe_instance = std::optional<services::instance>;
-  services::for_each_hosted_change(before, &own_, [this](const maybe_instance& old_one, maybe_instance next) {
-    const auto at = next ? place_of(*next, next->id()) : services::place{};
-    if (old_one && place_of(*old_one, old_one->id()) != at) editor_.erase(place_of(*old_one, old_one->id()));
-    if (!next) return;
-    // The replicas exclude such an instance too.
-    if (!view().claims.check(*next->record)) return editor_.erase(at);
-    editor_.put(at, *std::move(next), no_time);
-  });
+  for (const auto& stamp : stored.content.stamps) stamps_.put(stamp.name, stamp);
+  auto& content = stored.content.update;
+  for (auto& one : content.changed) {
+    if (stored.is_handed_over || one.node != own_.name()) continue;
+    one.verdict = {catalog::health::critical, "its node has not reported it yet"};
+  }
+  apply(std::move(content), /*stamped=*/nullptr);
 }
 
 // --- Topics ---
@@ -59,13 +44,32 @@ void mirror::drop_unwanted(instant now) {
     topics_.erase(topic);
     known_.erase(topic);
     topic_changes_.dropped.push_back(topic);
-    if (known_.get(everything) != nullptr) continue;
-    for (const auto& at : foreign_places(topic)) {
-      if (known_.get(at.first) == nullptr) editor_.erase(at);
+    for (const auto& at : places_in(topic)) {
+      if (!knows(at.first) && !doubts_.contains(view().find(at)->machine())) erase(at);
     }
     topic_update no_hosts{topic, /*is_whole=*/true};
-    if (known_.get(all_hosts) == nullptr) update_hosts(no_hosts);
+    if (!knows(all_hosts)) update_hosts(no_hosts, /*stamped=*/nullptr);
   }
+  // A replica that lags has noticed that long before the next call.
+  const auto unused_before = std::exchange(unused_stamps_, {});
+  for (const auto all = stamps_; const auto& stamp : all) {
+    const auto& machine = stamp.name;
+    if (doubts_.contains(machine) || view().by_machine.get(machine) != nullptr ||
+        view().find_host(machine) != nullptr) {
+      continue;
+    }
+    unused_stamps_.insert(machine);
+    if (unused_before.contains(machine)) stamps_.erase(machine);
+  }
+}
+
+bool mirror::is_current() const {
+  return has_current_outlines_ &&
+         std::ranges::all_of(topics_, [](const auto& topic) { return topic.second.is_current; });
+}
+
+bool mirror::knows(std::string_view topic) const {
+  return known_.get(everything) != nullptr || known_.get(topic) != nullptr;
 }
 
 subscribe mirror::subscribe_again() {
@@ -94,7 +98,7 @@ void mirror::handle(const outline_update& update) {
     set_outline(next.name, &next);
   }
   for (const auto& name : gone) set_outline(name, nullptr);
-  if (!claims_before.is_same_as(view().claims.names)) show_own(/*before=*/nullptr);
+  if (!claims_before.is_same_as(view().claims.names)) own_.handle_claims();
 }
 
 void mirror::set_outline(std::string_view name, const services::outline* next) {
@@ -106,41 +110,75 @@ void mirror::set_outline(std::string_view name, const services::outline* next) {
   editor_.set_outline(name, next);
 }
 
-void mirror::handle(topic_update update) {
+bool mirror::accepts(const topic_update& update) {
   const auto found = topics_.find(update.topic);
-  if (found == topics_.end() || !(update.is_whole || found->second.is_current)) return;
-  std::set<services::place> gone;
+  if (found == topics_.end()) return false;
   if (update.is_whole) {
     found->second.is_current = true;
     known_.put(update.topic, true);
-    for (auto& at : foreign_places(update.topic)) gone.insert(std::move(at));
   }
-  for (auto& [service, key] : update.removed) {
-    if (!is_own(key)) gone.emplace(std::move(service), std::move(key));
-  }
-  std::vector<std::shared_ptr<const catalog::host>> owners;
-  owners.reserve(update.owners.size());
-  for (auto& owner : update.owners) owners.push_back(std::make_shared<const catalog::host>(std::move(owner)));
-  for (auto& one : update.changed) {
-    if (is_own(one.key)) continue;
-    const services::place at{in_lower_case(one.record.instance.name), std::move(one.key)};
-    gone.erase(at);
-    editor_.put(at,
-                {.source = one.source,
-                 .record = std::make_shared<const catalog::registration>(std::move(one.record)),
-                 .verdict = std::move(one.verdict),
-                 .node = std::move(one.node),
-                 .server = std::move(one.server),
-                 .host = one.owner ? owners.at(*one.owner) : nullptr},
-                no_time);
-  }
-  for (const auto& at : gone) editor_.erase(at);
-  update_hosts(update);
+  return found->second.is_current;
 }
 
-void mirror::update_hosts(topic_update& update) {
+void mirror::handle(topic_update update) {
+  if (!accepts(update)) return;
+  stamps_ = {};
+  apply(std::move(update), /*stamped=*/nullptr);
+}
+
+void mirror::handle(stamped_update received) {
+  if (!accepts(received.update)) return;
+  std::set<std::string_view> stamped;
+  for (const auto& stamp : received.stamps) {
+    stamped.insert(stamp.name);
+    weigh(stamp);
+  }
+  apply(std::move(received.update), &stamped);
+  for (const auto& machine : std::exchange(new_doubts_, {})) doubt(machine);
+}
+
+void mirror::weigh(const machine_stamp& told) {
+  if (told.name == own_.name() || doubts_.contains(told.name)) return;
+  const auto* shown = stamps_.get(told.name);
+  if (shown != nullptr && (told.version < shown->version || told.hearing < shown->hearing)) return doubt(told.name);
+  // Critical instances are better than none while the other replicas are asked.
+  if (shown == nullptr && told.hearing != hearing::heard) new_doubts_.insert(told.name);
+  stamps_.put(told.name, told);
+  unused_stamps_.erase(told.name);
+}
+
+bool mirror::believes(std::string_view machine, const std::set<std::string_view>* stamped) {
+  const bool has_vanished = stamped != nullptr && !stamped->contains(machine) && stamps_.get(machine) != nullptr;
+  if (has_vanished) doubt(std::string{machine});
+  return !doubts_.contains(machine);
+}
+
+void mirror::apply(topic_update update, const std::set<std::string_view>* stamped) {
+  std::set<services::place> gone;
+  if (update.is_whole) {
+    for (auto& at : places_in(update.topic)) gone.insert(std::move(at));
+  }
+  for (auto& [service, key] : update.removed) gone.emplace(std::move(service), std::move(key));
+  for (auto& [at, one] : take_instances(update)) {
+    const auto* shown = view().find(at);
+    if (believes(one.machine(), stamped)) {
+      gone.erase(at);
+      put(at, std::move(one));
+    } else if (shown != nullptr && shown->machine() != one.machine()) {
+      gone.erase(at);
+      erase(at);  // it has moved to the machine that is in doubt
+    }
+  }
+  for (const auto& at : gone) {
+    const auto* shown = view().find(at);
+    if (shown != nullptr && believes(shown->machine(), stamped)) erase(at);
+  }
+  update_hosts(update, stamped);
+}
+
+void mirror::update_hosts(topic_update& update, const std::set<std::string_view>* stamped) {
   if (update.topic != everything && update.topic != all_hosts) return;
-  const auto own_key = in_lower_case(own_.host->name);
+  const auto own_key = in_lower_case(own_.name());
   std::set<std::string> gone{update.removed_hosts.begin(), update.removed_hosts.end()};
   if (update.is_whole) {
     for (const auto& known : view().hosts) gone.insert(known.name);
@@ -148,23 +186,91 @@ void mirror::update_hosts(topic_update& update) {
   for (auto& host : update.changed_hosts) {
     const auto key = in_lower_case(host.name);
     gone.erase(key);
-    if (key != own_key) editor_.set_host(key, std::make_shared<const catalog::host>(std::move(host)));
+    if (key == own_key || !believes(host.name, stamped)) continue;
+    editor_.set_host(key, std::make_shared<const catalog::host>(std::move(host)));
   }
   gone.erase(own_key);
-  for (const auto& key : gone) editor_.set_host(key, nullptr);
+  for (const auto& key : gone) {
+    const auto* shown = view().find_host(key);
+    if (shown != nullptr && believes(shown->name, stamped)) editor_.set_host(key, nullptr);
+  }
 }
 
-std::vector<services::place> mirror::foreign_places(const std::string& topic) const {
+// --- Machines in doubt ---
+
+void mirror::doubt(const std::string& machine) {
+  if (in_lower_case(machine) != in_lower_case(own_.name())) doubts_.insert(machine);
+}
+
+bool mirror::show(const machine_picture& picture, bool is_from_source) {
+  const auto& machine = picture.stamp.name;
+  MUSTER_INVARIANT(doubts_.contains(machine), "only the source shows a machine that is not in doubt");
+  bool is_whole = true;
+  for (const auto& [at, one] : picture.instances) {
+    if (is_from_source && !knows(at.first)) continue;  // the doubt is about to be settled
+    // Replicas may disagree for a moment about where a server is deployed.
+    const auto* shown = view().find(at);
+    const bool is_free = is_from_source || shown == nullptr || shown->machine() == machine;
+    if (is_free) put(at, one);
+    is_whole &= is_free;
+  }
+  for (const auto& at : places_on(machine)) {
+    if (!picture.instances.contains(at)) erase(at);
+  }
+  if (!is_from_source || knows(all_hosts)) editor_.set_host(machine, picture.host);
+  stamps_.put(machine, picture.stamp);
+  if (picture.stamp.hearing == hearing::absent) stamps_.erase(machine);
+  return is_whole;
+}
+
+void mirror::show_as_silent(const std::string& machine) {
+  const auto* shown = stamps_.get(machine);
+  if (shown == nullptr || shown->hearing == hearing::silent) return;
+  stamps_.put(machine, {machine, hearing::silent, shown->version});
+  for (const auto& at : places_on(machine)) {
+    const auto& one = *view().find(at);
+    if (one.host) put(at, on_host(one, with_presence(*one.host, /*is_heard=*/false)));
+  }
+  if (const auto* host = view().find_host(machine)) editor_.set_host(machine, with_presence(*host, /*is_heard=*/false));
+}
+
+void mirror::settle(const std::string& machine) {
+  for (const auto& at : places_on(machine)) {
+    if (!knows(at.first)) erase(at);
+  }
+  if (!knows(all_hosts)) editor_.set_host(machine, nullptr);
+  doubts_.erase(machine);
+}
+
+// --- The view ---
+
+void mirror::put(const services::place& at, services::instance one) {
+  if (one.machine() == own_.name()) return own_.handle_told(at, std::move(one));
+  own_.handle_untold(at);
+  editor_.put(at, std::move(one), no_time);
+}
+
+void mirror::erase(const services::place& at) {
+  view().find(at)->machine() == own_.name() ? own_.handle_untold(at) : editor_.erase(at);
+}
+
+std::vector<services::place> mirror::places_in(const std::string& topic) const {
   std::vector<services::place> out;
   const auto add = [&](const catalog::named<services::service>& service) {
-    for (const auto& one : service.value.instances) {
-      if (!is_own(one.name)) out.emplace_back(service.name, one.name);
-    }
+    for (const auto& one : service.value.instances) out.emplace_back(service.name, one.name);
   };
   if (topic == everything) {
     for (const auto& service : view().by_name) add(service);
   } else if (const auto* service = view().by_name.find(topic)) {
     add(*service);
+  }
+  return out;
+}
+
+std::vector<services::place> mirror::places_on(const std::string& machine) const {
+  std::vector<services::place> out;
+  if (const auto* places = view().by_machine.get(machine)) {
+    for (const auto& entry : *places) out.push_back(entry.value);
   }
   return out;
 }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <utility>
+#include "muster/base/invariant.hpp"
 #include "muster/base/prng.hpp"
 
 namespace muster::agents {
@@ -20,8 +21,8 @@ constexpr duration switch_delay = std::chrono::seconds{3};
 
 }  // namespace
 
-void source_choice::handle_opened(link_id link, const std::string& replica_name, instant now) {
-  replicas_[link] = {replica_name == own_name_, prng{seed_ ^ link.value()}(), now};
+void source_choice::handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now) {
+  replicas_[link] = {replica_name == own_name_, prng{seed_ ^ link.value()}(), now, can_testify};
   begin_probation(link, now);
 }
 
@@ -52,28 +53,34 @@ void source_choice::handle_closed(link_id link) {
   if (source_ == link) source_.reset();
 }
 
+bool source_choice::can_serve(const replica& one, instant now) const {
+  const bool is_doubted = one.is_own && one.counted.agents_heard <= 1 && now < lone_doubt_ends_at_;
+  return one.is_readable && one.counted.knows_services && !is_doubted && now >= one.trusted_from &&
+         now < one.last_heard + source_silence_max;
+}
+
 bool source_choice::advance(instant now) {
-  const auto can_serve = [now](const replica& one) {
-    return one.is_readable && one.counted.knows_services && now >= one.trusted_from &&
-           now < one.last_heard + source_silence_max;
-  };
   const auto best = std::ranges::max_element(replicas_, {}, [&](const auto& entry) {
-    return std::tuple{can_serve(entry.second), entry.second.merit(), entry.second.lot};
+    return std::tuple{can_serve(entry.second, now), entry.second.merit(), entry.second.lot};
   });
-  const bool has_choice = best != replicas_.end() && can_serve(best->second);
-  const bool may_stay = source_ && can_serve(replicas_.at(*source_));
+  const bool has_choice = best != replicas_.end() && can_serve(best->second, now);
+  const bool may_stay = source_ && can_serve(replicas_.at(*source_), now);
   const bool is_outdone = has_choice && may_stay && best->second.merit() > replicas_.at(*source_).merit();
   switch_at_ = is_outdone ? std::min(switch_at_, now + switch_delay) : instant_never;
   const bool switches = has_choice && (!may_stay || now >= switch_at_);
   if (switches) {
     source_ = best->first;
     has_had_source_ = true;
+    lone_doubt_ends_at_ = {};
     switch_at_ = instant_never;
   }
   is_source_heard_ = has_choice;
-  next_trust_at_ = instant_never;
+  MUSTER_INVARIANT(!is_source_heard_ || source_, "an agent that has a choice has a source");
+  next_change_at_ = now < lone_doubt_ends_at_ ? lone_doubt_ends_at_ : instant_never;
   for (const auto& [link, one] : replicas_) {
-    if (now < one.trusted_from) next_trust_at_ = std::min(next_trust_at_, one.trusted_from);
+    for (const auto time : {one.trusted_from, one.last_heard + source_silence_max}) {
+      if (now < time) next_change_at_ = std::min(next_change_at_, time);
+    }
   }
   if (source_ && replicas_.at(*source_).is_readable) last_contact_ = replicas_.at(*source_).last_heard;
   return switches;
@@ -90,8 +97,14 @@ std::vector<link_id> source_choice::links() const {
   return out;
 }
 
-instant source_choice::next_deadline() const noexcept {
-  return std::min({next_trust_at_, switch_at_, is_source_heard_ ? last_contact_ + source_silence_max : instant_never});
+std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
+  std::map<link_id, std::uint64_t> out;
+  for (const auto& [link, one] : replicas_) {
+    if (one.can_testify && can_serve(one, now)) out.emplace(link, one.present.digest);
+  }
+  return out;
 }
+
+instant source_choice::next_deadline() const noexcept { return std::min(next_change_at_, switch_at_); }
 
 }  // namespace muster::agents

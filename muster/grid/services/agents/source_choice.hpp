@@ -18,9 +18,14 @@ class source_choice {
   source_choice(std::string own_name, std::uint64_t seed, instant now)
       : own_name_{std::move(own_name)}, seed_{seed}, last_contact_{now} {}
 
-  void handle_opened(link_id link, const std::string& replica_name, instant now);
+  /// The agent was cut off when its previous process ended. Its own replica has forgotten that, so it is no source
+  /// until it hears another machine, or until `end`.
+  void doubt_lone_replica(instant end) { lone_doubt_ends_at_ = end; }
+  /// `can_testify` means that it knows `version_with_witnesses`.
+  void handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now);
   void handle_traffic(link_id link, instant now);
   void handle_census(link_id link, const census& counted, instant now);
+  void handle_attendance(link_id link, const attendance& present) { replicas_.at(link).present = present; }
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
   void handle_closed(link_id link);
@@ -31,11 +36,17 @@ class source_choice {
   /// False for an unreadable replica.
   [[nodiscard]] bool is_heard(link_id link, instant now) const;
   [[nodiscard]] std::vector<link_id> links() const;
+  [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
+  /// The replicas that could be the source, and can testify, with the digests of their attendance.
+  [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
   /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// As of the last `advance`.
   [[nodiscard]] bool is_source_heard() const noexcept { return is_source_heard_; }
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
+  [[nodiscard]] bool is_source_cut_off() const { return source_ && replicas_.at(*source_).present.is_cut_off; }
+  [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
+  [[nodiscard]] bool has_had_source() const noexcept { return has_had_source_; }
   [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
   [[nodiscard]] instant next_deadline() const noexcept;
 
@@ -44,7 +55,9 @@ class source_choice {
     bool is_own{false};
     std::uint64_t lot{0};
     instant last_heard{};
+    bool can_testify{false};
     census counted{};
+    attendance present{};
     bool is_readable{true};
     instant returned_at{};
     instant trusted_from{};  ///< the end of its probation
@@ -53,6 +66,7 @@ class source_choice {
   };
 
   void begin_probation(link_id link, instant now);
+  [[nodiscard]] bool can_serve(const replica& one, instant now) const;
 
   std::string own_name_;
   std::uint64_t seed_;
@@ -60,7 +74,8 @@ class source_choice {
   std::optional<link_id> source_;
   bool is_source_heard_{false};
   bool has_had_source_{false};
-  instant next_trust_at_{instant_never};
+  instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
+  instant lone_doubt_ends_at_{};
   instant last_contact_;
   instant switch_at_{instant_never};  ///< set while another replica is better
 };

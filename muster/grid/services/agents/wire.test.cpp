@@ -125,6 +125,20 @@ std::map<std::string, to_agent> golden_to_agent() {
       {"http_answer_event", http_answer{.id = 7, .is_event = true, .body = "e"}}};
 }
 
+std::map<std::string, from_agent> golden_to_witness() {
+  return {{"versioned_report", versioned_report{{.incarnation = 300, .counter = 2}, {.removed = {"i"}}}},
+          {"change_inquiries", change_inquiries{.dropped = {"d"}, .added = {"a"}}},
+          {"roll_call", roll_call{}}};
+}
+
+std::map<std::string, to_agent> golden_from_witness() {
+  const machine_version version{.incarnation = 300, .counter = 3};
+  return {{"attendance", attendance{.digest = 300, .is_cut_off = true}},
+          {"roll", roll{.heard = {"m", "n"}}},
+          {"stamped_update", stamped_update{{.topic = "w"}, {{"m", hearing::heard, version}, {"n", hearing::silent}}}},
+          {"testimony", testimony{{"m", hearing::absent}, {.is_whole = true}}}};
+}
+
 /// Most messages have no `==`. But no two have the same bytes, so a decoded one is right if it encodes to them again.
 template <typename Message>
 void expect_golden_bytes(const std::string& file_name, const std::map<std::string, Message>& messages,
@@ -158,9 +172,24 @@ TEST(agent_wire, each_message_to_an_agent_has_the_bytes_of_version_1_and_is_refu
   expect_golden_bytes<to_agent>("agents-1", golden_to_agent(), encode, decode_to_agent);
 }
 
+TEST(agent_wire, the_messages_of_witnesses_have_the_bytes_of_version_2) {
+  expect_golden_bytes<from_agent>("agents-2", golden_to_witness(), encode, decode_from_agent);
+  expect_golden_bytes<to_agent>("agents-2", golden_from_witness(), encode, decode_to_agent);
+}
+
+TEST(agent_wire, stored_knowledge_has_the_bytes_of_format_1) {
+  const stored_knowledge stored{.saved_at_ms = 300,
+                                .last_contact_ms = 2,
+                                .is_handed_over = true,
+                                .facts = {.leader = "l"},
+                                .topics = {"w"},
+                                .content = {.stamps = {{"m", hearing::heard, {4, 5}}}}};
+  expect_golden_bytes<stored_knowledge>("agents-2", {{"stored_knowledge", stored}}, encode, decode_stored_knowledge);
+}
+
 TEST(agent_wire, every_kind_of_message_and_every_golden_message_has_a_sample) {
-  EXPECT_EQ(count_kinds(golden_from_agent()), std::variant_size_v<from_agent>);
-  EXPECT_EQ(count_kinds(golden_to_agent()), std::variant_size_v<to_agent>);
+  EXPECT_EQ(count_kinds(golden_from_agent()) + count_kinds(golden_to_witness()), std::variant_size_v<from_agent>);
+  EXPECT_EQ(count_kinds(golden_to_agent()) + count_kinds(golden_from_witness()), std::variant_size_v<to_agent>);
   EXPECT_EQ(tests::golden("agents-1").size(), golden_from_agent().size() + golden_to_agent().size());
 }
 

@@ -21,8 +21,11 @@ dns_door::dns_door(const config::service_settings& settings, ports backend)
   strand_.at_turn_end([this] { turn(); });
 }
 
-result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted) {
-  return os::dns_server::start({wanted.host, wanted.port, wanted.networks}, std::bind_front(&dns_door::take, this));
+result<std::unique_ptr<os::dns_server>> dns_door::listen(const config::dns_settings& wanted,
+                                                         os::passed_sockets* inherited) {
+  return os::dns_server::start(
+      {.host = wanted.host, .port = wanted.port, .stream_networks = wanted.networks, .inherited = inherited},
+      std::bind_front(&dns_door::take, this));
 }
 
 bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_stream,
@@ -39,8 +42,10 @@ bytes dns_door::take(byte_view query, const config::ip_address& sender, bool is_
 
 std::optional<bytes> dns_door::answer(responder& zone, const question& asked,
                                       std::set<services::wake_request>& asleep) const {
-  const auto lookups_in = [&](const services::view& view) { return zone.lookups_of(asked.query, asked.sender, view); };
-  const auto view = backend_.view_for(lookups_in);
+  const auto lookups_in = [&](const services::view& view) -> const lookups& {
+    return zone.lookups_of(asked.query, asked.sender, view);
+  };
+  const auto view = backend_.view_for(std::cref(lookups_in));
   if (view && !*view) return std::nullopt;
   auto reply = zone.answer(asked.query, asked.sender, asked.over, view ? view->get() : nullptr);
   if (!view || !is_negative(reply)) return reply;

@@ -17,7 +17,7 @@ namespace muster::dns {
 class dns_door {
  public:
   /// Tells which names of a view the answer to one query reads.
-  using lookup_source = std::function<lookups(const services::view&)>;
+  using lookup_source = std::function<const lookups&(const services::view&)>;
   /// Both of the door's threads call these. They must not block.
   struct ports {
     /// Returns a view that has these names. It is null if there will soon be one, and an error if there will not.
@@ -31,7 +31,8 @@ class dns_door {
   ~dns_door() { stop(); }
 
   /// The server must end before the door does.
-  [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted);
+  [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen(const config::dns_settings& wanted,
+                                                               os::passed_sockets* inherited = nullptr);
   /// Makes the waiting queries look at the services. Any thread may call it.
   void wake();
   void stop() { strand_.stop(); }

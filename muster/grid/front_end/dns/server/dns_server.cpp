@@ -2,7 +2,6 @@
 
 #include <netinet/in.h>
 #include <sys/socket.h>
-#include <array>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/ip/tcp.hpp>
 #include <boost/asio/ip/udp.hpp>
@@ -10,11 +9,13 @@
 #include <boost/asio/steady_timer.hpp>
 #include <boost/asio/write.hpp>
 #include <chrono>
-#include <cstring>
+#include <optional>
+#include <set>
 #include <thread>
 #include <unordered_map>
 #include <utility>
 #include "muster/grid/daemon/http/loop_inbox.hpp"
+#include "muster/grid/front_end/dns/server/datagram_batch.hpp"
 
 namespace muster::os {
 namespace {
@@ -24,8 +25,8 @@ using asio::ip::tcp;
 using asio::ip::udp;
 using error_code = boost::system::error_code;
 
-constexpr std::size_t query_bytes_max = 1500;
 constexpr std::size_t dns_streams_max = 512;
+constexpr int datagram_buffer_bytes = 4 << 20;
 constexpr std::chrono::seconds dns_stream_timeout{10};
 
 config::ip_address to_ip_address(const asio::ip::address& address) {
@@ -54,6 +55,7 @@ class dns_dispatcher {
     auto reply = answer_(query, sender, is_stream, std::cref(postpone));
     if (!waits) send(std::move(reply));
   }
+  [[nodiscard]] bool has_waiting() const noexcept { return !waiting_.empty(); }
 
  private:
   dns_server::late_reply add_waiting(std::function<void(bytes)> send) {
@@ -74,39 +76,42 @@ class dns_dispatcher {
   std::uint64_t last_id_{0};
 };
 
-/// The way back to the sender of a datagram.
-struct return_path {
-  udp::endpoint sender;
-  alignas(cmsghdr) std::array<char, 64> own_address{};
-  std::size_t own_address_bytes{own_address.size()};
+class dns_stream;
 
-  [[nodiscard]] msghdr header_for(iovec& data) {
-    msghdr message{};
-    message.msg_name = sender.data();
-    message.msg_namelen = static_cast<socklen_t>(sender.capacity());
-    message.msg_iov = &data;
-    message.msg_iovlen = 1;
-    message.msg_control = own_address.data();
-    message.msg_controllen = own_address_bytes;
-    return message;
-  }
+/// What the connections of a server share.
+struct stream_pool {
+  std::set<dns_stream*> open;
+  /// Set once the server hands over. A connection leaves its socket here when it awaits a query.
+  std::optional<std::vector<file_descriptor>> handed_over;
 };
 
 /// A connection, on which two bytes with its length precede each message.
 class dns_stream : public std::enable_shared_from_this<dns_stream> {
  public:
-  dns_stream(tcp::socket socket, const config::ip_address& sender, dns_dispatcher& dispatcher, std::size_t& count)
-      : socket_{std::move(socket)}, sender_{sender}, dispatcher_{dispatcher}, count_{++count} {}
+  dns_stream(tcp::socket socket, const config::ip_address& sender, dns_dispatcher& dispatcher, stream_pool& pool)
+      : socket_{std::move(socket)}, sender_{sender}, dispatcher_{dispatcher}, pool_{pool} {
+    pool_.open.insert(this);
+  }
   dns_stream(const dns_stream&) = delete;
   dns_stream& operator=(const dns_stream&) = delete;
-  ~dns_stream() { --count_; }
+  ~dns_stream() { pool_.open.erase(this); }
 
-  void read_length() {
+  void hand_over_if_idle() {
+    error_code ignored;
+    if (is_idle_ && socket_.is_open()) pool_.handed_over->emplace_back(socket_.release(ignored));
+  }
+
+  void await_query() {
+    is_idle_ = true;
+    if (pool_.handed_over) return hand_over_if_idle();
     timer_.expires_after(dns_stream_timeout);
     timer_.async_wait([weak = weak_from_this()](error_code failure) {
       if (const auto self = weak.lock(); self && !failure) self->socket_.close(failure);
     });
-    read(2, &dns_stream::read_query);
+    socket_.async_wait(tcp::socket::wait_read, [self = shared_from_this()](error_code failure) {
+      self->is_idle_ = false;
+      if (!failure) self->read(2, &dns_stream::read_query);
+    });
   }
 
  private:
@@ -132,14 +137,15 @@ class dns_stream : public std::enable_shared_from_this<dns_stream> {
     const auto size = message_.size();
     if (size == 0) return;
     message_.insert(message_.begin(), {static_cast<std::uint8_t>(size >> 8U), static_cast<std::uint8_t>(size)});
-    asio::async_write(socket_, asio::buffer(message_), then(&dns_stream::read_length));
+    asio::async_write(socket_, asio::buffer(message_), then(&dns_stream::await_query));
   }
 
   tcp::socket socket_;
   asio::steady_timer timer_{socket_.get_executor()};
   const config::ip_address sender_;
   dns_dispatcher& dispatcher_;
-  std::size_t& count_;
+  stream_pool& pool_;
+  bool is_idle_{false};
   bytes message_;
 };
 
@@ -149,9 +155,20 @@ class asio_dns_server final : public dns_server {
   asio_dns_server(const options& settings, handler answer)
       : networks_{settings.stream_networks}, dispatcher_{std::move(answer), settings.waiting_max, context_} {
     const tcp::endpoint wanted = *tcp::resolver{context_}.resolve(settings.host, std::to_string(settings.port)).begin();
-    acceptor_ = tcp::acceptor{context_, wanted};
+    passed_sockets none;
+    auto& inherited = settings.inherited != nullptr ? *settings.inherited : none;
+    auto listener = inherited.take_bound(SOCK_STREAM, wanted.data(), wanted.size());
+    acceptor_ =
+        listener ? tcp::acceptor{context_, wanted.protocol(), listener.release()} : tcp::acceptor{context_, wanted};
     port_ = acceptor_.local_endpoint().port();
-    datagrams_ = udp::socket{context_, udp::endpoint{wanted.address(), port_}};
+    const udp::endpoint own{wanted.address(), port_};
+    auto bound = inherited.take_bound(SOCK_DGRAM, own.data(), own.size());
+    datagrams_ = bound ? udp::socket{context_, own.protocol(), bound.release()} : udp::socket{context_, own};
+    // It holds the queries that arrive during a reload. The kernel's `rmem_max` limits it.
+    datagrams_.set_option(udp::socket::receive_buffer_size{datagram_buffer_bytes});
+    for (auto& connection : inherited.take_connections(port_)) {
+      start_stream({context_, wanted.protocol(), connection.release()});
+    }
     if (wanted.address().is_unspecified()) {
       // A reply must come from the address that was asked. So each query brings that address along.
       const int on = 1;
@@ -167,57 +184,78 @@ class asio_dns_server final : public dns_server {
 
   std::uint16_t port() const noexcept override { return port_; }
 
+  void hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) override {
+    asio::post(context_, [this, deadline] {
+      error_code ignored;
+      streams_.handed_over.emplace().emplace_back(acceptor_.release(ignored));
+      for (auto* stream : streams_.open) stream->hand_over_if_idle();
+      await_answers(deadline);
+    });
+    thread_.join();
+    out.add(file_descriptor{datagrams_.release()});
+    for (auto& socket : *streams_.handed_over) out.add(std::move(socket));
+  }
+
  private:
+  /// It first waits, because a connection may have been accepted and not yet started.
+  void await_answers(std::chrono::steady_clock::time_point deadline) {
+    retry_timer_.expires_after(std::chrono::milliseconds{2});
+    retry_timer_.async_wait([this, deadline](error_code) {
+      const bool is_done = streams_.open.empty() && !dispatcher_.has_waiting();
+      is_done || std::chrono::steady_clock::now() >= deadline ? context_.stop() : await_answers(deadline);
+    });
+  }
+
   void accept() {
+    if (streams_.handed_over) return;
     acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
-      if (failure) {
+      if (failure && !streams_.handed_over) {
         retry_timer_.expires_after(std::chrono::milliseconds{100});  // most likely no file descriptor is free
         return retry_timer_.async_wait([this](error_code) { accept(); });
       }
-      const auto sender = to_ip_address(socket.remote_endpoint(failure).address());
-      if (!failure && stream_count_ < dns_streams_max && is_in_any(networks_, sender)) {
-        std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, stream_count_)->read_length();
-      }
+      start_stream(std::move(socket));
       accept();
     });
   }
 
+  void start_stream(tcp::socket socket) {
+    error_code failure;
+    const auto sender = to_ip_address(socket.remote_endpoint(failure).address());
+    if (!failure && streams_.open.size() < dns_streams_max && is_in_any(networks_, sender)) {
+      std::make_shared<dns_stream>(std::move(socket), sender, dispatcher_, streams_)->await_query();
+    }
+  }
+
   void await_datagrams() {
     datagrams_.async_wait(udp::socket::wait_read, [this](error_code) {
-      constexpr int batch_max = 256;  // then the connections get their turn
-      for (int count = 0; count < batch_max && answer_datagram();) ++count;
+      if (streams_.handed_over) return;
+      constexpr int batches_max = 16;  // then the connections get their turn
+      for (int count = 0; count < batches_max && answer_datagrams();) ++count;
       await_datagrams();
     });
   }
 
-  bool answer_datagram() {
-    return_path path;
-    iovec data{query_.data(), query_.size()};
-    auto message = path.header_for(data);
-    const auto size = ::recvmsg(datagrams_.native_handle(), &message, MSG_DONTWAIT);
-    if (size < 0) return false;
-    path.own_address_bytes = message.msg_controllen;
-    dispatcher_.dispatch({query_.data(), static_cast<std::size_t>(size)}, to_ip_address(path.sender.address()),
-                         /*is_stream=*/false, [this, path](bytes reply) { send_datagram(path, std::move(reply)); });
-    return true;
-  }
-
-  void send_datagram(return_path path, bytes reply) {
-    iovec data{reply.data(), reply.size()};
-    const auto message = path.header_for(data);
-    if (auto* control = CMSG_FIRSTHDR(&message); control != nullptr) {
-      // Routing chooses the interface, which need not be the one on which the query came in.
-      const auto offset =
-          control->cmsg_level == IPPROTO_IP ? offsetof(in_pktinfo, ipi_ifindex) : offsetof(in6_pktinfo, ipi6_ifindex);
-      std::memset(CMSG_DATA(control) + offset, 0, sizeof(int));
+  bool answer_datagrams() {
+    const auto count = batch_.receive(datagrams_.native_handle());
+    is_in_batch_ = true;
+    for (std::size_t i = 0; i < count; ++i) {
+      const auto& path = batch_.path(i);
+      dispatcher_.dispatch(batch_.query(i), to_ip_address(path.sender.address()), /*is_stream=*/false,
+                           [this, path](bytes reply) {
+                             batch_.add_reply(path, std::move(reply));
+                             if (!is_in_batch_) batch_.send_replies(datagrams_.native_handle());
+                           });
     }
-    if (!reply.empty()) ::sendmsg(datagrams_.native_handle(), &message, MSG_DONTWAIT);
+    is_in_batch_ = false;
+    batch_.send_replies(datagrams_.native_handle());
+    return count != 0;
   }
 
   const std::vector<config::ip_network> networks_;
   std::uint16_t port_{0};
-  std::size_t stream_count_{0};
-  std::array<std::uint8_t, query_bytes_max> query_{};
+  stream_pool streams_;
+  datagram_batch batch_;
+  bool is_in_batch_{false};
   asio::io_context context_{1};
   tcp::acceptor acceptor_{context_};
   udp::socket datagrams_{context_};

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <functional>
@@ -9,6 +10,7 @@
 #include "muster/base/bytes.hpp"
 #include "muster/base/result.hpp"
 #include "muster/config/ip_network.hpp"
+#include "muster/grid/daemon/passed_sockets.hpp"
 
 namespace muster::os {
 
@@ -31,6 +33,7 @@ class dns_server {
     std::uint16_t port{0};
     std::vector<config::ip_network> stream_networks;  ///< others may not take up connections
     std::size_t waiting_max{1024};
+    passed_sockets* inherited{nullptr};  ///< the server takes those with its address when it starts
   };
 
   /// Fails with `unavailable`.
@@ -41,6 +44,9 @@ class dns_server {
   virtual ~dns_server() = default;
 
   [[nodiscard]] virtual std::uint16_t port() const noexcept = 0;
+  /// Before a reload: reads no further query, and waits until the waiting ones are answered, or until `deadline`. Then
+  /// it adds its sockets to `out`.
+  virtual void hand_over(std::chrono::steady_clock::time_point deadline, passed_sockets& out) = 0;
 
  protected:
   dns_server() = default;

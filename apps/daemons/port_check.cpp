@@ -1,0 +1,91 @@
+#include "apps/daemons/port_check.hpp"
+
+#include <netdb.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "muster/config/endpoint_text.hpp"
+#include "muster/config/number_text.hpp"
+#include "muster/grid/node/processes/listening_process.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::apps {
+namespace {
+
+struct listener {
+  std::string property;
+  std::string host;
+  std::uint16_t port{0};
+};
+
+std::vector<listener> listeners_of(const config::node_settings& settings, const config::property_map& properties) {
+  std::vector<listener> out;
+  const auto add = [&](const char* property, const auto& wanted) {
+    if (!wanted.host.empty()) out.push_back({property, wanted.host, wanted.port});
+  };
+  if (const auto& agent = settings.agent) {
+    add("Muster.Agent.Http.Endpoint", agent->http);
+    if (agent->https) add("Muster.Agent.Https.Endpoint", *agent->https);
+    add("Muster.Agent.Dns.Endpoint", agent->services.dns);
+  }
+  if (!settings.registry) return out;
+  if (settings.registry->http) add("Muster.Registry.Http.Endpoint", *settings.registry->http);
+  add("Muster.Registry.Dns.Endpoint", settings.registry->services.dns);
+  for (const auto* adapter : {"Client", "Server", "Internal"}) {
+    const auto property = fmt::format("IceGrid.Registry.{}.Endpoints", adapter);
+    const auto endpoints = config::parse_endpoints(config::value_of(properties, property));
+    for (const auto& endpoint : endpoints.value_or(std::vector<config::endpoint_text>{})) {
+      const auto host = endpoint.host.value_or("*");
+      const auto port = static_cast<std::uint16_t>(config::parse_integer(endpoint.port).value_or(0));
+      out.push_back({property, host == "*" ? "0.0.0.0" : host, port});
+    }
+  }
+  return out;
+}
+
+result<void> check_listener(const listener& wanted) {
+  const auto refuse = [&](const std::string& reason) {
+    return fail(errc::unavailable, "{}: {}:{} cannot be opened ({})", wanted.property, wanted.host, wanted.port,
+                reason);
+  };
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
+  addrinfo* found = nullptr;
+  const int status = ::getaddrinfo(wanted.host.c_str(), std::to_string(wanted.port).c_str(), &hints, &found);
+  if (status != 0) return refuse(::gai_strerror(status));
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owner{found, ::freeaddrinfo};
+  const os::file_descriptor socket{::socket(found->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0)};
+  const int on = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+  if (::bind(socket.get(), found->ai_addr, found->ai_addrlen) == 0) {
+    if (!wanted.property.ends_with("Dns.Endpoint")) return {};
+    const os::file_descriptor datagrams{::socket(found->ai_family, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
+    if (::bind(datagrams.get(), found->ai_addr, found->ai_addrlen) == 0) return {};
+  }
+  const int cause = errno;
+  if (cause == EADDRINUSE && os::find_listening_process(std::array{::getppid()}, {wanted.port})) return {};
+  return refuse(os::system_message(cause));
+}
+
+}  // namespace
+
+result<void> check_ports(const config::node_settings& settings, const config::property_map& properties) {
+  std::map<std::pair<std::string, std::uint16_t>, std::string> owners;
+  for (const auto& wanted : listeners_of(settings, properties)) {
+    const auto [owner, is_free] = owners.try_emplace({wanted.host, wanted.port}, wanted.property);
+    if (!is_free && wanted.port != 0) {
+      return fail(errc::invalid_argument, "{} and {} have the same port", owner->second, wanted.property);
+    }
+    if (auto checked = check_listener(wanted); !checked) return checked;
+  }
+  return {};
+}
+
+}  // namespace muster::apps

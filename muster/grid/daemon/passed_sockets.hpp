@@ -1,0 +1,34 @@
+#pragma once
+
+#include <sys/socket.h>
+
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+#include <vector>
+
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+
+/// The sockets that a process leaves open for the program that replaces it. Meanwhile the kernel holds what arrives.
+/// One thread may use it at a time.
+class passed_sockets {
+ public:
+  /// The sockets that the previous program has left open. Call it before the process opens any.
+  [[nodiscard]] static passed_sockets find();
+
+  void add(file_descriptor socket) { sockets_.push_back(std::move(socket)); }
+  /// Takes the listening or datagram socket that is bound to this address. If there is none, it closes those with the
+  /// same type and port, so that the caller can bind a new one.
+  [[nodiscard]] file_descriptor take_bound(int type, const sockaddr* address, std::size_t address_bytes);
+  /// Takes the connections that were accepted at this port.
+  [[nodiscard]] std::vector<file_descriptor> take_connections(std::uint16_t port);
+  /// Lets the sockets survive `exec`. They get numbers from `first_number` on, if the process's limit allows that.
+  void keep_open(int first_number);
+
+ private:
+  std::vector<file_descriptor> sockets_;
+};
+
+}  // namespace muster::os

@@ -1,0 +1,21 @@
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/grid/services/agents/messages.hpp"
+
+/// Turns the difference between two views into messages, and back. All of `after` is new if `before` is empty.
+namespace muster::agents {
+
+/// Adds to `machines` the name of each machine that the result concerns, perhaps more than once.
+[[nodiscard]] topic_update topic_difference(const std::string& topic, const services::view& before,
+                                            const services::view& after, std::vector<std::string>& machines);
+[[nodiscard]] topic_update machine_difference(const std::string& machine, const services::view& before,
+                                              const services::view& after);
+[[nodiscard]] outline_update outline_difference(const services::view& before, const services::view& after);
+
+/// Moves the changed instances out of the update.
+[[nodiscard]] std::vector<std::pair<services::place, services::instance>> take_instances(topic_update& update);
+
+}  // namespace muster::agents

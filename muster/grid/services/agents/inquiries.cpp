@@ -1,0 +1,178 @@
+#include "muster/grid/services/agents/inquiries.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <iterator>
+#include <tuple>
+#include <utility>
+#include "muster/grid/services/agents/differences.hpp"
+
+namespace muster::agents {
+namespace {
+
+/// A replica that is cut off loses the first machine up to a second before the last one.
+constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
+/// No replica shows a dead incarnation as heard for so long. So this one lives, and its machine's clock was set back.
+constexpr duration incarnation_proof_time = std::chrono::seconds{10};
+/// Replicas notice an agent's arrival or failure at different times, and tell their attendance once a second.
+constexpr duration roll_call_delay = std::chrono::seconds{2};
+constexpr duration roll_call_delay_max = std::chrono::seconds{15};
+/// If the source lacks more machines than this, another replica is about to replace it.
+constexpr std::size_t doubts_from_rolls_max = 1024;
+
+}  // namespace
+
+void inquiries::handle(link_id link, testimony given, instant now) {
+  const auto found = witnesses_.find(link);
+  const auto& machine = given.stamp.name;
+  if (found == witnesses_.end() || !found->second.asked.contains(machine)) return;
+  auto& statements = found->second.statements;
+  auto& update = given.update;
+  if (update.is_whole) statements[machine] = {.since = now};
+  if (!statements.contains(machine)) return;  // it belongs to an earlier inquiry
+  auto& [picture, since, is_shown] = statements.at(machine);
+  const auto before = std::exchange(picture.stamp, given.stamp);
+  if (before.hearing != given.stamp.hearing || before.version.incarnation != given.stamp.version.incarnation) {
+    since = now;
+  }
+  is_shown = false;
+  for (auto& [service, key] : update.removed) picture.instances.erase({std::move(service), std::move(key)});
+  for (auto& [at, one] : take_instances(update)) {
+    if (one.machine() == machine) picture.instances.insert_or_assign(std::move(at), std::move(one));
+  }
+  if (!update.removed_hosts.empty()) picture.host = nullptr;
+  for (auto& host : update.changed_hosts) picture.host = std::make_shared<const catalog::host>(std::move(host));
+}
+
+void inquiries::handle(link_id link, const roll& given) {
+  if (!witnesses_.contains(link)) return;
+  witnesses_.at(link).heard.emplace(given.heard.begin(), given.heard.end());
+  const auto source = witnesses_.find(replicas_.source().value_or(link_id{}));
+  if (source == witnesses_.end() || !source->second.heard) return;
+  for (auto& [other, one] : witnesses_) {
+    if (other == source->first || !one.heard) continue;
+    for (const auto& machine : *one.heard) {
+      const bool has_room = mirror_.doubts().size() < doubts_from_rolls_max;
+      if (has_room && !source->second.heard->contains(machine)) mirror_.doubt(machine);
+    }
+    one.heard.reset();
+  }
+}
+
+std::vector<outgoing> inquiries::advance(instant now) {
+  deadline_ = instant_never;
+  std::erase_if(witnesses_, [this](const auto& entry) { return !replicas_.has(entry.first); });
+  if (!replicas_.is_source_heard()) return {};
+  const auto present = replicas_.witnesses(now);
+  for (const auto& [link, digest] : present) witnesses_.try_emplace(link);
+  const bool can_source_testify = present.contains(*replicas_.source());
+  const auto doubts = mirror_.doubts();
+  for (const auto& machine : doubts) {
+    if (!can_source_testify || decide(machine, present, now)) mirror_.settle(machine);
+  }
+  std::vector<outgoing> messages;
+  call_rolls(can_source_testify ? present : witness_list{}, now, messages);
+  for (const auto& [link, digest] : present) ask(link, messages);
+  return messages;
+}
+
+void inquiries::ask(link_id link, std::vector<outgoing>& messages) {
+  auto& [asked, statements, heard] = witnesses_.at(link);
+  const auto& doubts = mirror_.doubts();
+  change_inquiries changes;
+  std::ranges::set_difference(asked, doubts, std::back_inserter(changes.dropped));
+  std::ranges::set_difference(doubts, asked, std::back_inserter(changes.added));
+  if (changes.dropped.empty() && changes.added.empty()) return;
+  for (const auto& machine : changes.dropped) statements.erase(machine);
+  asked = {doubts.begin(), doubts.end()};
+  messages.push_back({{link}, encode(std::move(changes))});
+}
+
+bool inquiries::decide(const std::string& machine, const witness_list& present, instant now) {
+  const auto source = *replicas_.source();
+  const auto rank = [&](const statement& one, link_id link) {
+    const auto& stamp = one.picture.stamp;
+    return std::tuple{stamp.hearing, link == source, stamp.version};
+  };
+  statement* of_source = nullptr;
+  statement* best = nullptr;
+  link_id best_link;
+  bool have_all_answered = true;
+  bool is_silent_for_all = true;
+  for (const auto& [link, digest] : present) {
+    auto& statements = witnesses_.at(link).statements;
+    const auto found = statements.find(machine);
+    have_all_answered &= found != statements.end();
+    if (found == statements.end()) continue;
+    auto& one = found->second;
+    if (link == source) of_source = &one;
+    if (one.picture.stamp.hearing < hearing::closed) continue;
+    is_silent_for_all = false;
+    if (!is_recent_enough(one, now) || (best != nullptr && rank(one, link) < rank(*best, best_link))) continue;
+    best = &one;
+    best_link = link;
+  }
+  if (best == nullptr) {
+    return have_all_answered && is_silent_for_all && accept_silence(*of_source, present.size() == 1, now);
+  }
+  if (best->picture.stamp.hearing != hearing::heard && !have_all_answered) return false;
+  const auto* shown = mirror_.stamps().get(machine);
+  if (best == of_source || !best->is_shown || shown == nullptr || *shown != best->picture.stamp) {
+    best->is_shown = mirror_.show(best->picture, best == of_source);
+  }
+  return best == of_source;
+}
+
+bool inquiries::is_recent_enough(const statement& heard, instant now) {
+  const auto& told = heard.picture.stamp;
+  const auto* shown = mirror_.stamps().get(told.name);
+  if (shown == nullptr || told.version >= shown->version) return true;
+  if (told.version.incarnation == shown->version.incarnation) return false;
+  return shown->hearing == hearing::silent || is_due(heard.since + incarnation_proof_time, now);
+}
+
+bool inquiries::accept_silence(const statement& of_source, bool is_only_witness, instant now) {
+  const auto& told = of_source.picture.stamp;
+  const auto* shown = mirror_.stamps().get(told.name);
+  if (told.hearing == hearing::silent && shown != nullptr) {
+    if (replicas_.is_source_cut_off()) return false;
+    const bool may_be_cut_off = is_only_witness && replicas_.is_source_own();
+    if (may_be_cut_off && !is_due(of_source.since + cut_off_notice_time, now)) return false;
+    if (told.version < shown->version) {
+      mirror_.show_as_silent(told.name);
+      return false;
+    }
+  }
+  mirror_.show(of_source.picture, /*is_from_source=*/true);
+  differences_.clear();  // a witness may hear the machine again before its digest has changed
+  return true;
+}
+
+bool inquiries::is_due(instant time, instant now) {
+  if (now < time) deadline_ = std::min(deadline_, time);
+  return now >= time;
+}
+
+void inquiries::call_rolls(const witness_list& present, instant now, std::vector<outgoing>& messages) {
+  witness_list differences;
+  for (const auto& [link, digest] : present) {
+    if (const auto difference = digest ^ present.at(*replicas_.source()); difference != 0) {
+      differences.emplace(link, difference);
+    }
+  }
+  if (differences.empty()) {
+    roll_call_at_ = roll_call_latest_ = instant_never;
+  } else if (differences != differences_) {
+    roll_call_latest_ = std::min(roll_call_latest_, now + roll_call_delay_max);
+    roll_call_at_ = std::min(roll_call_latest_, now + roll_call_delay);
+  }
+  differences_ = std::move(differences);
+  if (!is_due(roll_call_at_, now)) return;
+  roll_call_at_ = roll_call_latest_ = instant_never;
+  std::vector<link_id> links{*replicas_.source()};
+  for (const auto& [link, difference] : differences_) links.push_back(link);
+  for (auto& [link, one] : witnesses_) one.heard.reset();
+  messages.push_back({std::move(links), encode(roll_call{})});
+}
+
+}  // namespace muster::agents

@@ -1,0 +1,30 @@
+#include "muster/grid/services/agents/knowledge.hpp"
+
+#include <chrono>
+#include "muster/grid/services/agents/differences.hpp"
+
+namespace muster::agents {
+
+stored_knowledge knowledge::to_store(std::int64_t wall_clock_ms, instant now) const {
+  const auto age_ms = has_source ? 0 : (now - last_contact) / std::chrono::milliseconds{1};
+  stored_knowledge out{.saved_at_ms = wall_clock_ms,
+                       .last_contact_ms = wall_clock_ms - age_ms,
+                       .was_cut_off = is_cut_off,
+                       .facts = *facts};
+  auto followed = picture.services;
+  for (const auto& outline : followed.outlines) out.outlines.changed.push_back(outline.value);
+  for (const auto& topic : topics) out.topics.push_back(topic.name);
+  for (const auto& stamp : stamps) out.content.stamps.push_back(stamp.value);
+  // No source would bring the rest up to date. It belongs to this agent, or to machines in doubt.
+  if (topics.get(everything) == nullptr) {
+    for (const auto& service : picture.services.by_name) {
+      if (topics.get(service.name) == nullptr) followed.by_name.erase(service.name);
+    }
+    if (topics.get(all_hosts) == nullptr) followed.hosts = {};
+  }
+  std::vector<std::string> machines;
+  out.content.update = topic_difference(std::string{everything}, /*before=*/{}, followed, machines);
+  return out;
+}
+
+}  // namespace muster::agents

@@ -1,0 +1,106 @@
+#include "muster/grid/services/agents/own_instances.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+#include "muster/grid/services/agents/messages.hpp"
+#include "muster/grid/services/sources.hpp"
+
+namespace muster::agents {
+namespace {
+
+bool is_shown_as_heard(const catalog::host* host) {
+  return host != nullptr && !host->checks.empty() && host->checks.front().last.status == catalog::health::passing;
+}
+
+}  // namespace
+
+own_instances::own_instances(services::view_editor& editor, const catalog::hosted& local) : editor_{editor} {
+  handle_local(local);
+}
+
+void own_instances::handle_local(const catalog::hosted& local) {
+  const auto before = own_;
+  if (std::exchange(local_host_, local.host) != local.host) {
+    own_.host = with_presence(*local.host, /*is_heard=*/true);
+    editor_.set_host(own_.host->name, own_.host);
+    for (const auto& [at, told] : told_) show_told(at, told);
+  }
+  own_.instances = local.instances;
+  show_registered(&before);
+}
+
+void own_instances::show_registered(const catalog::hosted* before) {
+  using maybe_instance = std::optional<services::instance>;
+  services::for_each_hosted_change(before, &own_, [this](const maybe_instance& old_one, maybe_instance next) {
+    const auto at = next ? place_of(*next, next->id()) : services::place{};
+    if (old_one && place_of(*old_one, old_one->id()) != at) editor_.erase(place_of(*old_one, old_one->id()));
+    if (!next) return;
+    // The replicas exclude such an instance too.
+    if (!editor_.current().claims.check(*next->record)) return editor_.erase(at);
+    editor_.put(at, *std::move(next), no_time);
+  });
+}
+
+void own_instances::handle_told(const services::place& at, services::instance told) {
+  if (told.source != services::source::registered) {
+    show_told(at, told_.insert_or_assign(at, std::move(told)).first->second);
+  }
+}
+
+void own_instances::handle_untold(const services::place& at) {
+  const auto entry = told_.extract(at);
+  if (!entry) return;
+  editor_.erase(at);
+  forget_if_gone(entry.mapped().server);
+}
+
+void own_instances::handle_server(const node_protocol::server_status& status) {
+  servers_.insert_or_assign(status.id, status);
+  for (const auto& [at, told] : told_) {
+    if (told.server == status.id) show_told(at, told);
+  }
+  forget_if_gone(status.id);
+}
+
+void own_instances::forget_if_gone(const std::string& server) {
+  const auto found = servers_.find(server);
+  if (found == servers_.end() || found->second.state != node_protocol::server_state::destroyed) return;
+  if (std::ranges::none_of(told_, [&](const auto& entry) { return entry.second.server == server; })) {
+    servers_.erase(found);
+  }
+}
+
+void own_instances::handle_source(bool has_source) {
+  if (std::exchange(has_source_, has_source) == has_source) return;
+  for (const auto& [at, told] : told_) show_told(at, told);
+}
+
+void own_instances::show_told(const services::place& at, const services::instance& told) {
+  using catalog::health;
+  auto one = told;
+  if (told.source == services::source::deployed && told.host && told.address() == told.host->address &&
+      told.address() != own_.host->address) {
+    auto moved = *told.record;
+    moved.instance.address = own_.host->address;
+    one.record = std::make_shared<const catalog::registration>(std::move(moved));
+  }
+  // A replica that hears this machine knows better why an instance does not pass, and whether it can be woken.
+  const bool is_informed = has_source_ && is_shown_as_heard(told.host.get());
+  const auto found = servers_.find(told.server);
+  if (found != servers_.end() && (!is_informed || told.verdict.status == health::passing)) {
+    const auto& status = found->second;
+    const auto* shown = editor_.find(at);
+    // After a reload the node has yet to check the processes that it has adopted.
+    auto judged = status;
+    judged.condition.awaits_check &= (shown != nullptr ? *shown : told).verdict.status != health::passing;
+    one = as_reported(std::move(one), judged);
+    // The replica will soon tell, and a caller should wait for that.
+    one.verdict.can_wake = is_informed && one.verdict.status != health::passing;
+  } else if (told.source == services::source::replicas) {
+    one.verdict = {};
+  }
+  editor_.put(at, on_host(std::move(one), own_.host), no_time);
+}
+
+}  // namespace muster::agents

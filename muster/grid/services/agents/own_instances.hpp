@@ -1,0 +1,49 @@
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <string_view>
+#include "muster/grid/catalog/service_tables.hpp"
+#include "muster/grid/node/protocol/messages.hpp"
+#include "muster/grid/services/view_editor.hpp"
+
+namespace muster::agents {
+
+/// The part of an agent's view that shows its own machine, and is true without any replica. Sans-IO, and owned by one
+/// strand.
+///
+/// Registered instances come from the agent. A replica *tells* which instances are deployed here, and the agent's node
+/// knows whether they run.
+class own_instances {
+ public:
+  own_instances(services::view_editor& editor, const catalog::hosted& local);
+
+  void handle_local(const catalog::hosted& local);
+  /// The claims of the view have changed.
+  void handle_claims() { show_registered(/*before=*/nullptr); }
+  /// Ignores a registered instance.
+  void handle_told(const services::place& at, services::instance told);
+  void handle_untold(const services::place& at);
+  void handle_server(const node_protocol::server_status& status);
+  void handle_source(bool has_source);
+
+  [[nodiscard]] const std::string& name() const noexcept { return own_.host->name; }
+
+ private:
+  void show_registered(const catalog::hosted* before);
+  void forget_if_gone(const std::string& server);
+  void show_told(const services::place& at, const services::instance& told);
+
+  services::view_editor& editor_;
+  catalog::hosted own_;  ///< with the check of presence
+  std::shared_ptr<const catalog::host> local_host_;
+  std::map<services::place, services::instance> told_;
+  std::map<std::string, node_protocol::server_status> servers_;  ///< by id
+  bool has_source_{false};
+};
+
+/// Only replicas show an instance's history, so an agent has no use for the time of a change.
+inline constexpr std::int64_t no_time = 0;
+
+}  // namespace muster::agents

@@ -1,0 +1,53 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <utility>
+#include <vector>
+#include "muster/grid/services/agents/source_choice.hpp"
+
+namespace muster::agents {
+
+/// The HTTP requests that an agent passes to its source. Sans-IO, and owned by one strand.
+///
+/// A request waits for a source for some seconds after the agent's start or its last contact, so a reload of either
+/// side fails none. A `GET` whose replica is lost, or says that it is unavailable, is repeated once.
+class tunnel {
+ public:
+  struct ready {
+    std::vector<outgoing> messages;
+    std::vector<std::pair<std::uint64_t, result<http_answer>>> answers;  ///< by `http_call::id`
+  };
+
+  explicit tunnel(const source_choice& replicas) : replicas_{replicas} {}
+
+  /// The id must be new, and not 0. It gets events, and one last answer unless it is cancelled. That fails with
+  /// `unavailable` if there is no source, and with `outcome_unknown` if the source is lost.
+  void handle_call(http_call request);
+  void handle_cancel(std::uint64_t id);
+  void handle_answer(link_id link, http_answer given, instant now);
+
+  /// Call it after `source_choice::advance`.
+  [[nodiscard]] ready poll_ready(instant now);
+  [[nodiscard]] instant next_deadline() const noexcept { return deadline_; }
+
+ private:
+  struct call {
+    http_call request;
+    bool may_repeat{false};
+    std::optional<link_id> sent_to{};
+    instant not_before{};
+  };
+
+  /// Returns false if the call has failed.
+  [[nodiscard]] bool advance(call& open, instant now);
+  void cancel_at_replica(call& open);
+
+  const source_choice& replicas_;
+  std::map<std::uint64_t, call> calls_;
+  instant deadline_{instant_never};
+  ready ready_;
+};
+
+}  // namespace muster::agents
