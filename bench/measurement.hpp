@@ -59,6 +59,9 @@ void measure_locate_group(context& env);
 void measure_latency(context& env);
 void measure_locate_running(context& env);
 void measure_locate_balanced(context& env);
+// measure_local_locator.cpp
+void measure_silent_master(context& env);
+void measure_local_locate(context& env);
 // measure_nodes.cpp
 void measure_stalled_node(context& env);
 void measure_activation(context& env);

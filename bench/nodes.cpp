@@ -35,8 +35,11 @@ std::shared_ptr<IceGrid::ServerDescriptor> make_server(const program_paths& prog
   return server;
 }
 
+}  // namespace
+
 std::unique_ptr<process> start_node(const program_paths& programs, const registry& master, const std::string& name,
-                                    const std::filesystem::path& folder) {
+                                    work_directory& parent, const std::vector<std::string>& options) {
+  const auto folder = parent.make(name);
   const auto data_folder = std::filesystem::absolute(folder / "data");
   std::filesystem::create_directory(data_folder);
   auto command = master.contender() == product::stock ? std::vector<std::string>{programs.stock_node}
@@ -45,6 +48,7 @@ std::unique_ptr<process> start_node(const program_paths& programs, const registr
                  {"--nowarn", "--Ice.Default.Locator=" + master.locator_text(), "--IceGrid.Node.Name=" + name,
                   "--IceGrid.Node.Data=" + data_folder.string(), "--IceGrid.Node.Endpoints=tcp -h 127.0.0.1",
                   "--IceGrid.Node.AllowRunningServersAsRoot=1"});
+  command.insert(command.end(), options.begin(), options.end());
   return std::make_unique<process>(command, folder / "log");
 }
 
@@ -57,8 +61,6 @@ void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& n
   }
   throw std::runtime_error{fmt::format("{} does not register; its log ends with\n{}", name, node.log_tail())};
 }
-
-}  // namespace
 
 std::string node_name(std::uint64_t number) { return fmt::format("node-{}", number); }
 std::string server_name(std::uint64_t number) { return fmt::format("server-{}", number); }
@@ -83,7 +85,7 @@ node_grid start_nodes(const program_paths& programs, product contender, work_dir
   const auto admin = admins(client.communicator(), *started.master, /*connections=*/1).front();
   for (std::uint64_t n = 0; n < count; ++n) {
     const auto name = node_name(n);
-    started.nodes.push_back(start_node(programs, *started.master, name, folder.make(name)));
+    started.nodes.push_back(start_node(programs, *started.master, name, folder));
     wait_for_node(*admin, name, *started.nodes.back());
   }
   return started;

@@ -25,6 +25,13 @@ struct application_shape {
 [[nodiscard]] IceGrid::ApplicationDescriptor make_application(const program_paths& programs,
                                                               const application_shape& shape);
 
+/// A node of the master's product. Its `options` override the usual ones.
+[[nodiscard]] std::unique_ptr<process> start_node(const program_paths& programs, const registry& master,
+                                                  const std::string& name, work_directory& parent,
+                                                  const std::vector<std::string>& options = {});
+/// Returns once the replica of `admin` can ping the node.
+void wait_for_node(IceGrid::AdminPrx& admin, const std::string& name, process& node);
+
 /// A master and nodes, either all Muster or all IceGrid. When a node ends, its servers exit.
 struct node_grid {
   std::unique_ptr<registry> master;

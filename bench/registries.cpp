@@ -169,7 +169,8 @@ std::vector<std::shared_ptr<IceGrid::AdminPrx>> admins(const Ice::CommunicatorPt
   std::vector<std::shared_ptr<IceGrid::AdminPrx>> proxies;
   for (int n = 0; n < connections; ++n) {
     const auto id = fmt::format("admin-{}", n);
-    const auto proxy = client->stringToProxy(fmt::format("{}/Registry:{}", instance_name, master.client_endpoint()));
+    const auto proxy = client->stringToProxy(fmt::format(
+        "{}/Registry{}:{}", instance_name, master.is_slave() ? "-" + master.name() : "", master.client_endpoint()));
     const auto registry_proxy = Ice::uncheckedCast<IceGrid::RegistryPrx>(proxy->ice_connectionId(id));
     const auto session = registry_proxy->createAdminSession("bench", "bench");
     proxies.push_back(session->ice_connectionId(id)->getAdmin()->ice_connectionId(id));

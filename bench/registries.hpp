@@ -50,6 +50,7 @@ class registry {
   void stop() { process_->stop(); }
 
   [[nodiscard]] product contender() const noexcept { return contender_; }
+  [[nodiscard]] const std::string& name() const noexcept { return options_.replica; }
   [[nodiscard]] bool is_slave() const noexcept { return !options_.locator.empty(); }
   [[nodiscard]] std::string client_endpoint() const;
   /// The proxy of the replica's locator, in the form that clients use for `Ice.Default.Locator`.

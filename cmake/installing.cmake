@@ -19,7 +19,7 @@ string(REGEX REPLACE "/$" "" MUSTER_PC_TO_PREFIX ${MUSTER_PC_TO_PREFIX})
 # The library has one archive per folder, named as in the build: muster::registry and so on.
 get_property(libraries GLOBAL PROPERTY MUSTER_LIBRARIES)
 # Only the program has the DNS server and the agent, so that users of the registry's libraries need no ldns.
-list(REMOVE_ITEM libraries muster_front_end_dns muster_agent)
+list(REMOVE_ITEM libraries muster_front_end_dns muster_agent muster_local_locator)
 # After this target is built, "cmake --install" and cpack find all that they need.
 add_custom_target(installable)
 add_dependencies(installable ${libraries})

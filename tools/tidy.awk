@@ -20,9 +20,10 @@ function library_of(path) {
 }
 
 # The name under which the lists below know a folder: "os" for those with input and output, "ice" for those with Ice's
-# connections, and otherwise the last part of its path.
+# connections, "ice_and_os" for those with both, and otherwise the last part of its path.
 function kind_of(path) {
     if (path in input_and_output) return "os"
+    if (path == "grid/local_locator" || path == "grid/ice/move") return "ice_and_os"
     if (path ~ /^(grid\/)?ice(\/|$)/ && path != "grid/ice/plugins") return "ice"
     sub(/.*\//, "", path)
     return path
@@ -41,11 +42,11 @@ BEGIN {
     add_words("grid/registry/probes grid/front_end grid/front_end/dns/server grid/agent", input_and_output)
 
     # Folders that may use the operating system or Ice's run time.
-    add_words("os plugins apps bench fuzz tests examples", system_folders)
-    add_words("os ice runtime metrics plugins apps bench fuzz tests", lock_folders)
-    add_words("ice plugins apps bench fuzz tests", runtime_folders)
+    add_words("os plugins ice_and_os apps bench fuzz tests examples", system_folders)
+    add_words("os ice runtime metrics plugins ice_and_os apps bench fuzz tests", lock_folders)
+    add_words("ice plugins ice_and_os apps bench fuzz tests", runtime_folders)
     # These folders may include Ice's headers, mostly because the registry's data types are generated from Slice.
-    add_words("descriptor xml catalog transfer locator session deployment observation services registry api sim ice plugins apps bench fuzz tests message", slice_folders)
+    add_words("descriptor xml catalog transfer locator session deployment observation services registry api sim ice plugins ice_and_os apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
 
@@ -136,7 +137,7 @@ exemption != "" && exemption_line < FNR - 1 { exemption = "" }
             # A program may include everything.
         } else if (!((library, library_of(target_place)) in arrows)) {
             report(FNR, "the folder " place " may not include muster/" target_place ": its CMakeLists.txt has no such dependency.")
-        } else if (kind_of(target_place) ~ /^(os|ice)$/ && folder !~ /^(os|ice|plugins|runtime)$/) {
+        } else if (kind_of(target_place) ~ /^(os|ice|ice_and_os)$/ && folder !~ /^(os|ice|plugins|runtime|ice_and_os)$/) {
             report(FNR, "the folder " place " may not include muster/" target_place ": a core does no input or output.")
         }
     } else if (part[1] == "apps" || part[1] == "sim" || part[1] == "bench" || part[1] == "fuzz" || part[1] == "tests" || part[1] == "examples") {

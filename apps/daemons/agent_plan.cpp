@@ -25,6 +25,7 @@
 namespace muster::apps {
 namespace {
 
+constexpr std::uint16_t local_locator_port = 4060;
 constexpr std::uint16_t ice_client_port = 4061;
 constexpr std::uint16_t ice_server_port = 4062;
 constexpr std::uint16_t internal_port = 4063;
@@ -264,6 +265,8 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
       {"Muster.Node.OutputSizeMax", "10"},
       {"Muster.Node.RunsPrograms", options.runs_programs && !plan.trusts_network() ? "1" : "0"},
       {"Muster.Node.StartsWithoutReplica", "1"},
+      {"Muster.Node.Locator.Endpoint",
+       catalog::authority_of(is_on_loopback(options.client) ? options.client : "127.0.0.1", local_locator_port)},
       {"Muster.Agent.Address", options.bind},
       {"Muster.Agent.Http.Endpoint", catalog::authority_of(options.client, agent_http_port)},
       {"Muster.Agent.Http.Anonymous", options.is_insecure && !options.requires_token ? "register" : "none"},
@@ -294,7 +297,8 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   return out;
 }
 
-std::string greeting_of(const agent_plan& plan, const config::node_settings& settings) {
+std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
+                        const std::string& local_locator) {
   const auto& agent = *settings.agent;
   const auto& dns = agent.services.dns;
   const auto listens_everywhere = [](const std::string& host) { return host == "0.0.0.0" || host == "::"; };
@@ -308,6 +312,7 @@ std::string greeting_of(const agent_plan& plan, const config::node_settings& set
   add("Console", url + "/ui/");
   if (!dns.host.empty()) add("DNS", catalog::authority_of(dns.host, dns.port));
   add("Locator", settings.locator.default_locator);
+  if (!local_locator.empty()) add("Ice here", "Ice.Default.Locator=" + local_locator);
   add("Data", plan.options.data + (plan.options.is_dev ? ", until the agent stops" : ""));
   if (settings.registry && plan.options.join.empty()) add("Token", settings.registry->access.first_token_file);
   if (plan.trusts_network()) {

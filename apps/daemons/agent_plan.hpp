@@ -47,6 +47,7 @@ struct agent_plan {
 [[nodiscard]] config::property_map properties_of(const agent_plan& plan, const config::property_map& given);
 
 /// Says where the agent listens, whom it trusts, and what to try next.
-[[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings);
+[[nodiscard]] std::string greeting_of(const agent_plan& plan, const config::node_settings& settings,
+                                      const std::string& local_locator);
 
 }  // namespace muster::apps

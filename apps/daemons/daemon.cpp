@@ -18,8 +18,8 @@
 namespace muster::apps {
 namespace {
 
-/// What a program on trial prints last if it could start.
-constexpr std::string_view trial_passed = "the configuration is valid";
+/// What a program on trial prints last if it could start. Its name follows.
+constexpr std::string_view trial_passed = "the configuration is valid for ";
 
 enum class successor : std::uint8_t {
   recent,
@@ -41,7 +41,12 @@ result<successor> examine_successor(const daemon_description& description, const
   }
   auto verdict = program.ask(question::configuration);
   if (!verdict) return fail(verdict.error());
-  if (*verdict == trial_passed) return successor::recent;
+  if (verdict->starts_with(trial_passed)) {
+    const auto next_name = verdict->substr(trial_passed.size());
+    if (next_name == description.name) return successor::recent;
+    return fail(errc::invalid_argument, "the configuration or the certificate now names '{}', but this is '{}'",
+                next_name, description.name);
+  }
   const auto prefix = fmt::format("{}: error: ", description.program);
   if (verdict->starts_with(prefix)) verdict->erase(0, prefix.size());
   return fail(errc::invalid_argument, "{}",
@@ -63,7 +68,7 @@ int stand_trial(const daemon_description& description) {
     return fail_start(description.program,
                       {outcome.error().code, description.loaded_configuration.explain(outcome.error().message)});
   }
-  fmt::print("{}\n", trial_passed);
+  fmt::print("{}{}\n", trial_passed, description.name);
   return 0;
 }
 

@@ -55,7 +55,7 @@ class daemon_process {
   /// Instead of `open`, while another process runs with these data and ports: fails if `open` would after a reload.
   [[nodiscard]] virtual result<void> check() = 0;
   /// After a reload, and before `open`.
-  virtual void inherit(os::passed_sockets /*sockets*/) {}
+  virtual void inherit(os::passed_sockets&& /*sockets*/) {}
   /// Checks the files and other resources that the settings name, and locks the data directory. If it fails, do not
   /// call `start`. `on_ready` is called, on any thread, when the process begins to serve.
   [[nodiscard]] virtual result<void> open(std::function<void()> on_ready) = 0;

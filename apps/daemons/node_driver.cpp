@@ -104,7 +104,8 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
                                    .overrides = settings_.properties_override,
                                    .output_directory = host_->output_directory().string(),
                                    .redirects_error_to_output = settings_.redirects_error_to_output,
-                                   .default_user = settings_.default_user},
+                                   .default_user = settings_.default_user,
+                                   .local_locator = local_locator_ != nullptr ? local_locator_->proxy() : ""},
           .wait_time = settings_.wait_time,
           .disable_on_failure = settings_.disable_on_failure,
           .allows_endpoints_override = settings_.allows_endpoints_override,
@@ -134,6 +135,7 @@ void node_driver::start(const Ice::CommunicatorPtr& communicator,
                                        input_callback(&node::handle_closed)});
   search_.emplace(communicator->getDefaultLocator(), settings_.instance_name, log_,
                   input_callback(&node::handle_replica_found));
+  if (local_locator_ != nullptr) search_->ask_all_locators();
   if (collocated_locator) search_->add(collocated_locator, grid_node::found_by::configuration);
   add_known_locators(communicator);
   calls_.emplace(communicator, std::move(users));
@@ -165,12 +167,55 @@ void node_driver::apply_effects() {
   if (!effects.strangers.empty()) search_->forget(effects.strangers);
   if (effects.wants_search) search_->ask(effects.connected_replicas);
   for (auto& happened : effects.for_agent) agent_->session(std::move(happened));
+  if (local_locator_ != nullptr) serve_local_locator(effects);
   strand_.wake_at(core_->next_deadline());
 
   if (core_->has_applied_assignment()) lifetime_.reach(servers_installed_);
   if (!core_->has_stopped()) return;
   lifetime_.end(core_->failure());
   stopped_.set_value();
+}
+
+void node_driver::serve_local_locator(grid_node::ready& effects) {
+  for (const auto& reply : effects.local_replies) {
+    if (const auto entry = local_requests_.extract(reply.request)) {
+      entry.mapped()(reply.failure ? fail(*reply.failure) : result<void>{});
+    }
+  }
+  if (!effects.own_objects.empty()) local_locator_->note_objects(std::move(effects.own_objects));
+  const std::lock_guard lock{replicas_mutex_};
+  replicas_ = core_->replicas();
+}
+
+local_locator::node_access node_driver::access() {
+  const auto read = [this](std::function<void(const grid_node::node&)> use) {
+    strand_.post([this, use = std::move(use)] { use(*core_); });
+  };
+  const auto command = [this](grid_node::node& core, node_protocol::command content,
+                              std::function<void(const result<void>&)> done, instant now) {
+    local_requests_.emplace(++last_local_request_, std::move(done));
+    core.handle_local_request({last_local_request_, std::move(content)}, now);
+  };
+  return {read, input_callback(command)};
+}
+
+std::vector<std::shared_ptr<Ice::LocatorPrx>> node_driver::replica_locators(std::string_view preferred) {
+  const std::lock_guard lock{replicas_mutex_};
+  // Each node has its own order, which spreads the nodes over the replicas.
+  std::ranges::sort(replicas_, {}, [&](const auto& replica) {
+    return std::pair{replica.name != preferred, std::hash<std::string>{}(settings_.name + replica.name)};
+  });
+  std::vector<std::shared_ptr<Ice::LocatorPrx>> out;
+  std::set<std::string> connected;
+  for (const auto& replica : replicas_) {
+    const auto& endpoints = *connected.insert(catalog::endpoints_text(replica.internal.view())).first;
+    if (auto locator = search_->locator_of(endpoints)) out.push_back(std::move(locator));
+  }
+  if (out.size() < replicas_.size() && os::now() >= next_locator_search_) {
+    next_locator_search_ = os::now() + std::chrono::seconds{1};
+    search_->ask(connected);
+  }
+  return out;
 }
 
 void node_driver::send_for_agent(node_protocol::link_id link, const bytes& content) {

@@ -2,7 +2,9 @@
 
 #include <functional>
 #include <future>
+#include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <vector>
 
@@ -12,6 +14,7 @@
 #include "muster/grid/ice/nodes/replica_connector.hpp"
 #include "muster/grid/ice/nodes/replica_search.hpp"
 #include "muster/grid/ice/nodes/server_calls.hpp"
+#include "muster/grid/local_locator/server.hpp"
 #include "muster/grid/node/node.hpp"
 #include "muster/grid/node/processes/server_host.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
@@ -28,7 +31,9 @@ class node_driver {
 
   /// Locks the data directory.
   [[nodiscard]] result<void> open();
-  /// The communicator must have a default locator. The node gives the same locator to the servers that it starts.
+  /// Call it before `start`. The servers get this locator, which must outlive the driver's stop.
+  void use_local_locator(local_locator::server& locator) noexcept { local_locator_ = &locator; }
+  /// The communicator must have a default locator. Without a local one, the node's servers get that too.
   /// `collocated_locator` is the locator of a registry that runs in this process, or null.
   void start(const Ice::CommunicatorPtr& communicator, const std::shared_ptr<Ice::LocatorPrx>& collocated_locator,
              ice::server_calls::accounts users, ice::own_certificate certificate);
@@ -50,6 +55,10 @@ class node_driver {
   void add_locator(const std::shared_ptr<Ice::ObjectPrx>& locator, grid_node::found_by origin) {
     search_->add(locator, origin);
   }
+  /// After `start`.
+  [[nodiscard]] local_locator::node_access access();
+  /// The locators of the replicas with which the node has sessions. Any thread may call it after `start`.
+  [[nodiscard]] std::vector<std::shared_ptr<Ice::LocatorPrx>> replica_locators(std::string_view preferred);
   /// Returns a function for `node::handle_grid_changed`. Any thread may call it while the driver exists.
   [[nodiscard]] std::function<void(uuid)> grid_changer();
   /// Blocks until all servers have stopped.
@@ -71,6 +80,7 @@ class node_driver {
   void add_known_locators(const Ice::CommunicatorPtr& communicator);
   [[nodiscard]] std::vector<descriptor::server_plan> load_plans() const;
   void apply_effects();
+  void serve_local_locator(grid_node::ready& effects);
   void end_with(void (grid_node::node::*last_input)(instant));
   using call_answer = ice::server_calls::answer_callback;
   void perform(const grid_node::remote_call& call);
@@ -87,6 +97,13 @@ class node_driver {
   lifetime::milestone servers_installed_;
   std::promise<void> stopped_;
   std::optional<agent_inputs> agent_;
+
+  local_locator::server* local_locator_{nullptr};
+  std::map<std::uint64_t, std::function<void(const result<void>&)>> local_requests_;
+  std::uint64_t last_local_request_{0};
+  std::mutex replicas_mutex_;
+  std::vector<node_protocol::replica_address> replicas_;  ///< as the core has last listed them
+  instant next_locator_search_{};
 
   prng random_;
   std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start

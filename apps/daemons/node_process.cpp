@@ -42,6 +42,8 @@ node_process::node_process(config::node_settings settings, config::property_map 
 node_process::~node_process() {
   if (agent_) agent_->driver().say_farewell();
   driver_.stop();
+  os::passed_sockets unused;
+  if (locator_) locator_->stop(unused);  // the servers have needed it until now
   agent_.reset();
   inspector_.close();  // destroys the communicator
   registry_.reset();   // it calls the driver
@@ -49,6 +51,7 @@ node_process::~node_process() {
 
 os::passed_sockets node_process::hand_over() {
   auto sockets = agent_ ? agent_->hand_over() : os::passed_sockets{};
+  if (locator_) locator_->stop(sockets);
   // The agent ends first, or it would store that it has lost its replicas.
   if (agent_) agent_->driver().stop(/*is_reload=*/true);
   driver_.hand_over();
@@ -72,7 +75,34 @@ result<void> node_process::open(std::function<void()> on_ready) {
   if (auto opened = open_communicator(); !opened) return opened;
   if (auto opened = driver_.open(); !opened) return opened;
   auto inherited = std::move(inherited_);
-  return open_registry().and_then([&] { return open_agent(std::move(inherited)); });
+  return open_registry().and_then([&] { return open_local_locator(inherited); }).and_then([&] {
+    return open_agent(std::move(inherited));
+  });
+}
+
+result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
+  if (!settings_.local_locator) return {};
+  const bool uses_tls = ice::has_secure_endpoint(settings_.endpoints) ||
+                        ice::has_secure_endpoint(settings_.locator.default_locator) ||
+                        (settings_.registry && ice::has_secure_endpoint(settings_.registry->endpoints.server));
+  auto opened = local_locator::server::open({.wanted = *settings_.local_locator,
+                                             .instance_name = settings_.instance_name,
+                                             .directory = std::filesystem::path{settings_.data_directory} / "muster",
+                                             .checks_callers = uses_tls,
+                                             .knows_grid = driver_.knows_grid()},
+                                            inherited, log_);
+  if (!opened) return fail(opened.error().code, "Muster.Node.Locator.Endpoint: {}", opened.error().message);
+  locator_ = *std::move(opened);
+  driver_.use_local_locator(*locator_);
+  return {};
+}
+
+void node_process::start_local_locator() {
+  // An agent's source hears most machines, and so knows most adapters.
+  const auto replicas = [this] {
+    return driver_.replica_locators(agent_ ? agent_->driver().current()->source_name : settings_.name);
+  };
+  locator_->start(communicator_, {driver_.access(), replicas});
 }
 
 result<void> node_process::open_communicator() {
@@ -162,6 +192,7 @@ void node_process::start() {
 
 void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator) {
   driver_.start(communicator_, collocated_locator, std::move(users_), ice::own_certificate{properties_});
+  if (locator_) start_local_locator();
   const auto locator = communicator_->getDefaultLocator();
   const auto endpoints = locator->ice_getEndpoints();
   if (!agent_ || endpoints.empty()) return;
@@ -197,7 +228,8 @@ void node_process::print_ready_lines() {
 
 void node_process::greet() {
   if (lifetime_.ends_within(/*timeout=*/{})) return;
-  std::fputs(std::exchange(greeting_, {}).c_str(), stdout);
+  if (!greeting_) return;
+  std::fputs(std::exchange(greeting_, nullptr)(locator_ ? locator_->proxy() : "").c_str(), stdout);
   std::fflush(stdout);
 }
 

@@ -23,11 +23,12 @@ class node_process final : public daemon_process {
   ~node_process() override;
 
   /// This text is printed once the daemon serves, or has waited some seconds for a replica.
-  void set_greeting(std::string text) { greeting_ = std::move(text); }
+  /// Its argument is the proxy of the local locator, or empty.
+  void set_greeting(std::function<std::string(const std::string&)> write) { greeting_ = std::move(write); }
   /// Call it before `open`; see `machine_watch`.
   void on_address_lost(std::function<void()> react) { on_address_lost_ = std::move(react); }
   [[nodiscard]] result<void> check() override;
-  void inherit(os::passed_sockets sockets) override { inherited_ = std::move(sockets); }
+  void inherit(os::passed_sockets&& sockets) override { inherited_ = std::move(sockets); }
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
   /// Blocks until the node has installed its servers and carried out `--deploy`, or until the daemon is asked to end.
   void start() override;
@@ -44,6 +45,8 @@ class node_process final : public daemon_process {
   /// Deploys the application file given with `--deploy`. Retries while no master is reachable or the update lock is
   /// taken. Any other failure is only logged, because the node's other applications must keep running.
   void deploy();
+  [[nodiscard]] result<void> open_local_locator(os::passed_sockets& inherited);
+  void start_local_locator();
   [[nodiscard]] result<void> open_registry();
   [[nodiscard]] result<void> open_agent(os::passed_sockets inherited);
   void start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocated_locator);
@@ -62,11 +65,12 @@ class node_process final : public daemon_process {
   std::function<void()> on_ready_;
   std::function<void()> on_address_lost_;
   bool has_printed_ready_{false};
-  std::string greeting_;
+  std::function<std::string(const std::string&)> greeting_;
   os::passed_sockets inherited_;
 
   lifetime::milestone registry_ready_;
   std::unique_ptr<registry_process> registry_;
+  std::unique_ptr<local_locator::server> locator_;
   node_driver driver_;
   std::optional<agent_process> agent_;
   Ice::CommunicatorPtr communicator_;

@@ -29,6 +29,7 @@
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
 #include "muster/grid/registry/allocations.hpp"
 #include "muster/grid/registry/replication_options.hpp"
+#include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
 #include "muster/os/entropy.hpp"
@@ -197,6 +198,13 @@ result<void> registry_process::apply_settings(ice::registry_host_options& option
   if (!communicator) return fail(std::move(communicator).error());
   communicator_ = std::move(*communicator);
   inspector_.open(communicator_, [this] { lifetime_.end(/*reason=*/{}); });
+  try {
+    if (const auto icegrid = communicator_->stringToProxy(settings_.icegrid_locator)) {
+      options.icegrid = &bridge_.emplace(icegrid);
+    }
+  } catch (const Ice::LocalException&) {
+    return fail(errc::invalid_argument, "Muster.Registry.IceGrid.Locator: {}", ice::to_text(std::current_exception()));
+  }
   certificate_ = ice::own_certificate{properties_};
   const auto tls_warning = config::check_tls_endpoints(properties_);
   if (!tls_warning) return fail(tls_warning.error());
@@ -257,7 +265,8 @@ result<void> registry_process::open(std::function<void()> on_ready) {
                                           .nodes = {.logs_nodes = settings_.trace.node > 0,
                                                     .logs_servers = settings_.trace.server > 0,
                                                     .session_timeout = settings_.sessions.node_session_timeout,
-                                                    .replication_timeout = settings_.replication.acknowledge_timeout},
+                                                    .replication_timeout = settings_.replication.acknowledge_timeout,
+                                                    .is_moving = bridge_.has_value()},
                                           .replica_trace = settings_.trace.replica,
                                           .observer_queue_max = settings_.sessions.observer_queue_max,
                                           .services = settings_.services,
@@ -284,6 +293,9 @@ result<void> registry_process::open(std::function<void()> on_ready) {
   host_->attach(*service_);
   service_->inspections().attach(std::bind_front(&inspector::inspect_this_process, &inspector_));
   nodes_.emplace(host_->internal_adapter(), settings_, service_->nodes(), log_);
+  auto import = ice::import_keeper::start(directory_->path(), properties_, bridge_ ? &*bridge_ : nullptr, *service_);
+  if (!import) return fail(import.error());
+  import_ = *std::move(import);
   open_administration();
   if (auto opened = start_http(); !opened) return opened;
   if (auto opened = start_dns(); !opened) return opened;
@@ -476,6 +488,7 @@ void registry_process::pass_role_on() {
 }
 
 registry_process::~registry_process() {
+  import_.reset();
   if (arbiter_ && has_started_) pass_role_on();
   if (http_door_) http_door_->stop();
   if (https_files_) https_files_->stop();
@@ -490,6 +503,7 @@ registry_process::~registry_process() {
   // waiting client, whose connection is about to close too.
   if (service_ && has_started_) service_->allocation_service().stop();
   if (host_) host_->close();
+  if (bridge_) bridge_->stop();
   if (has_started_) await_stop_step(std::bind_front(&registry::service::stop, service_.get()), log_);
   // Ice's callbacks use the service and the strands, so these must exist until the communicator is destroyed.
   if (peers_) peers_->close();

@@ -21,6 +21,7 @@
 #include "muster/grid/ice/admin/administration.hpp"
 #include "muster/grid/ice/admin/verifiers.hpp"
 #include "muster/grid/ice/locate/registry_host.hpp"
+#include "muster/grid/ice/move/import_keeper.hpp"
 #include "muster/grid/ice/nodes/node_listener.hpp"
 #include "muster/grid/ice/plugins/plugin_facade.hpp"
 #include "muster/grid/ice/replicas/replica_transport.hpp"
@@ -112,6 +113,8 @@ class registry_process final : public daemon_process {
   Ice::CommunicatorPtr communicator_;
   std::shared_ptr<ice::replica_transport> peers_;
   std::unique_ptr<arbiter::port> arbiter_;
+  std::optional<ice::icegrid_bridge> bridge_;
+  std::unique_ptr<ice::import_keeper> import_;
   std::unique_ptr<ice::registry_host> host_;
   std::unique_ptr<registry::service> service_;
   std::optional<ice::node_listener> nodes_;

@@ -128,7 +128,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
   const auto make_process = [&](event_log& log, lifetime& process_lifetime) {
     auto process = std::make_unique<node_process>(parsed->settings, loaded->properties, /*deploy=*/std::nullopt, log,
                                                   process_lifetime);
-    if (parsed->settings.agent) process->set_greeting(greeting_of(*plan, parsed->settings));
+    if (parsed->settings.agent) process->set_greeting(std::bind_front(greeting_of, *plan, parsed->settings));
     // The successor finds the new address. A server keeps its own, because the others look for it there.
     const auto& agent = parsed->settings.agent;
     if (agent && line->options.bind.empty() && !plan->options.is_server && agent->address == plan->options.bind) {

@@ -6,7 +6,7 @@ import unittest
 from pathlib import Path
 
 import test_agent
-from support.grid import wait_until
+from support.grid import MUSTER, wait_until
 from support.namespaces import Namespaces
 from support.privileges import needs_namespaces
 from support.services import wait_equal
@@ -150,10 +150,21 @@ class NetworkTest(test_agent.AgentTest):
         self.register(self.second)
         self.set_address(self.second.host + "2")
         self.wait_addresses([], self.second)
+        self.wait_status("no longer has the address")
         agent.signal(signal.SIGUSR2)
         agent.wait_for(lambda: agent.log().count("address_lost") == 2 and agent.log().count("Try:") == 2, "still knows")
         self.set_address(self.second.host)
         self.wait_addresses([self.second.host], self.second)
+
+    def wait_status(self, text):
+        wait_until(lambda: text in self.first.run(MUSTER, "status").stdout, f"the status says {text}")
+
+    def test_a_server_that_has_lost_its_address_does_not_say_no_problems(self):
+        self.first.run("ip", "address", "flush", "dev", "eth0")
+        self.server.wait_for(lambda: "event=node_down" in self.server.log(), "has given up its own node")
+        self.wait_status("agent_missing")
+        self.first.run("ip", "address", "add", f"{self.first.host}/24", "dev", "eth0")
+        wait_until(lambda: "agent_missing" not in self.first.run(MUSTER, "status").stdout, "the problem has ended")
 
     def test_an_agent_that_starts_before_its_network_waits_and_says_so(self):
         self.set_address()

@@ -78,7 +78,8 @@ class OwnNetworkTest(test_agent.AgentTest):
         ports = {entry["Service"]["Port"] for entry in json.loads(entries)}
         self.assertEqual(len(ports), 3)
         self.assertEqual(set(map(int, re.findall(r"SRV\s+1 1 (\d+) ", records))), ports)
-        self.assertEqual(self.machine.ports(), {f"127.0.0.1:{port}" for port in (4061, 4062, 4063, 8500, 8600, *ports)})
+        self.assertEqual(self.machine.ports(),
+                         {f"127.0.0.1:{port}" for port in (4060, 4061, 4062, 4063, 8500, 8600, *ports)})
 
     @needs_users
     def test_a_user_keeps_the_data_in_the_home_folder(self):
@@ -127,9 +128,9 @@ class TwoMachinesTest(test_agent.AgentTest):
         self.assertEqual(second.call(first.host, "catalog/services", None, "-H", "X-Consul-Token: " + server.token)[0],
                          200)
         self.assertEqual(first.call(first.host, "catalog/services")[0], 200)
-        self.assertEqual(first.ports(), {"0.0.0.0:8500", "0.0.0.0:8600",
+        self.assertEqual(first.ports(), {"127.0.0.1:4060", "0.0.0.0:8500", "0.0.0.0:8600",
                                          *(f"{first.host}:{port}" for port in (4061, 4062, 4063))})
-        self.assertEqual(second.ports(), {"127.0.0.1:8500", "127.0.0.1:8600"})
+        self.assertEqual(second.ports(), {"127.0.0.1:4060", "127.0.0.1:8500", "127.0.0.1:8600"})
 
     def test_an_insecure_grid_says_so_trusts_the_network_and_refuses_deployments(self):
         first, second = self.first, self.second

@@ -88,6 +88,16 @@ class ReloadTest(test_agent.GridTest):
         self.assertIn(b'"ID":"w"', watcher.getresponse().read())
         self.call(watcher, "GET", "/v1/agent/services")
 
+    def test_reloads_do_not_keep_a_dead_instance_passing(self):
+        self.agent.consul.register("w", Check={"TTL": "5s", "Status": "passing"})
+
+        def health_after_reload():
+            self.agent.reload()
+            return self.agent.health()
+
+        self.assertEqual(health_after_reload(), {"n/w": "passing"})
+        wait_equal(health_after_reload, {"n/w": "critical"})
+
     def test_a_busy_client_of_https_is_told_to_connect_again(self):
         folder, port = self.grid.certificate("t", "--server", "--host", "127.0.0.1"), free_port()
         agent = self.grid.add_server("t", "--tls", folder, Muster__Agent__Https__Endpoint=f"127.0.0.1:{port}").start()
@@ -130,6 +140,12 @@ class RefusalTest(test_agent.AgentTest):
         agent.properties = {}
         shutil.copy(self.grid.certificate("b", "--server") / "key.pem", folder)
         self.assert_refused_reload(agent, "key")
+
+    def test_the_certificate_of_another_machine_does_not_end_the_agent(self):
+        folder = self.grid.certificate("a", "--server")
+        agent = self.grid.add_server("a", "--tls", folder).start()
+        shutil.copytree(self.grid.certificate("b", "--server"), folder, dirs_exist_ok=True)
+        self.assert_refused_reload(agent, "'b'")
 
     def test_a_broken_program_does_not_replace_the_running_one(self):
         agent = self.grid.add_server("a")

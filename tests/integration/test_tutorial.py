@@ -69,6 +69,8 @@ class TerminalsTest(unittest.TestCase):
         folder.chmod(0o755)
         web = shutil.copy(SOURCES / "examples/web", folder)
         text = re.sub("(/usr/share/doc/muster/)?examples/web", web, (SOURCES / page).read_text("utf-8"))
+        text = text.replace("/usr/share/doc/muster/examples/grid",
+                            str(shutil.copytree(SOURCES / "examples/grid", folder / "grid")))
         text = re.search(f"(?s)## {section}\n.*?\n## ", text)[0] if section else text
         shells = {}
         for name in machines:

@@ -10,6 +10,7 @@
 #include "muster/grid/catalog/transfer/text_format.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
 #include "muster/grid/ice/admin/data_transfer.hpp"
+#include "muster/grid/ice/move/import_notes.hpp"
 #include "muster/grid/registry/database_content.hpp"
 #include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
@@ -83,25 +84,29 @@ result<void> export_data(const config::export_database& command) {
   return {};
 }
 
-void warn_of_disabled_servers(const ice::admin_client& client) {
-  const auto servers = ice::read_disabled_servers(client);
-  if (!servers) {
-    return print_warning(import_program, "cannot tell which servers are disabled: " + servers.error().message);
-  }
-  if (!servers->disabled.empty()) {
-    print_warning(
-        import_program,
-        fmt::format("these servers are disabled, but Muster will start them unless you disable them again: {}",
-                    fmt::join(servers->disabled, ", ")));
-  }
-  if (!servers->unknown.empty()) {
-    print_warning(import_program, fmt::format("these servers may be disabled, but their nodes do not answer: {}",
-                                              fmt::join(servers->unknown, ", ")));
-  }
+result<ice::import_notes> take_notes(const ice::admin_client& client, const transfer::registry_data& data,
+                                     const transfer::proxy_text_codec& proxies) {
+  auto servers = ice::read_server_states(client);
+  const auto deployed = transfer::build_catalog(data.applications);
+  if (!servers) return fail(servers.error());
+  const auto warn_of = [](const std::vector<std::string>& ids, std::string_view text) {
+    if (!ids.empty()) print_warning(import_program, fmt::format("{}: {}", text, fmt::join(ids, ", ")));
+  };
+  std::erase_if(servers->running, [&](const std::string& id) {
+    const auto* server = deployed ? deployed->find_server(id) : nullptr;
+    return server == nullptr ||
+           !(server->entry.server->activation.empty() || server->entry.server->activation == "manual");
+  });
+  warn_of(servers->disabled, "these servers are disabled, and stay so");
+  warn_of(servers->running, "these manual servers run, and you must start them again when their nodes have moved");
+  warn_of(servers->unknown, "these servers may be disabled, but their nodes do not answer");
+  return ice::import_notes{std::move(servers->disabled), ice::dynamic_entries::of(data, proxies)};
 }
 
+/// Sets `notes` if the source is a running registry.
 result<transfer::registry_data> read_source(const config::import_database& command,
-                                            const Ice::CommunicatorPtr& communicator) {
+                                            const Ice::CommunicatorPtr& communicator,
+                                            std::optional<ice::import_notes>& notes) {
   if (command.is_from_registry) {
     if (const auto locator = config::parse_proxy(command.source); !locator) {
       return fail(errc::invalid_argument,
@@ -112,8 +117,11 @@ result<transfer::registry_data> read_source(const config::import_database& comma
     properties.emplace_back("Ice.Default.Locator", command.source);
     registry_login login{std::move(properties), ice::admin_client::purpose::for_reading};
     if (!login.client()) return fail(login.client().error());
-    auto data = ice::read_registry(*login.client(), ice::make_proxy_text_codec(communicator));
-    if (data) warn_of_disabled_servers(*login.client());
+    const auto proxies = ice::make_proxy_text_codec(communicator);
+    auto data = ice::read_registry(*login.client(), proxies);
+    auto taken = data ? take_notes(*login.client(), *data, proxies) : fail(data.error());
+    if (!taken) return fail(taken.error());
+    notes = *std::move(taken);
     return data;
   }
   if (std::error_code ignored; std::filesystem::is_directory(command.source, ignored)) {
@@ -188,7 +196,8 @@ result<bool> store_import(const config::import_database& command, const os::data
 result<void> import_data(const config::import_database& command) {
   const auto holder = communicator_for_proxies();
   if (!holder) return fail(holder.error());
-  auto data = read_source(command, holder->communicator());
+  std::optional<ice::import_notes> notes;
+  auto data = read_source(command, holder->communicator(), notes);
   if (!data) return fail(data.error());
   const auto imported = transfer::validate(*std::move(data), ice::make_proxy_text_codec(holder->communicator()));
   if (!imported) return fail(imported.error());
@@ -205,7 +214,11 @@ result<void> import_data(const config::import_database& command) {
                 cause.code == errc::locked ? "; an import needs a stopped master" : "");
   }
   const bool is_new = !std::filesystem::exists(directory->database_file());
-  const auto stored = store_import(command, *directory, *imported, holder->communicator());
+  auto stored = store_import(command, *directory, *imported, holder->communicator());
+  if (stored && !notes) ice::import_notes::remove(command.database);
+  if (const auto saved = stored && notes ? notes->save(command.database) : result<void>{}; !saved) {
+    stored = fail(saved.error());
+  }
   if (is_new) os::set_owner(owner, command.database);
   // The import may have created lock files, even in an existing database. Give them the owner of the database file.
   os::set_owner_of_files(os::owner_for(directory->database_file()), command.database);
@@ -218,8 +231,8 @@ result<void> import_data(const config::import_database& command) {
   fmt::print("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in", command.database,
              state_counts_text(imported->state));
   for (const auto& message : imported->skipped) fmt::print("left out: {}\n", message);
-  fmt::print(
-      "left out of every import: the registry's own objects, sessions, allocations, and which servers are disabled\n");
+  fmt::print("left out of every import: the registry's own objects, sessions{}\n",
+             notes ? " and allocations" : ", allocations, and which servers are disabled");
   return {};
 }
 

@@ -37,14 +37,18 @@ result<void> agent_driver::open(bool knows_grid) {
   store_.emplace(*std::move(store));
   core_.emplace(agents::agent::options{own, options_.settings.services, os::entropy_seed()}, *found,
                 os::wall_clock_ms(), strand_.now());
-  if (!knows_grid) knowledge_file_.remove();
-  if (auto stored = knowledge_file_.load()) {
-    has_resumed_ = core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
-  }
+  auto stored = knowledge_file_.load();
+  if (stored && !knows_grid) stored->facts.reset();
+  if (!stored || !stored->facts) knowledge_file_.remove();
+  has_resumed_ = stored && core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
   auto edits = read_definition_folder(options_.settings);
-  if (!edits) return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
-  // The files are valid, so a caller has taken one of their ids. Only a running agent can give that up.
-  if (const auto defined = core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()); !defined) {
+  if (!edits && !has_resumed_) {
+    return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
+  }
+  // If the files are valid, a caller may have taken one of their ids. Only a running agent can give that up.
+  const auto defined =
+      edits ? core_->handle_definitions(*std::move(edits), os::wall_clock_ms(), strand_.now()) : fail(edits.error());
+  if (!defined) {
     ports_.log.write(event{severity::error, "definitions_refused"}.with("message", defined.error().message));
   }
   keep_marking_alive();
@@ -72,7 +76,7 @@ void agent_driver::say_farewell() {
 void agent_driver::stop(bool is_reload) {
   strand_.stop();
   disk_.stop();
-  knowledge_file_.stop(is_reload);
+  knowledge_file_.stop(is_reload ? std::optional{core_->ttls(strand_.now())} : std::nullopt);
 }
 
 // --- Inputs ---

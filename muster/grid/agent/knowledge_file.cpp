@@ -53,24 +53,25 @@ void knowledge_file::remove() const {
   std::filesystem::remove(file_, ignored);
 }
 
-void knowledge_file::stop(bool is_reload) {
+void knowledge_file::stop(const std::optional<services::ttl_remainders>& handed_over) {
   if (std::exchange(has_stopped_, true)) return;
   strand_.stop();
-  save(current_(), is_reload);
+  save(current_(), handed_over);
 }
 
 void knowledge_file::look() {
   const auto known = current_();
   // A token that has been removed must not return with the next boot.
   const bool is_urgent = saved_ && (saved_->facts != known->facts || saved_->has_source != known->has_source);
-  if (known != saved_ && (is_urgent || strand_.now() >= next_save_at_)) save(known, /*is_reload=*/false);
+  if (known != saved_ && (is_urgent || strand_.now() >= next_save_at_)) save(known, /*handed_over=*/{});
   strand_.at(strand_.now() + std::chrono::seconds{1}, [this] { look(); });
 }
 
-void knowledge_file::save(const knowledge_pointer& known, bool is_reload) {
-  if (!known->facts) return;
+void knowledge_file::save(const knowledge_pointer& known, const std::optional<services::ttl_remainders>& handed_over) {
+  if (!known->facts && !handed_over) return;
   auto stored = known->to_store(os::wall_clock_ms(), os::now());
-  stored.is_handed_over = is_reload;
+  stored.is_handed_over = handed_over.has_value();
+  if (handed_over) stored.ttls = *handed_over;
   auto content = encode(stored);
   content.insert(content.begin(), knowledge_format);
   const auto checksum = checksum_of(content);

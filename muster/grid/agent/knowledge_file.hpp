@@ -6,6 +6,7 @@
 #include <optional>
 #include "muster/base/event.hpp"
 #include "muster/grid/services/agents/knowledge.hpp"
+#include "muster/grid/services/monitor.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::agent_runtime {
@@ -26,12 +27,12 @@ class knowledge_file {
   void start() {
     strand_.post([this] { look(); });
   }
-  /// Saves a last time, and waits for that. Later calls do nothing.
-  void stop(bool is_reload);
+  /// Saves a last time, and waits for that. Later calls do nothing. Only a reload has `handed_over`.
+  void stop(const std::optional<services::ttl_remainders>& handed_over);
 
  private:
   void look();
-  void save(const knowledge_pointer& known, bool is_reload);
+  void save(const knowledge_pointer& known, const std::optional<services::ttl_remainders>& handed_over);
 
   const std::filesystem::path file_;
   const std::function<knowledge_pointer()> current_;

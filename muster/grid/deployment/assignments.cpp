@@ -12,6 +12,30 @@ namespace {
 // If a node has more unconfirmed assignments than this, the oldest are forgotten.
 constexpr std::size_t unconfirmed_max = 1024;
 
+node_protocol::server_notice notice_about(const std::vector<descriptor::server_plan>& plans,
+                                          const shared_state& shared) {
+  const auto& stored = shared.replica.catalog;
+  node_protocol::server_notice out;
+  const auto add_objects = [&](const std::vector<descriptor::object_entry>& objects) {
+    for (const auto& entry : objects) {
+      const auto* object = stored.find_object(catalog::view_of(entry.id));
+      if (object != nullptr) out.objects.push_back(catalog::encoded_proxy::read(object->proxy()).value());
+    }
+  };
+  name_set groups;
+  for (const auto& plan : plans) {
+    if (shared.disabled_by_import.contains(plan.id)) out.disabled.push_back(plan.id);
+    for (const auto& adapter : plan.adapters) {
+      if (const auto* deployed = stored.find_deployed_adapter(adapter.id)) add_objects(deployed->entry.objects);
+      const auto* group = stored.find_replica_group(adapter.replica_group);
+      if (group != nullptr && group->is_deployed() && groups.insert(adapter.replica_group).second) {
+        add_objects(group->deployment->entry.objects);
+      }
+    }
+  }
+  return out;
+}
+
 }  // namespace
 
 void assignments::subscribe(const std::string& node) {
@@ -222,6 +246,10 @@ void assignments::send(const std::string& node, draft update) {
   }
   const bool knows_restarts = sessions_.version_of(node) >= node_protocol::version_with_restarts;
   if (knows_restarts && (!notice.live.empty() || !notice.reviewed.empty())) sessions_.send(node, std::move(notice));
+  if (sessions_.version_of(node) >= node_protocol::version_with_members) {
+    auto about = notice_about(message.servers, shared_);
+    if (!about.objects.empty() || !about.disabled.empty()) sessions_.send(node, std::move(about));
+  }
   auto& in_flight = subscribers_.at(node);
   if (in_flight.size() >= unconfirmed_max) in_flight.pop_front();
   in_flight.push_back({message.number, std::move(update.expected), std::move(update.is_live)});

@@ -40,8 +40,11 @@ error error_for_sent_request(const std::string& node, std::optional<node_presenc
   return {errc::outcome_unknown, fmt::format("node '{}' {}", node, reason)};
 }
 
-error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence) {
+error error_for_unsent_request(const std::string& node, std::optional<node_presence> presence, bool is_moving) {
   const char* reason = presence == node_presence::silent ? "does not answer" : "is not active";
+  if (is_moving && presence != node_presence::silent) {
+    reason = "has not moved from IceGrid, or is down; IceGrid's nodes need icegridadmin with IceGrid's locator";
+  }
   return {errc::unavailable, fmt::format("node '{}' {}", node, reason)};
 }
 
@@ -114,7 +117,8 @@ bool node_requests::advance(const std::string& node, pending_request& entry) {
   const bool may_succeed = entry.is_sent ? is_responsive : presence || is_registration(entry.request.content);
   if (may_succeed && shared_.now < entry.deadline) return true;
   finish(std::move(entry.owner), failure_origin::unreachable,
-         entry.is_sent ? error_for_sent_request(node, presence) : error_for_unsent_request(node, presence));
+         entry.is_sent ? error_for_sent_request(node, presence)
+                       : error_for_unsent_request(node, presence, shared_.settings.is_moving));
   return false;
 }
 

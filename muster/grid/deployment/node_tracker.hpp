@@ -29,6 +29,8 @@ class node_tracker final : private node_sessions::observer {
   void handle_replica_state(replica_state current, instant now);
   /// Applies to this replica's own changes until the next call. Meanwhile only `style.application` may change.
   void set_update_style(update_style style) { next_style_ = std::move(style); }
+  /// The nodes disable these servers when they get them.
+  void set_disabled_by_import(name_set servers) { shared_.disabled_by_import = std::move(servers); }
   void handle_message(node_protocol::link_id link, std::string address, node_protocol::to_replica message, instant now);
   void handle_closed(node_protocol::link_id link, instant now);
 

@@ -53,6 +53,8 @@ struct options {
   std::size_t servers_max{100'000};
   std::size_t requests_max{20'000};          ///< unanswered requests, for each node
   std::size_t waiting_locates_max{100'000};  ///< locate requests that wait for a server to start
+
+  bool is_moving{false};  ///< from IceGrid, which may still have the nodes that are not active here
 };
 
 }  // namespace muster::deployment

@@ -38,16 +38,37 @@ std::string escape(std::string_view text, std::string_view reserved) {
 /// Also doubles a backslash at the end of the name, which would otherwise escape the `=` in `name=value`.
 std::string escaped_name(std::string_view name) { return escape(name, "#=") + (name.ends_with('\\') ? "\\" : ""); }
 
+bool concerns_tls(std::string_view text) { return text.find("IceSSL") != text.npos; }
+
+/// Such a server may register adapters with its own certificate, which only a replica can judge.
+bool configures_tls(const descriptor::server_plan& plan, const configuration& node_settings) {
+  const auto has_tls_property = [](const descriptor::communicator_plan& communicator) {
+    return std::ranges::any_of(communicator.properties, concerns_tls, &descriptor::property::name);
+  };
+  return std::ranges::any_of(plan.options, concerns_tls) || std::ranges::any_of(plan.communicators, has_tls_property) ||
+         std::ranges::any_of(node_settings.overrides, [](const auto& entry) { return concerns_tls(entry.first); });
+}
+
 }  // namespace
+
+bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings) {
+  const auto has_own = [](const auto& communicator) {
+    return !property_value(communicator, "Ice.Default.Locator").empty();
+  };
+  return !node_settings.local_locator.empty() && !configures_tls(plan, node_settings) &&
+         std::ranges::none_of(plan.communicators, has_own);
+}
 
 descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings) {
   if (plan.user.empty()) plan.user = node_settings.default_user;
+  const bool may_use_local = !configures_tls(plan, node_settings);
   for (descriptor::communicator_plan& communicator : plan.communicators) {
     if (communicator.service.empty() && !node_settings.output_directory.empty()) {
       const std::string stem = node_settings.output_directory + "/" + plan.id;
       add_unless_set(communicator, "Ice.StdErr", stem + (node_settings.redirects_error_to_output ? ".out" : ".err"));
       add_unless_set(communicator, "Ice.StdOut", stem + ".out");
     }
+    if (may_use_local) add_unless_set(communicator, "Ice.Default.Locator", node_settings.local_locator);
     if (property_value(communicator, "Ice.Default.Locator").empty()) {
       add_unless_set(communicator, "Ice.Default.Locator", node_settings.default_locator);
       for (const auto& [name, value] : node_settings.discovery) add_unless_set(communicator, name, value);

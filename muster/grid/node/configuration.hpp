@@ -19,8 +19,12 @@ struct configuration {
   property_map overrides{};        ///< for all communicators; an override replaces the descriptor's value
   std::string output_directory{};  ///< an absolute path; for servers without an Ice.StdOut or Ice.StdErr of their own
   bool redirects_error_to_output{false};
-  std::string default_user{};  ///< for servers without a `user`
+  std::string default_user{};   ///< for servers without a `user`
+  std::string local_locator{};  ///< if it is set, it replaces the first two for servers that do not configure IceSSL
 };
+
+/// Whether all communicators of the server get `configuration::local_locator`.
+[[nodiscard]] bool uses_local_locator(const descriptor::server_plan& plan, const configuration& node_settings);
 
 /// Appends the node's properties to those of each communicator of the server that `plan` describes.
 [[nodiscard]] descriptor::server_plan configure(descriptor::server_plan plan, const configuration& node_settings);

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <limits>
 #include <utility>
 #include <vector>
 
@@ -16,6 +17,9 @@ struct caller {
   link_id link;
   std::uint64_t request{0};
 };
+
+/// The `caller::link` of the node's own locator.
+inline constexpr link_id local_link{std::numeric_limits<std::uint64_t>::max()};
 
 /// The state that the parts of one node share. `node` owns it, and sets `now` with each input.
 struct context {

@@ -80,6 +80,12 @@ void node::receive(link_id link, node_protocol::update_notice& message) {
   if (sessions_.is_source(link)) announced_update_ = std::move(message);
 }
 
+void node::receive(link_id link, node_protocol::server_notice& message) {
+  if (!sessions_.is_source(link)) return;
+  announced_disabled_ = {message.disabled.begin(), message.disabled.end()};
+  for (auto& object : message.objects) shared_.effects.own_objects.push_back(std::move(object));
+}
+
 void node::receive(link_id link, node_protocol::agent_data& message) {
   shared_.tell_agent(
       {.what = node_protocol::session_event::kind::data, .link = link, .content = std::move(message.content)});
@@ -88,6 +94,7 @@ void node::receive(link_id link, node_protocol::agent_data& message) {
 void node::receive(link_id link, node_protocol::assignment& message) {
   auto announced = std::exchange(announced_removals_, {});
   const auto notice = sessions_.is_source(link) ? std::exchange(announced_update_, {}) : node_protocol::update_notice{};
+  const auto disabled = sessions_.is_source(link) ? std::exchange(announced_disabled_, {}) : std::set<std::string>{};
   if (!sessions_.accept(link, message)) return;
   const bool are_all_live = sessions_.version_of(link) < node_protocol::version_with_restarts;
   std::set<std::string> live{notice.live.begin(), notice.live.end()};
@@ -121,6 +128,7 @@ void node::receive(link_id link, node_protocol::assignment& message) {
         std::make_shared<descriptor::server_plan>(configure(std::move(plan), shared_.settings.server_configuration));
     const auto& id = configured_plan->id;
     dropped.erase(id);
+    if (disabled.contains(id)) modify_server(id).disable_at_once();
     const bool is_live = are_all_live || live.contains(id);
     modify_server(id).assign(configured_plan, is_live || !has_new_properties);
     if (reviewed.contains(id)) modify_server(id).review(is_live);
@@ -219,6 +227,11 @@ void node::receive(link_id link, const node_protocol::request& message) {
   std::visit([&](const auto& command) { execute(command, caller{link, message.id}); }, message.content);
 }
 
+void node::handle_local_request(const node_protocol::request& asked, instant now) {
+  shared_.now = now;
+  receive(local_link, asked);
+}
+
 // --- Servers ---
 
 template <typename Input>
@@ -292,6 +305,9 @@ ready node::poll_ready(instant now) {
   settle_assignments();
   send_reports();
   for (auto& answer : std::exchange(shared_.answers, {})) {
+    if (answer.link == local_link) {
+      shared_.effects.local_replies.push_back(std::get<node_protocol::reply>(answer.message));
+    }
     if (sessions_.has_link(answer.link)) shared_.effects.messages.push_back(std::move(answer));
   }
   if (may_end()) {
@@ -370,6 +386,24 @@ instant node::next_deadline() const noexcept {
   if (reload_deadline_ != instant_never) return reload_deadline_;
   return std::min({sessions_.next_deadline(), plans_.next_deadline(),
                    deadlines_.empty() ? instant_never : deadlines_.begin()->first});
+}
+
+std::optional<own_server> node::find_server(const std::string& id) const {
+  const auto found = servers_.find(id);
+  if (found == servers_.end() || !found->second.life_cycle.is_assigned()) return std::nullopt;
+  return own_server{found->second.life_cycle.plan(), found->second.life_cycle.status()};
+}
+
+std::vector<own_server> node::servers_with(std::string_view adapter_or_group) const {
+  const auto is_named = [&](const descriptor::adapter_plan& adapter) {
+    return adapter.id == adapter_or_group || adapter.replica_group == adapter_or_group;
+  };
+  std::vector<own_server> out;
+  for (const auto& [id, record] : servers_) {
+    const auto& plan = record.life_cycle.plan();
+    if (plan && std::ranges::any_of(plan->adapters, is_named)) out.push_back({plan, record.life_cycle.status()});
+  }
+  return out;
 }
 
 std::vector<node_protocol::server_status> node::statuses() const {

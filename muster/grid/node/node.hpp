@@ -14,6 +14,12 @@
 
 namespace muster::grid_node {
 
+/// A server that is assigned to the node.
+struct own_server {
+  shared_plan plan;
+  node_protocol::server_status status;
+};
+
 /// The core of a node: it runs the servers that a replica assigns to it, and reports their state to all replicas.
 /// Sans-IO, and owned by one strand. The driver passes inputs to `handle_*`, and calls `poll_ready` after them and at
 /// `next_deadline`.
@@ -46,6 +52,9 @@ class node {
   /// The driver has finished an `inspection_job`.
   void handle_inspected(outgoing reply, instant now);
 
+  /// Like a replica's request, from the node's own locator. `ready::local_replies` has the answer.
+  void handle_local_request(const node_protocol::request& asked, instant now);
+
   /// Stops all servers, reports their state, and closes the links. It does not wait for any replica.
   void handle_stop(instant now);
   /// Ends the node and leaves its servers to a successor. It waits up to a second for the replicas to take note.
@@ -62,6 +71,10 @@ class node {
   [[nodiscard]] const std::string& failure() const noexcept { return failure_; }
   /// All servers, as the last `poll_ready` has reported them.
   [[nodiscard]] std::vector<node_protocol::server_status> statuses() const;
+  [[nodiscard]] std::optional<own_server> find_server(const std::string& id) const;
+  [[nodiscard]] std::vector<own_server> servers_with(std::string_view adapter_or_group) const;
+  /// The replicas with which the node has sessions.
+  [[nodiscard]] std::vector<node_protocol::replica_address> replicas() const { return sessions_.open_replicas(); }
 
  private:
   struct entry {
@@ -91,6 +104,7 @@ class node {
   void receive(link_id link, node_protocol::update_notice& message);
   void receive(link_id link, node_protocol::agent_data& message);
   void receive(link_id link, const node_protocol::member_list& message);
+  void receive(link_id link, node_protocol::server_notice& message);
 
   template <typename Command>
   void execute(const Command& command, const caller& requester);
@@ -126,6 +140,7 @@ class node {
   std::set<std::string> announced_removals_;  ///< the servers of the last `removal_notice`; any assignment clears this
   std::set<std::string> undecided_removals_;  ///< unassigned servers whose data a later assignment may still delete
   node_protocol::update_notice announced_update_;  ///< any assignment clears this
+  std::set<std::string> announced_disabled_;       ///< likewise
   std::vector<link_id> reported_links_;            ///< the links on which the node has sent its first report
 
   bool has_applied_assignment_{false};

@@ -11,10 +11,12 @@ namespace {
 constexpr duration replica_wait = std::chrono::seconds{5};
 constexpr duration plans_retry_delay = std::chrono::seconds{5};
 
-bool may_start_alone(const descriptor::server_plan& plan) {
-  // A server that registers with a locator would only crash.
-  return plan.activation == descriptor::activation_mode::always && plan.adapters.empty() && !plan.registers_process &&
-         descriptor::properties_of(plan)("Muster.StartsWithoutReplica") != "0";
+bool may_start_alone(const descriptor::server_plan& plan, const configuration& node_settings) {
+  using enum descriptor::activation_mode;
+  if (descriptor::properties_of(plan)("Muster.StartsWithoutReplica") == "0") return false;
+  if (plan.adapters.empty() && !plan.registers_process) return plan.activation == always;
+  // A server that registers with a replica would only crash.
+  return (plan.activation == always || plan.activation == on_demand) && uses_local_locator(plan, node_settings);
 }
 
 }  // namespace
@@ -31,7 +33,7 @@ void plan_store::note(const node_protocol::assignment& message) {
   for (const auto& id : message.dropped) has_changed |= plans_.erase(id) != 0;
   for (const auto& [id, service] : message.removed) has_changed |= service.empty() && plans_.erase(id) != 0;
   for (const auto& plan : message.servers) {
-    if (shared_.settings.starts_without_replica && may_start_alone(plan)) {
+    if (shared_.settings.starts_without_replica && may_start_alone(plan, shared_.settings.server_configuration)) {
       plans_[plan.id] = plan;
       has_changed = true;
     } else {

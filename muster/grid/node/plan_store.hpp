@@ -10,8 +10,8 @@
 
 namespace muster::grid_node {
 
-/// Keeps the plans of the servers that always run on the node's disk. If no replica answers after the node's start,
-/// they stand in for an assignment until the first real one.
+/// Keeps the plans of the servers that can start without a replica on the node's disk. If none answers after the
+/// node's start, they stand in for an assignment until the first real one.
 class plan_store {
  public:
   explicit plan_store(context& shared);

@@ -122,6 +122,8 @@ struct ready {
   std::set<std::string> connected_replicas;
   /// The internal endpoints of replicas of another database. The driver forgets the learned locators that named them.
   std::set<std::string> strangers;
+  std::vector<node_protocol::reply> local_replies;            ///< see `node::handle_local_request`
+  std::vector<catalog::encoded_proxy> own_objects;            ///< see `server_notice`
   std::vector<node_protocol::server_status> changed_servers;  ///< only with `options::is_agent`
   /// Only with `options::is_agent`. The driver sends the agent's own messages without the core.
   std::vector<node_protocol::session_event> for_agent;

@@ -396,6 +396,14 @@ instant replica_sessions::next_deadline() const noexcept {
   return next;
 }
 
+std::vector<node_protocol::replica_address> replica_sessions::open_replicas() const {
+  std::vector<node_protocol::replica_address> out;
+  for (const auto& [endpoints, peer] : replicas_) {
+    if (peer.link && peer.is_open) out.push_back({peer.name, peer.internal_proxy});
+  }
+  return out;
+}
+
 std::vector<link_id> replica_sessions::open_links() const {
   std::vector<link_id> links;
   for (const auto& [endpoints, peer] : replicas_) {

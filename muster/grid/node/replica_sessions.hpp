@@ -55,6 +55,7 @@ class replica_sessions {
   void close_all();
 
   [[nodiscard]] std::vector<link_id> open_links() const;
+  [[nodiscard]] std::vector<node_protocol::replica_address> open_replicas() const;
   [[nodiscard]] bool has_assignment() const noexcept { return applied_position_.has_value(); }
 
  private:

@@ -42,6 +42,8 @@ class server {
   }
   /// Checks an assigned server again; see `update_notice::reviewed`.
   void review(bool is_live);
+  /// Unlike `enable_server`, this does not wait for the disk, so the server cannot start meanwhile.
+  void disable_at_once();
   /// Erases the data of an IceBox service. An empty name erases all data of the server.
   void remove_data(std::string service);
 
@@ -69,6 +71,8 @@ class server {
   [[nodiscard]] instant next_deadline() const noexcept;
 
   [[nodiscard]] node_protocol::server_status status() const;
+  /// Null unless it is assigned.
+  [[nodiscard]] const shared_plan& plan() const noexcept { return desired_plan_; }
   [[nodiscard]] bool is_assigned() const noexcept { return desired_plan_ != nullptr; }
   [[nodiscard]] bool runs_with_adapter(const std::string& id) const {
     return is_assigned() && is_running() && find_adapter(id) != nullptr;

@@ -95,6 +95,14 @@ void server::handle(const node_protocol::enable_server& command, const caller& r
   host_waiters_[send_to_host(store_enabled{command.is_enabled})] = {requester, command.is_enabled};
 }
 
+void server::disable_at_once() {
+  if (is_disabled_) return;
+  set_enabled(false);
+  host_waiters_[send_to_host(store_enabled{false})] = {{local_link}};  // no request has the id 0
+  // A slave's assignment may have started it.
+  if (state_ != state::inactive) handle(node_protocol::stop_server{id_}, {local_link});
+}
+
 void server::set_enabled(bool is_enabled) {
   is_disabled_ = !is_enabled;
   disabled_until_.reset();

@@ -168,6 +168,12 @@ bytes allocations::proxy_of(const Ice::Identity& id) const {
 void allocations::start_server(session::session_id caller, const Ice::Identity& id, allocate_done done) {
   const auto* server = find_session_server(offered_state_->view.state, table_.server_of(id));
   if (server == nullptr) return done(proxy_of(id));
+  if (const auto state = ports_.states.current();
+      state->is_moving && state->nodes.nodes.find(server->node) == nullptr) {
+    ports_.strand.post([this, caller, id] { release_now(caller, id, [](const result<void>&) {}); });
+    return done(fail(errc::unavailable, "server '{}' starts for a session only when node '{}' has moved from IceGrid",
+                     server->id, server->node));
+  }
   ports_.nodes.send(server->node, node_protocol::start_server{server->id},
                     [this, caller, id, done = std::move(done)](const deployment::request_outcome& outcome) {
                       done(finish_start(caller, id, outcome));

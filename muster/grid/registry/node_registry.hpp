@@ -70,6 +70,8 @@ class node_registry {
   /// configuration (`server_plan`) before any later command.
   void set_owner(std::string server, descriptor::server_owner owner);
 
+  /// The nodes disable these servers when they get them.
+  void set_disabled_by_import(std::vector<std::string> servers);
   /// Applies to the changes that are proposed from now until the next call. Only `style.application` may change.
   void set_update_style(deployment::update_style style);
   /// Waits until the nodes affected by a change have carried it out. `serial` is the change's number, from

@@ -67,6 +67,7 @@ struct published_state {
   bool knows_services{false};
   std::shared_ptr<const services::cluster_state> cluster;  ///< null unless this replica has joined one
   bool is_stuck{false};                                    ///< see `publisher::show_successor`
+  bool is_moving{false};                                   ///< from IceGrid
 
   /// Whether a change can be made here now, or be passed on to a master that can make it.
   [[nodiscard]] bool is_writable() const {

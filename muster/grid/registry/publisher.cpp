@@ -86,6 +86,7 @@ void publisher::republish() {
   state->services = services_.current();
   state->knows_services = knows_services_;
   state->cluster = cluster_;
+  state->is_moving = move_trouble_.has_value();
   is_examined_ = false;
   problems_.log_new(state->view.state, log_);
   on_published_(*state);
@@ -147,8 +148,12 @@ void publisher::update_problems() {
   if (is_examined_) return;
   const auto state = current();
   // Nodes connect only to a replica that serves, so until then it cannot judge its applications.
-  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{}, nodes_,
-                                    examined_replicas(), state->services, lost_agents_};
+  problems::observed_state observed{state->is_serving ? state->view.state : catalog::state{},
+                                    nodes_,
+                                    examined_replicas(),
+                                    state->services,
+                                    lost_agents_,
+                                    state->is_serving ? move_trouble_ : std::nullopt};
   for (const auto& entry : tracker_.update(std::move(observed), wall_clock_ms_())) log_.write(entry);
   if (!state->problems.is_same_as(tracker_.current())) republish();
   is_examined_ = true;
@@ -203,6 +208,10 @@ std::vector<problems::replica_view> publisher::examined_replicas() const {
     view_of(name, active).dispute = text;
   }
   return views;
+}
+
+void publisher::set_move_trouble(const std::string& trouble) {
+  if (std::exchange(move_trouble_, trouble) != trouble) is_examined_ = false;
 }
 
 void publisher::set_lost_agents(const agents::lost_agents& lost) {

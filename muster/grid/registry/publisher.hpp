@@ -49,6 +49,8 @@ class publisher {
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   void set_agents(const catalog::named_map<catalog::hosted>& agents);
   void set_lost_agents(const agents::lost_agents& lost);
+  /// The first call says that the grid is moving from IceGrid. Make it before `start`.
+  void set_move_trouble(const std::string& trouble);
   /// Sets `published_state::knows_services` for good, once no node is awaited.
   void confirm_services();
   /// For a master whose strand is stuck, so from any thread: leads clients to the replica that has taken over. Does
@@ -89,6 +91,7 @@ class publisher {
   std::vector<replication::replica_info> known_replicas_;  ///< those from which `members_` was made
   services::view_builder services_;
   bool knows_services_{false};
+  std::optional<std::string> move_trouble_;
   application_problems problems_;
   problems::problem_tracker tracker_;
   bool is_examined_{false};       ///< `tracker_` has seen the current state

@@ -130,6 +130,7 @@ void registrar::register_on_master(adapter_registration registration, registrati
     return refuse_after_barrier(std::move(allowed).error(), std::move(done));
   }
   auto request = std::make_shared<const adapter_registration>(std::move(registration));
+  if (options_.is_moving) seen_.insert(request->adapter_id);
   catalog::change change;
   if (request->proxy.is_null()) {
     change = catalog::unset_adapter{request->adapter_id};

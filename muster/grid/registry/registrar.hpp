@@ -1,5 +1,6 @@
 #pragma once
 
+#include <set>
 #include <string>
 
 #include "muster/base/event.hpp"
@@ -23,6 +24,7 @@ class registrar {
   struct options {
     std::string replica_name;
     bool dynamic_registration{false};
+    bool is_moving{false};  ///< from IceGrid
   };
 
   struct ports {
@@ -43,6 +45,9 @@ class registrar {
   /// Handles a registration that a slave has forwarded. It is refused unless `from` is an active slave of this master.
   void handle_forwarded(replication::peer_id from, adapter_registration registration, registration_done done);
   void handle_forwarded(replication::peer_id from, process_registration registration, registration_done done);
+
+  /// Whether this master has taken a registration or a removal of the adapter during the move. Only for the strand.
+  [[nodiscard]] bool has_seen(const std::string& adapter) const { return seen_.contains(adapter); }
 
  private:
   /// Succeeds if a slave may forward this registration; otherwise returns the refusal. An adapter that is not part of
@@ -68,6 +73,7 @@ class registrar {
   transport& peers_;
   event_log& log_;
   audit_trail& audit_;
+  std::set<std::string> seen_;
 };
 
 }  // namespace muster::registry

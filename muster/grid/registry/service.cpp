@@ -69,7 +69,7 @@ service::service(const service_options& options, const ports& dependencies, std:
              options.nodes,
              [this](const deployment::grid_state& grid) { publisher_.set_nodes(grid); },
              [this](const node_protocol::session_event& happened) { agents_.handle_session(happened); }},
-      registrar_{{name_, options.dynamic_registration},
+      registrar_{{name_, options.dynamic_registration, options.nodes.is_moving},
                  {dependencies.strand, driver_, publisher_, nodes_, dependencies.peers, dependencies.log, audit_}},
       sessions_{dependencies.strand, dependencies.metrics, options.sessions},
       allocations_{std::make_unique<allocations>(
@@ -96,6 +96,7 @@ result<std::unique_ptr<service>> service::make(service_options options, const po
   options.replication.has_arbiter = dependencies.arbiter != nullptr;
   options.nodes.replica_name = options.replication.name;
   std::unique_ptr<service> instance{new service{options, dependencies, seed}};
+  if (options.nodes.is_moving) instance->publisher_.set_move_trouble({});
   if (auto loaded = instance->load(options.replication); !loaded) return fail(std::move(loaded).error());
   return instance;
 }
@@ -273,12 +274,29 @@ void service::propose_here(const catalog::change& change, change_done done) {
                      "this grid takes no deployments (Muster.Registry.Deployments=0); with `muster agent`, use --tls "
                      "instead of --insecure"));
   }
+  if (current()->is_moving && (deploys(change) || std::holds_alternative<catalog::remove_application>(change))) {
+    return done(fail(errc::conflict,
+                     "applications cannot change during the move from IceGrid, because its nodes would delete the "
+                     "servers that its registry does not know; finish the move first"));
+  }
   const auto checked = check_all_run(std::string{catalog::version_needed_for(change)});
   if (!checked) return done(fail(checked.error()));
   if (const auto all_are_new = deploys(change) ? check_all_run("0.3") : result<void>{}; !all_are_new) {
     if (deploys_what_0_2_refuses(change, current()->view.state)) return done(fail(all_are_new.error()));
   }
   driver_.propose(change, std::move(done));
+}
+
+void service::set_move_trouble(std::string trouble) {
+  strand_.post([this, trouble = std::move(trouble)] { publisher_.set_move_trouble(trouble); });
+}
+
+void service::repeat_from_icegrid(catalog::change change, std::string adapter, change_done done) {
+  const auto shared_done = std::make_shared<change_done>(std::move(done));
+  const auto posted = strand_.try_post([this, change = std::move(change), adapter = std::move(adapter), shared_done] {
+    registrar_.has_seen(adapter) ? (*shared_done)(replication::serial{}) : propose_here(change, *shared_done);
+  });
+  if (!posted) (*shared_done)(fail(posted.error()));
 }
 
 result<void> service::check_all_run(const std::string& needed) const {

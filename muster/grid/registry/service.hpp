@@ -144,6 +144,10 @@ class service {
   void set_url(std::string url);
   /// Likewise for the rollouts that this master drives, and who has begun each. Call it on the strand.
   void set_driven_rollouts(std::vector<std::uint64_t> row_keys, std::vector<std::string> users);
+  /// During a move from IceGrid: what is wrong with it, or nothing.
+  void set_move_trouble(std::string trouble);
+  /// Like `propose`, but it changes nothing if the change's `adapter` has meanwhile registered here, which is later.
+  void repeat_from_icegrid(catalog::change change, std::string adapter, change_done done);
   void set_cluster(std::shared_ptr<const services::cluster_state> cluster);
   /// Passes `publisher::replica_views` and the status of the same moment to `done`.
   void list_replicas(std::function<void(const std::vector<problems::replica_view>&, const replication::status&)> done);

@@ -1,11 +1,15 @@
 #pragma once
 
+#include <string_view>
 #include <vector>
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/catalog/state.hpp"
 
 /// What replicas and agents alike ask about a caller's edit.
 namespace muster::services {
+
+/// The check that an agent gives its host while the machine lacks the address that the agent announces.
+inline constexpr std::string_view address_check_id = "machineAddress";
 
 /// The checks that the edit registers, except those of external hosts.
 [[nodiscard]] std::vector<catalog::check_definition*> checks_in(catalog::service_edit& edit);

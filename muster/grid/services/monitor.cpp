@@ -268,6 +268,26 @@ void monitor::grant_full_time() {
   of_probes_.restart(now_);
 }
 
+ttl_remainders monitor::remainders(instant now) const {
+  ttl_remainders out;
+  for (const auto& [key, one] : watches_) {
+    if (!one.has_ttl() || one.due_at == instant_never) continue;
+    out.emplace(one.check->definition.id, (one.due_at - now) / milliseconds{1});
+  }
+  return out;
+}
+
+void monitor::resume(const ttl_remainders& left, instant now) {
+  now_ = now;
+  for (const auto& [id, left_ms] : left) {
+    const auto found = watches_.find(watch_key(id));
+    if (found == watches_.end() || !found->second.has_ttl()) continue;
+    auto& one = found->second;
+    one.due_at = now + milliseconds{std::clamp<std::int64_t>(left_ms, 0, one.check->definition.interval_ms)};
+    arm(one);
+  }
+}
+
 void monitor::expire(watch& one) {
   set_silent(one, true);
   if (one.shows(health::critical)) one.due_at = instant_never;

@@ -24,6 +24,9 @@ struct proposal {
   std::string subject;  ///< the id of the instance or the adapter
 };
 
+/// The milliseconds that each running TTL has left, by the id of its check.
+using ttl_remainders = std::map<std::string, std::int64_t>;
+
 /// The master's clock for health: it lets TTLs expire, schedules probes, and removes what has long been critical.
 /// Nothing in it is stored, so a new master grants each check its full time. Sans-IO, and owned by one strand.
 class monitor {
@@ -46,6 +49,10 @@ class monitor {
   void handle_probe(const probe& finished, const probe_outcome& outcome, instant now);
   void handle_tick(instant now);
   [[nodiscard]] ready poll_ready() { return std::exchange(ready_, {}); }
+
+  /// Another monitor of the same checks goes on from these with `resume`.
+  [[nodiscard]] ttl_remainders remainders(instant now) const;
+  void resume(const ttl_remainders& left, instant now);
 
   [[nodiscard]] instant next_deadline() const noexcept;
   [[nodiscard]] bool pauses_removal() const noexcept { return of_ttls_.is_widespread() || of_probes_.is_widespread(); }

@@ -9,7 +9,7 @@
 
 namespace muster::os {
 
-/// Takes work to the server's thread, for as long as there is one. Internal to this folder.
+/// Takes work to the server's thread, for as long as there is one.
 class loop_inbox {
  public:
   explicit loop_inbox(boost::asio::io_context& context) : context_{&context} {}

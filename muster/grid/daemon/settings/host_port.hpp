@@ -11,6 +11,8 @@ namespace muster::config {
 struct host_and_port {
   std::string host;
   std::uint16_t port{};
+
+  friend bool operator==(const host_and_port&, const host_and_port&) = default;
 };
 
 /// Reads `host:port`, `[address]:port`, `:port` or `port`. The host defaults to 127.0.0.1, so other machines can reach

@@ -1,5 +1,6 @@
 #include "muster/grid/daemon/settings/node_settings.hpp"
 
+#include "muster/config/ip_network.hpp"
 #include "muster/grid/daemon/settings/common_settings.hpp"
 #include "muster/grid/daemon/settings/property_list.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
@@ -51,6 +52,16 @@ result<node_settings> read_node_values(const property_map& properties) {
   const std::string overrides_text = reader.text("IceGrid.Node.PropertiesOverride");
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
+  if (const auto text = value_of(properties, "Muster.Node.Locator.Endpoint"); !text.empty() && text != "none") {
+    const auto wanted = parse_host_port(text);
+    const auto address = wanted ? parse_ip_address(wanted->host) : std::nullopt;
+    if (!address || !address->is_loopback() || wanted->host == "0.0.0.0" || wanted->host == "::") {
+      return fail(errc::invalid_argument,
+                  "Muster.Node.Locator.Endpoint={}: expected a port on loopback, such as 127.0.0.1:4060, or none",
+                  text);
+    }
+    out.local_locator = *wanted;
+  }
   auto overrides = parse_property_list(overrides_text);
   if (!overrides) {
     return fail(errc::invalid_argument,

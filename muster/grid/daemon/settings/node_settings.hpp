@@ -9,6 +9,7 @@
 #include "muster/base/result.hpp"
 #include "muster/config/property_map.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
+#include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
 
 namespace muster::config {
@@ -52,6 +53,7 @@ struct node_settings {
   bool starts_without_replica{false};
   std::uint64_t output_bytes_max{};  ///< of each file in `output_directory`; 0: no limit
   std::string default_user{};
+  std::optional<host_and_port> local_locator{};
 
   friend bool operator==(const node_settings&, const node_settings&) = default;
 };

@@ -34,6 +34,11 @@ constexpr auto registry_rows = std::to_array<property_spec>({
      ""},
     {"Muster.Registry.Deployments", boolean, "1", 0, int_max, supported,
      "With 0 the master refuses to add or change applications. Set it on all replicas.", ""},
+    {"Muster.Registry.IceGrid.Locator", text, "", 0, 0, supported,
+     "IceGrid's locator during a [move](coming-from-icegrid.md). Set it on all replicas.", ""},
+    {"Muster.Registry.IceGrid.Username", text, "", 0, 0, supported,
+     "The administrator as whom the master reads IceGrid's registrations during a move.", ""},
+    {"Muster.Registry.IceGrid.Password", text, "", 0, 0, supported, "That administrator's password.", ""},
     {"IceGrid.Registry.Client.Endpoints", endpoints, "", 0, 0, supported,
      "Required. Endpoints for clients, admin tools and locate requests. A slave without data opens them only after it "
      "has copied the master's data.",
@@ -365,9 +370,13 @@ constexpr auto node_rows = std::to_array<property_spec>({
     // Servers.
     {"Muster.Node.RunsPrograms", boolean, "1", 0, int_max, supported,
      "With 0 the node installs and starts no server, whatever the replicas assign to it.", ""},
+    {"Muster.Node.Locator.Endpoint", text, "none", 0, 0, supported,
+     "An address on loopback, such as 127.0.0.1:4060, at which the node is the [locator](local-locator.md) of its "
+     "machine. `muster agent` sets it.",
+     ""},
     {"Muster.Node.StartsWithoutReplica", boolean, "0", 0, int_max, supported,
      "With 1 the node stores the plans of the servers that always run, and starts these if it reaches no replica "
-     "within 5 s. `muster agent` sets it.",
+     "within 5 s. With a local locator it also keeps those that start on demand. `muster agent` sets it.",
      ""},
     {"IceGrid.Node.Output", path, "", 0, 0, supported,
      "Directory for the files <server>.out and <server>.err. It is created if it is missing and its parent exists. A "
@@ -443,7 +452,7 @@ constexpr auto agent_rows = std::to_array<property_spec>({
      "The address of this machine in the catalog, and of each instance that gives none.", ""},
     {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
     {"Muster.Agent.Services.Directory", path, "", 0, 0, supported,
-     "A folder of JSON files that define services and checks.", ""},
+     "A folder of JSON or HCL files that define services and checks.", ""},
     {"Muster.Agent.Services.CheckNetworks", text, "private", 0, 0, supported,
      "The networks that checks may call, separated by commas. The word private stands for the private networks. Checks "
      "that were registered on the agent's machine may also call that machine.",

@@ -222,8 +222,16 @@ result<settings_with_warnings> read_registry_settings(const property_map& proper
   settings.first_role = reader.text("Muster.Registry.FirstRole");
   settings.requires_roles = reader.boolean("Muster.Tls.RequireRoles");
   settings.accepts_deployments = reader.boolean("Muster.Registry.Deployments");
+  settings.icegrid_locator = reader.text("Muster.Registry.IceGrid.Locator");
   if (auto status = reader.outcome(); !status) return fail(status.error());
 
+  if (const auto& text = settings.icegrid_locator; !text.empty()) {
+    const auto proxy = parse_proxy(text);
+    if (!proxy || proxy->endpoints.empty() || proxy->name != "Locator") {
+      return fail(errc::invalid_argument,
+                  "Muster.Registry.IceGrid.Locator={}: expected <instance>/Locator:tcp -h HOST -p PORT", text);
+    }
+  }
   if (auto status = check_anonymous_right("Muster.Registry.Http.Anonymous", settings.access.anonymous_right); !status) {
     return fail(status.error());
   }

@@ -192,6 +192,7 @@ struct registry_settings {
   std::string first_role{};    ///< `master`, `slave`, or empty if the name decides
   bool requires_roles{false};  ///< a peer's certificate must be made for its role
   bool accepts_deployments{true};
+  std::string icegrid_locator{};  ///< empty unless the grid is moving from IceGrid
 
   /// What the configuration says. `published_state::role` is the current role.
   [[nodiscard]] bool is_master() const {

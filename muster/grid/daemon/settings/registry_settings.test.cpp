@@ -126,6 +126,7 @@ std::string non_default_value(const property_spec& spec) {
   if (spec.name == "Muster.Registry.Http.Url") return "http://other";
   if (spec.name == "Muster.Registry.Arbiter") return "etcd";
   if (spec.name == "Muster.Registry.FirstRole") return "master";
+  if (spec.name == "Muster.Registry.IceGrid.Locator") return "Old/Locator:tcp -h old -p 1";
   if (spec.name.ends_with("Networks")) return "10.1.0.0/16";
   switch (spec.kind) {
     case value_kind::boolean: return spec.default_value == "0" ? "1" : "0";
@@ -155,6 +156,8 @@ TEST(registry_settings, let_every_supported_property_have_an_effect) {
       EXPECT_TRUE(check_value(spec.name, spec, spec.default_value)) << spec.name;
     }
     if (spec.support_level != support::supported) continue;
+    // The login to IceGrid takes these from the properties.
+    if (spec.name.ends_with(".IceGrid.Username") || spec.name.ends_with(".IceGrid.Password")) continue;
     property_map changed = base;
     // `base` already takes the instance name "Other" from its locator.
     changed[std::string{spec.name}] = spec.name == "IceGrid.InstanceName" ? "Third" : non_default_value(spec);

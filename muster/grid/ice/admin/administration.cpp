@@ -8,6 +8,7 @@
 #include "muster/grid/ice/admin/registry_servant.hpp"
 #include "muster/grid/ice/admin/session_host.hpp"
 #include "muster/grid/ice/admin/session_managers.hpp"
+#include "muster/grid/ice/locate/registry_alias.hpp"
 
 namespace muster::ice {
 namespace {
@@ -74,6 +75,7 @@ std::shared_ptr<session_host> add_administration(const servant_context& adapters
 
   const auto login = std::make_shared<registry_servant>(host, std::move(verifiers), adapters.client);
   adapters.client->add(host->with_keep_alive(login), {"Registry" + suffix, instance});
+  adapters.client->add(host->with_keep_alive(login), {registry_alias, instance});
   add_for_master(adapters.client, {{"Registry", login}});
   watch_shared_objects(adapters, *host);
 

@@ -119,16 +119,43 @@ result<transfer::registry_data> read_registry(const admin_client& client, const 
   }
 }
 
-result<disabled_servers> read_disabled_servers(const admin_client& client) {
+result<server_states> read_server_states(const admin_client& client) {
   try {
-    disabled_servers out;
-    for (std::string& id : client.proxy()->getAllServerIds()) {
-      try {
-        if (!client.proxy()->isServerEnabled(id)) out.disabled.push_back(std::move(id));
-      } catch (const Ice::UserException&) {
-        out.unknown.push_back(std::move(id));
+    auto& admin = *client.proxy();
+    const auto ids = admin.getAllServerIds();
+    std::set<std::string> running;
+    std::set<std::string> disabled;
+    std::set<std::string> unknown;
+    std::set<std::string> doubted_nodes;
+    const auto ask_each = [&](const auto& ask) {
+      for (const auto& id : ids) {
+        try {
+          if (!doubted_nodes.empty() && doubted_nodes.contains(admin.getServerInfo(id).node)) unknown.insert(id);
+          if (!unknown.contains(id)) ask(id);
+        } catch (const Ice::UserException&) {
+          unknown.insert(id);
+        } catch (const Ice::InvocationTimeoutException&) {
+          doubted_nodes.insert(admin.getServerInfo(id).node);
+        }
       }
-    }
+    };
+    // A stock node that stops disables its `always` servers, while it waits for its slowest one.
+    const auto ask_state = [&](const std::string& id) {
+      const auto state = admin.getServerState(id);
+      if (state == IceGrid::ServerState::Active) running.insert(id);
+      if (state == IceGrid::ServerState::Deactivating) doubted_nodes.insert(admin.getServerInfo(id).node);
+    };
+    ask_each(ask_state);
+    ask_each([&](const std::string& id) {
+      if (!admin.isServerEnabled(id)) disabled.insert(id);
+    });
+    if (!disabled.empty()) ask_each(ask_state);
+    ask_each([](const std::string&) {});  // the servers before the one that has raised the doubt
+    std::erase_if(disabled, [&](const std::string& id) { return unknown.contains(id); });
+    server_states out;
+    out.disabled.assign(disabled.begin(), disabled.end());
+    out.running.assign(running.begin(), running.end());
+    out.unknown.assign(unknown.begin(), unknown.end());
     return out;
   } catch (const Ice::Exception&) {
     return fail(to_error(std::current_exception()));

@@ -16,12 +16,13 @@ namespace muster::ice {
 [[nodiscard]] result<transfer::registry_data> read_registry(const admin_client& client,
                                                             const transfer::proxy_text_codec& proxies);
 
-struct disabled_servers {
+struct server_states {
   std::vector<std::string> disabled;
   std::vector<std::string> unknown;  ///< their nodes do not answer
+  std::vector<std::string> running;
 };
 
-[[nodiscard]] result<disabled_servers> read_disabled_servers(const admin_client& client);
+[[nodiscard]] result<server_states> read_server_states(const admin_client& client);
 
 /// These functions handle the files of `icegriddb --export` and `--import`.
 [[nodiscard]] bool is_icegriddb_file(byte_view content);

@@ -49,7 +49,8 @@ bool needs_tls(const config::registry_settings& settings) {
   const auto& endpoints = settings.endpoints;
   return has_secure_endpoint(endpoints.client) || has_secure_endpoint(endpoints.server) ||
          has_secure_endpoint(endpoints.internal) || has_secure_endpoint(endpoints.session_manager) ||
-         has_secure_endpoint(endpoints.admin_session_manager) || has_secure_endpoint(settings.locator.default_locator);
+         has_secure_endpoint(endpoints.admin_session_manager) ||
+         has_secure_endpoint(settings.locator.default_locator) || has_secure_endpoint(settings.icegrid_locator);
 }
 
 // Returns the size limit, in KB, for messages from other replicas: `general_limit`, but at least 64 MB. Replication

@@ -5,6 +5,7 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/grid/ice/locate/registry_alias.hpp"
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 
@@ -90,13 +91,24 @@ byte_servant::reply_kind locator_servant::find_object(byte_view params, bytes& r
 }
 
 bool locator_servant::_iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) {
-  if (std::string_view{current.operation} != "findAdapterById") return byte_servant::_iceDispatch(incoming, current);
+  const bool wants_alias = current.operation == "getLocalRegistry" && current.ctx.contains(registry_alias);
+  if (!wants_alias && current.operation != "findAdapterById") return byte_servant::_iceDispatch(incoming, current);
   const Ice::Byte* params = nullptr;
   Ice::Int params_bytes = 0;
   incoming.readParamEncaps(params, params_bytes);
-  const auto request = unwrap(locator::read_string({params, static_cast<std::size_t>(params_bytes)}));
-
+  const byte_view encapsulation{params, static_cast<std::size_t>(params_bytes)};
   const auto state = service_.current();
+  if (wants_alias) {
+    auto registry = state->view.builtins->local_registry();
+    if (!registry.is_null()) registry = registry.with_identity({registry_alias, current.id.category});
+    bytes reply;
+    locator::append_proxy_reply(unwrap(locator::read_no_params(encapsulation)).version, registry.content(), reply);
+    incoming.writeParamEncaps(reply.data(), static_cast<Ice::Int>(reply.size()), /*ok=*/true);
+    return true;
+  }
+
+  const auto request = unwrap(locator::read_string(encapsulation));
+  if (options_.icegrid != nullptr && ask_icegrid(incoming, request, state->view, current)) return false;
   if (!filters_.groups().is_empty() && filter_members(incoming, request, state->view, current)) return false;
   auto& buffers = scratch_of_this_thread();
   auto lookup =
@@ -126,19 +138,52 @@ bool locator_servant::filter_members(IceInternal::Incoming& incoming, const adap
         if (!filtered) return fail_dispatch(*unfiltered.incoming, filtered.error());
         auto waiting = unfiltered;
         waiting.preference = {*std::move(filtered), /*excludes_others=*/true};
-        const auto state = service_.current();
-        auto lookup = find_again(waiting, state->view);
-        if (!lookup.should_wait()) return answer_later(waiting, lookup);
-        answer_after_activation(std::move(waiting), std::move(lookup.to_activate));
+        answer_or_activate(std::move(waiting));
       };
   filters_.filter_group(*filter_id, id, std::move(members), current, std::move(on_filtered));
   return true;
 }
 
+bool locator_servant::ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
+                                  const locator::view& view, const Ice::Current& current) {
+  const auto assumed = with_unmoved_startable(view, request.params);
+  if (!assumed || current.ctx.contains(old_grid::loop_guard)) return false;
+  const std::string id{request.params};
+  const waiting_request asked{id, request.version, current, IceInternal::IncomingAsync::create(incoming)};
+  auto on_ordered = [this, asked](const result<Ice::StringSeq>& order) {
+    if (!order) return fail_dispatch(*asked.incoming, order.error());
+    find_unmoved(*options_.icegrid, service_, asked.id, *order, asked.version,
+                 [this, asked, first = *order](catalog::adapter_map found) {
+                   auto waiting = asked;
+                   waiting.preference = {first, /*excludes_others=*/true};
+                   waiting.in_icegrid = std::move(found);
+                   answer_or_activate(std::move(waiting));
+                 });
+  };
+  const auto filter_id = locator::resolver::filter_of(view, id);
+  auto members = filter_id ? resolver_.list_members(*assumed, id, request.version, scratch_of_this_thread().random)
+                           : Ice::StringSeq{id};
+  if (filter_id && !filters_.groups().find(*filter_id).empty()) {
+    filters_.filter_group(*filter_id, id, std::move(members), current, std::move(on_ordered));
+  } else {
+    on_ordered(members);
+  }
+  return true;
+}
+
+void locator_servant::answer_or_activate(waiting_request request) {
+  const auto state = service_.current();
+  auto lookup = find_again(request, state->view);
+  if (!lookup.should_wait()) return answer_later(request, lookup);
+  answer_after_activation(std::move(request), std::move(lookup.to_activate));
+}
+
 locate_result locator_servant::find_again(const waiting_request& request, const locator::view& view) {
   auto& buffers = scratch_of_this_thread();
-  return locator::resolver::find_adapter_again(view, request.id, request.version, buffers.random, buffers.group_proxy,
-                                               request.preference);
+  auto both_grids = view;
+  for (const auto& adapter : request.in_icegrid) both_grids.activity.adapters.set(&adapter);
+  return locator::resolver::find_adapter_again(both_grids, request.id, request.version, buffers.random,
+                                               buffers.group_proxy, request.preference);
 }
 
 void locator_servant::answer_after_activation(waiting_request request, locator::activation_candidates candidates) {

@@ -8,6 +8,7 @@
 #include "muster/grid/catalog/encoded_proxy.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/ice/locate/old_grid.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/locator/resolver.hpp"
 #include "muster/grid/registry/service.hpp"
@@ -21,6 +22,7 @@ struct locator_servant_options {
   std::uint64_t seed{};  ///< for random choices among the adapters of a replica group
   /// Log requests for unknown objects and adapters (IceGrid.Registry.Trace.Locator).
   bool logs_unknown{false};
+  old_grid* icegrid{nullptr};  ///< set during a move
 };
 
 /// Serves `<instance>/Locator` and `<instance>/Locator-<replica>` (`Ice::Locator` and `IceGrid::Locator`). This is the
@@ -53,6 +55,7 @@ class locator_servant final : public byte_servant {
     Ice::Current current;
     std::shared_ptr<IceInternal::IncomingAsync> incoming;
     locator::member_preference preference{};
+    catalog::adapter_map in_icegrid{};  ///< these have not moved, and count as active
   };
 
   [[nodiscard]] scratch& scratch_of_this_thread();
@@ -60,6 +63,11 @@ class locator_servant final : public byte_servant {
   /// Returns false if no filter applies to the request.
   [[nodiscard]] bool filter_members(IceInternal::Incoming& incoming, const adapter_request& request,
                                     const locator::view& view, const Ice::Current& current);
+  /// Returns false unless the request concerns a server that has not moved from IceGrid.
+  [[nodiscard]] bool ask_icegrid(IceInternal::Incoming& incoming, const adapter_request& request,
+                                 const locator::view& view, const Ice::Current& current);
+  /// For a request whose `preference` is complete.
+  void answer_or_activate(waiting_request request);
   [[nodiscard]] locator::locate_result find_again(const waiting_request& request, const locator::view& view);
   void answer_after_activation(waiting_request request, locator::activation_candidates candidates);
   void answer_later(const waiting_request& request, const locator::locate_result& lookup);

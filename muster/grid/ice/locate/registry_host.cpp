@@ -233,15 +233,22 @@ void registry_host::add_own_servants() {
   const auto& instance = settings.instance_name;
   // Other replicas and nodes look up this identity at the locator to learn this replica's internal endpoints.
   auto replica = published_endpoints(internal_).with_identity({"MusterReplica", instance});
-  const auto locator = std::make_shared<locator_servant>(
-      *service_, metrics_, log_, *filters_,
-      locator_servant_options{std::move(replica), options_.seed, /*logs_unknown=*/settings.trace.locator > 0});
+  auto* const icegrid = options_.icegrid;
+  const auto for_both_grids = [&](const std::shared_ptr<Ice::Object>& servant) {
+    return icegrid != nullptr ? with_icegrid_peers(servant, *icegrid) : servant;
+  };
+  const auto locator = for_both_grids(
+      std::make_shared<locator_servant>(*service_, metrics_, log_, *filters_,
+                                        locator_servant_options{std::move(replica), options_.seed,
+                                                                /*logs_unknown=*/settings.trace.locator > 0, icegrid}));
   client_->add(locator, {"Locator", instance});
   client_->add(locator, {"Locator-" + settings.replica_name, instance});
-  client_->add(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1), {"Query", instance});
+  client_->add(for_both_grids(std::make_shared<query_servant>(*service_, metrics_, *filters_, options_.seed + 1)),
+               {"Query", instance});
   client_->add(std::make_shared<finder_servant>(*service_), {"LocatorFinder", "Ice"});
-  server_->add(std::make_shared<locator_registry_servant>(*service_, metrics_, log_,
-                                                          settings.trace.locator > 1 || settings.trace.adapter > 0),
+  const auto registry = std::make_shared<locator_registry_servant>(
+      *service_, metrics_, log_, settings.trace.locator > 1 || settings.trace.adapter > 0);
+  server_->add(icegrid != nullptr ? with_icegrid_registrations(registry, *icegrid, *service_) : registry,
                {"LocatorRegistry", instance});
 }
 

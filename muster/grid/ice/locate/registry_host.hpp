@@ -17,6 +17,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/metrics/registry_metrics.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/ice/locate/old_grid.hpp"
 #include "muster/grid/ice/locate/registry_filters.hpp"
 #include "muster/grid/registry/service.hpp"
 
@@ -29,6 +30,7 @@ struct registry_host_options {
   /// Each user's account, from IceGrid.Registry.UserAccounts. If unset, no `RegistryUserAccountMapper` is served.
   std::optional<std::map<std::string, std::string, std::less<>>> user_accounts;
   std::shared_ptr<registry_filters> filters;  ///< null if no plug-in can add any
+  old_grid* icegrid{nullptr};                 ///< set during a move; it must outlive the communicator
 };
 
 /// The argument of the functions in `registry_host::callbacks::add_servants`. While they run, only the `internal`

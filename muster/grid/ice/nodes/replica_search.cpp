@@ -49,10 +49,40 @@ void replica_search::ask(const std::set<std::string>& connected_replicas) {
   {
     const std::lock_guard lock{mutex_};
     for (auto& [endpoint, entry] : locators_) {
+      entry.is_new = false;
       if (!std::exchange(entry.has_pending_request, true)) idle.emplace_back(endpoint, entry);
     }
   }
   for (const auto& [endpoint, entry] : idle) ask(endpoint, entry, connected_replicas);
+}
+
+void replica_search::ask_new_locators() {
+  std::vector<std::pair<std::string, known_locator>> added;
+  {
+    const std::lock_guard lock{mutex_};
+    for (auto& [endpoint, entry] : locators_) {
+      if (!std::exchange(entry.is_new, false)) continue;
+      entry.has_pending_request = true;
+      added.emplace_back(endpoint, entry);
+    }
+  }
+  try {
+    for (const auto& [endpoint, entry] : added) ask(endpoint, entry, /*connected_replicas=*/{});
+  } catch (const Ice::CommunicatorDestroyedException&) {
+    // The node is ending.
+  }
+}
+
+std::shared_ptr<Ice::LocatorPrx> replica_search::locator_of(const std::string& replica) {
+  const std::lock_guard lock{mutex_};
+  std::shared_ptr<Ice::LocatorPrx> found;
+  for (const auto& [endpoint, entry] : locators_) {
+    // Any replica may answer the discovery plug-in.
+    if (entry.origin == grid_node::found_by::discovery) continue;
+    if (entry.replica == replica) return entry.locator;
+    if (entry.last_replica == replica) found = entry.locator;
+  }
+  return found;
 }
 
 void replica_search::forget(const std::set<std::string>& strangers) {
@@ -89,6 +119,7 @@ void replica_search::ask_for_locators(Ice::LocatorPrx& locator) {
         {"Locator", instance_name_},
         [this](const std::shared_ptr<Ice::ObjectPrx>& locator_of_all_replicas) {
           if (locator_of_all_replicas) add(locator_of_all_replicas, grid_node::found_by::hearsay);
+          if (asks_all_) ask_new_locators();
         },
         [](const std::exception_ptr&) {});  // The next request for `MusterReplica` reports failures.
   } catch (const Ice::CommunicatorDestroyedException&) {
@@ -105,6 +136,7 @@ void replica_search::finish_request(const std::string& endpoint, const std::stri
     auto& entry = found->second;
     entry.has_pending_request = false;
     entry.replica = replica;
+    if (!replica.empty()) entry.last_replica = replica;
     if (std::exchange(entry.logged_failure, failure) == failure || failure.empty()) return;
   }
   log_.write(event{severity::warning, "locator_failed"}.with("endpoint", endpoint).with("message", failure));

@@ -31,17 +31,24 @@ class replica_search {
   /// `grid_node::ready` for the arguments of this function and the next.
   void ask(const std::set<std::string>& connected_replicas);
   void forget(const std::set<std::string>& strangers);
+  /// Call it before `ask`: each locator that the search hears of is then asked at once, so that `locator_of` knows it.
+  void ask_all_locators() noexcept { asks_all_ = true; }
+  /// `replica` is the text of its internal endpoints. Null if no locator has named that replica.
+  [[nodiscard]] std::shared_ptr<Ice::LocatorPrx> locator_of(const std::string& replica);
 
  private:
   struct known_locator {
     std::shared_ptr<Ice::LocatorPrx> locator;
     grid_node::found_by origin{};
-    std::string replica{};  ///< the internal endpoints that it has named last
+    std::string replica{};       ///< the internal endpoints that it has named last
+    std::string last_replica{};  ///< likewise, but a failure does not clear it
+    bool is_new{true};
     bool has_pending_request{false};
     std::string logged_failure{};
   };
 
   void ask(const std::string& endpoint, const known_locator& entry, const std::set<std::string>& connected_replicas);
+  void ask_new_locators();
   void ask_for_locators(Ice::LocatorPrx& locator);
   void finish_request(const std::string& endpoint, const std::string& replica, const std::string& failure);
   [[nodiscard]] std::string describe_failure(const std::exception_ptr& failure) const;
@@ -50,6 +57,7 @@ class replica_search {
   event_log& log_;
   const found_handler on_found_;
   bool requires_tls_{false};  ///< the default locator uses only TLS, so `add` ignores endpoints without TLS
+  bool asks_all_{false};
 
   std::mutex mutex_;
   std::map<std::string, known_locator> locators_;  ///< by endpoint

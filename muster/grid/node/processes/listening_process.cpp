@@ -6,12 +6,16 @@
 #include <array>
 #include <cerrno>
 #include <cstdlib>
+#include <cstring>
 #include <fstream>
 #include <map>
 #include <sstream>
+#include <utility>
 
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/file_user_guard.hpp"
+#include "muster/grid/node/processes/process_list.hpp"
+#include "muster/grid/node/processes/process_mark.hpp"
 
 namespace muster::os {
 namespace {
@@ -47,7 +51,71 @@ socket_owners sockets_of(std::span<const pid_t> pids) {
   return owners;
 }
 
+/// The table has the address as words of four bytes in this machine's order.
+std::string table_text_of(std::span<const std::uint8_t> address, std::uint16_t port) {
+  std::string out;
+  for (; !address.empty(); address = address.subspan(4)) {
+    std::uint32_t word = 0;
+    std::memcpy(&word, address.data(), sizeof word);
+    out += fmt::format("{:08X}", word);
+  }
+  return fmt::format("{}:{:04X}", out, port);
+}
+
+/// As a key of `socket_owners`. Empty if the socket has closed.
+std::string calling_socket_of(const local_connection& connection) {
+  const auto called_port = fmt::format(":{:04X}", connection.called_port);
+  const std::span<const std::uint8_t> address{connection.address};
+  const bool is_version_4 = address[10] == 0xff;
+  for (const auto& [path, wanted] :
+       {std::pair{"/proc/net/tcp", is_version_4 ? table_text_of(address.last(4), connection.port) : ""},
+        std::pair{"/proc/net/tcp6", table_text_of(address, connection.port)}}) {
+    std::ifstream table{path};
+    for (std::string line; !wanted.empty() && std::getline(table, line);) {
+      if (line.find(wanted) == line.npos) continue;
+      std::istringstream fields{line};
+      std::string skipped, local_address, remote_address, state, inode;
+      fields >> skipped >> local_address >> remote_address >> state;
+      for (int number = 5; number <= 10; ++number) fields >> inode;
+      if (local_address == wanted && remote_address.ends_with(called_port) && state == "01") {
+        return "socket:[" + inode + "]";
+      }
+    }
+  }
+  return {};
+}
+
+std::optional<uid_t> user_of(pid_t pid) {
+  const auto status = read_proc_file(pid, "status");
+  constexpr std::string_view label = "\nUid:";
+  const auto start = status.find(label);
+  if (start == status.npos) return std::nullopt;
+  return static_cast<uid_t>(std::strtoul(&status[start + label.size()], nullptr, 10));
+}
+
+std::vector<pid_t> relatives_of(pid_t server) {
+  const auto mark = mark_of(server);
+  const auto user = user_of(server);
+  std::set<pid_t> found{server};
+  const auto processes = list_processes();
+  for (std::size_t known = 0; std::exchange(known, found.size()) != found.size();) {
+    for (const auto& one : processes) {
+      // Any user can set a mark, and then start a program that becomes root.
+      const bool is_marked = mark != 0 && one.mark == mark && user.value_or(0) != 0 && user_of(one.pid) == user;
+      if (is_marked || found.contains(one.parent)) found.insert(one.pid);
+    }
+  }
+  return {found.begin(), found.end()};
+}
+
 }  // namespace
+
+bool belongs_to_server(const local_connection& connection, pid_t server) {
+  // The kernel may skip a row of its table if another one goes while it is being read.
+  auto socket = calling_socket_of(connection);
+  for (int retries = 2; socket.empty() && retries > 0; --retries) socket = calling_socket_of(connection);
+  return sockets_of(std::array{server}).contains(socket) || sockets_of(relatives_of(server)).contains(socket);
+}
 
 std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates, const std::set<std::uint16_t>& ports) {
   const auto owners = ports.empty() ? socket_owners{} : sockets_of(candidates);

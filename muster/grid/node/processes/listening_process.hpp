@@ -2,6 +2,7 @@
 
 #include <sys/types.h>
 
+#include <array>
 #include <cstdint>
 #include <optional>
 #include <set>
@@ -13,5 +14,16 @@ namespace muster::os {
 /// first.
 [[nodiscard]] std::optional<pid_t> find_listening_process(std::span<const pid_t> candidates,
                                                           const std::set<std::uint16_t>& ports);
+
+/// A TCP connection between two sockets of this machine, as its caller has it.
+struct local_connection {
+  std::array<std::uint8_t, 16> address{};  ///< the caller's; one of IPv4 is mapped
+  std::uint16_t port{0};
+  std::uint16_t called_port{0};
+};
+
+/// Whether the calling socket belongs to the process `server`, to a descendant, or to a process with the same mark and
+/// the same user. Any user can set a mark, so that alone proves nothing.
+[[nodiscard]] bool belongs_to_server(const local_connection& connection, pid_t server);
 
 }  // namespace muster::os

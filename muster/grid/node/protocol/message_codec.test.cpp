@@ -124,6 +124,7 @@ TEST(wire, version_5_appends_ports_to_a_report) {
 
 TEST(wire, version_6_adds_the_member_list_and_the_complaint) {
   expect_golden_bytes<to_node>("nodes-6", {{"member_list", member_list{{{{"a"}}}}}}, decode_to_node);
+  expect_golden_bytes<to_node>("nodes-6", {{"server_notice", server_notice{{{}}, {"s"}}}}, decode_to_node);
   expect_golden_bytes<to_replica>("nodes-6", {{"complaint", complaint{"t"}}}, decode_to_replica);
 }
 

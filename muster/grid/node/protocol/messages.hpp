@@ -347,7 +347,13 @@ struct member_list {
   std::vector<member> replicas{};
 };
 
+/// Says more about the servers of the next assignment. Needs `version_with_members`.
+struct server_notice {
+  std::vector<catalog::encoded_proxy> objects{};  ///< their well-known objects, and those of their groups
+  std::vector<std::string> disabled{};            ///< IceGrid has had them disabled, so the node disables them too
+};
+
 using to_node = std::variant<refusal, welcome, replica_status, ping, assignment, request, removal_notice, update_notice,
-                             agent_data, member_list>;
+                             agent_data, member_list, server_notice>;
 
 }  // namespace muster::node_protocol

@@ -178,7 +178,7 @@ void set_owner(const file_owner& owner, const std::filesystem::path& directory) 
 
 void set_owner_of_files(const file_owner& owner, const std::filesystem::path& directory) {
   if (::geteuid() != 0) return;
-  for (const char* name : {"data.mdb", "lock.mdb", "muster.lock", "icedb.lock"}) {
+  for (const char* name : {"data.mdb", "lock.mdb", "muster.lock", "icedb.lock", "icegrid-import"}) {
     (void)!::lchown((directory / name).c_str(), owner.user, owner.group);
   }
 }

@@ -49,11 +49,16 @@ bool agent::restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant
   };
   const bool is_reload = stored.is_handed_over && age_of(stored.saved_at_ms) < reload_time_max;
   stored.is_handed_over = is_reload;
+  if (is_reload) local_.resume_ttls(stored.ttls, now);
+  if (!stored.facts) {
+    if (is_reload) start_ends_at_ = instant_never;
+    return is_reload;
+  }
   if (!is_reload) withheld_until_ = now + stored_knowledge_delay;
   last_contact_ = now - age_of(stored.last_contact_ms);
   is_cut_off_ = stored.was_cut_off;
   if (is_cut_off_) replicas_.doubt_lone_replica(now + remove_after_);
-  facts_ = std::make_shared<const grid_facts>(std::move(stored.facts));
+  facts_ = std::make_shared<const grid_facts>(*std::move(stored.facts));
   mirror_.restore(std::move(stored), now);
   return is_reload;
 }
@@ -71,7 +76,7 @@ void agent::handle_session(const session_event& happened, instant now) {
   }
   if (happened.what == closed) std::erase_if(closes_at_, [link](const auto& entry) { return entry.second == link; });
   if (!replicas_.has(link)) return;
-  if (happened.what == closed) return replicas_.handle_closed(link);
+  if (happened.what == closed) return replicas_.handle_closed(link, now);
   replicas_.handle_traffic(link, now);
   if (happened.what != data || !replicas_.is_heard(link, now)) return;
   auto message = decode_to_agent(happened.content);
@@ -87,7 +92,7 @@ void agent::receive(link_id link, to_agent message, instant now) {
   const bool is_from_source = link == subscribed_ && link == replicas_.source();
   std::visit(overloaded{
                  [&](rejection& refused) {
-                   replicas_.handle_closed(link);
+                   replicas_.handle_closed(link, now);
                    closes_at_.emplace(now + session_retry_delay, link);
                    if (std::exchange(logged_rejection_, refused.reason) == refused.reason) return;
                    ready_.events.push_back(event{severity::error, "agent_refused"}.with("message", refused.reason));
@@ -246,7 +251,8 @@ void agent::publish() {
       published_->picture.local.host == reported_.host && published_->topics.is_same_as(mirror_.known_topics()) &&
       published_->facts == facts_ && published_->has_source == has_source_ && published_->is_starting == is_starting &&
       published_->follows_everything == follows_everything && published_->is_withheld == is_withheld &&
-      published_->is_cut_off == is_cut_off_ && published_->picture.knows_master == knows_master) {
+      published_->is_cut_off == is_cut_off_ && published_->source_name == replicas_.source_name() &&
+      published_->picture.knows_master == knows_master) {
     return;
   }
   knowledge next{.picture = {mirror_.view(), reported_, knows_master},
@@ -257,6 +263,7 @@ void agent::publish() {
                  .follows_everything = follows_everything,
                  .last_contact = last_contact_,
                  .stamps = mirror_.stamps(),
+                 .source_name = std::string{replicas_.source_name()},
                  .is_cut_off = is_cut_off_,
                  .is_withheld = is_withheld};
   if (facts_) next.picture.peers = facts_->peers;

@@ -46,6 +46,8 @@ class agent {
 
   /// Call it first. The agent answers from this until a replica has spoken. Returns whether a reload has just left it.
   bool restore(stored_knowledge stored, std::int64_t wall_clock_ms, instant now);
+  /// For `stored_knowledge::ttls`.
+  [[nodiscard]] services::ttl_remainders ttls(instant now) const { return local_.ttls(now); }
   void handle_session(const session_event& happened, instant now);
   /// See `local_services`. Also fails like `services::claims::check`. While the source answers promptly, an edit is
   /// answered only when that replica shows it.

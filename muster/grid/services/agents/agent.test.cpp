@@ -312,6 +312,7 @@ TEST_F(an_agent_with_a_copy, keeps_it_passing_across_a_reload_but_not_across_a_r
   for (const bool is_reload : {true, false}) {
     auto stored = decode_stored_knowledge(encode(known->to_store(/*wall_clock_ms=*/1, now))).value();
     stored.is_handed_over = is_reload;
+    stored.facts.emplace();
     agent next{{host_named("a")}, {}, /*wall_clock_ms=*/2, now};
     EXPECT_EQ(next.restore(std::move(stored), /*wall_clock_ms=*/2, now), is_reload);
     const auto first = next.poll_ready(/*wall_clock_ms=*/2, now).knowledge;

@@ -96,8 +96,8 @@ void directory::forget(const std::string& agent) {
 }
 
 void directory::note_presence(const std::string& agent, const entry& known) {
-  // A server is missed as a replica.
-  const bool is_gone = known.is_leaving || known.host.role == catalog::host_role::server;
+  // Another server is missed as a replica.
+  const bool is_gone = known.is_leaving || (known.host.role == catalog::host_role::server && agent != own_name_);
   const auto otherwise = known.is_silent ? presence::lost : presence::heard;
   presence_changes_.push_back({agent, is_gone ? presence::gone : otherwise});
 }
@@ -117,8 +117,12 @@ void directory::note_missed_pings(const std::string& agent, instant now) {
   if (agent == own_name_) return;
   if (now > std::exchange(last_loss_at_, now) + loss_gap_max && !is_cut_off_) lost_together_.clear();
   lost_together_.insert(agent);
-  const std::size_t own_heard = stamp_of(own_name_).hearing >= hearing::closed ? 1 : 0;
-  if (lost_together_.size() < 2 || agents_heard() > own_heard) return;
+  const auto proves_network = [&](const auto& other) {
+    const auto& known = other.second;
+    const bool has_just_closed = !known.has_session && known.deadline - grace > now - loss_gap_max;
+    return other.first != own_name_ && !known.is_silent && (known.has_session || has_just_closed);
+  };
+  if (lost_together_.size() < 2 || std::ranges::any_of(agents_, proves_network)) return;
   is_cut_off_ = true;
   cut_off_ends_at_ = instant_never;
 }

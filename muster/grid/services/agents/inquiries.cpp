@@ -12,6 +12,7 @@ namespace {
 
 /// A replica that is cut off loses the first machine up to a second before the last one.
 constexpr duration cut_off_notice_time = std::chrono::milliseconds{1500};
+constexpr duration witness_wait_max = std::chrono::seconds{6};
 /// No replica shows a dead incarnation as heard for so long. So this one lives, and its machine's clock was set back.
 constexpr duration incarnation_proof_time = std::chrono::seconds{10};
 /// Replicas notice an agent's arrival or failure at different times, and tell their attendance once a second.
@@ -143,6 +144,9 @@ bool inquiries::accept_silence(const statement& of_source, bool is_only_witness,
       return false;
     }
   }
+  // A source that has just started knows only the machines that reach it.
+  const bool is_doubtful = told.hearing == hearing::absent && shown != nullptr && shown->hearing >= hearing::closed;
+  if (is_doubtful && replicas_.awaits_witness(now) && !is_due(of_source.since + witness_wait_max, now)) return false;
   mirror_.show(of_source.picture, /*is_from_source=*/true);
   differences_.clear();  // a witness may hear the machine again before its digest has changed
   return true;

@@ -7,10 +7,9 @@ namespace muster::agents {
 
 stored_knowledge knowledge::to_store(std::int64_t wall_clock_ms, instant now) const {
   const auto age_ms = has_source ? 0 : (now - last_contact) / std::chrono::milliseconds{1};
-  stored_knowledge out{.saved_at_ms = wall_clock_ms,
-                       .last_contact_ms = wall_clock_ms - age_ms,
-                       .was_cut_off = is_cut_off,
-                       .facts = *facts};
+  stored_knowledge out{
+      .saved_at_ms = wall_clock_ms, .last_contact_ms = wall_clock_ms - age_ms, .was_cut_off = is_cut_off};
+  if (facts) out.facts = *facts;
   auto followed = picture.services;
   for (const auto& outline : followed.outlines) out.outlines.changed.push_back(outline.value);
   for (const auto& topic : topics) out.topics.push_back(topic.name);

@@ -26,6 +26,7 @@ struct knowledge {
   bool follows_everything{false};             ///< and will go on, whether or not anybody wants it
   instant last_contact{};                     ///< with a source; up to date only without one
   catalog::named_map<machine_stamp> stamps{};
+  std::string source_name{};
   bool is_cut_off{false};   ///< its last source was
   bool is_withheld{false};  ///< it comes from the disk and may be old, so callers wait a moment for a replica
 
@@ -39,7 +40,6 @@ struct knowledge {
     const auto found = coverage_if(facts != nullptr && view.outlines.get(topic) == nullptr);
     return found == coverage::unknown && view.by_name.get(topic) != nullptr ? coverage::known : found;
   }
-  /// There must be `facts`.
   [[nodiscard]] stored_knowledge to_store(std::int64_t wall_clock_ms, instant now) const;
 
  private:

@@ -275,8 +275,8 @@ void local_services::show_host() {
     host.checks.insert(host.checks.begin(), {std::move(check), failure});
   };
   if (machine_.has_lost_address) {
-    add_failure({"machineAddress", "Address of the machine", "the machine no longer has the address " + own_.address,
-                 catalog::check_kind::external});
+    add_failure({std::string{services::address_check_id}, "Address of the machine",
+                 "the machine no longer has the address " + own_.address, catalog::check_kind::external});
   }
   if (machine_.is_drained) {
     add_failure({catalog::maintenance_id_of(/*instance_id=*/{}), "Node Maintenance Mode", "it is drained",

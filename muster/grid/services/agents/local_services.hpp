@@ -61,6 +61,8 @@ class local_services {
   void handle_probe(const services::probe& finished, const services::probe_outcome& outcome, instant now);
   void handle_stored(const result<void>& outcome, instant now);
   void handle_machine(machine_state state);
+  void resume_ttls(const services::ttl_remainders& left, instant now) { monitor_.resume(left, now); }
+  [[nodiscard]] services::ttl_remainders ttls(instant now) const { return monitor_.remainders(now); }
 
   [[nodiscard]] ready poll_ready(std::int64_t wall_clock_ms, instant now);
   [[nodiscard]] instant next_deadline() const noexcept;

@@ -223,7 +223,8 @@ struct stored_knowledge {
   std::int64_t last_contact_ms{0};
   bool is_handed_over{false};  ///< by a reload, so nothing has changed since
   bool was_cut_off{false};
-  grid_facts facts{};
+  std::map<std::string, std::int64_t> ttls{};  ///< the `services::ttl_remainders` of a reload
+  std::optional<grid_facts> facts{};           ///< without them, the agent has never heard of its grid
   outline_update outlines{};
   std::vector<std::string> topics{};
   stamped_update content{};  ///< of all these topics

@@ -18,11 +18,12 @@ constexpr duration probation = std::chrono::seconds{2};
 constexpr duration probation_max = std::chrono::seconds{5};
 /// The replicas notice an agent's failure at slightly different times. That must not make all agents move.
 constexpr duration switch_delay = std::chrono::seconds{3};
+constexpr duration reload_return_time = std::chrono::seconds{5};
 
 }  // namespace
 
 void source_choice::handle_opened(link_id link, const std::string& replica_name, bool can_testify, instant now) {
-  replicas_[link] = {replica_name == own_name_, prng{seed_ ^ link.value()}(), now, can_testify};
+  replicas_[link] = {replica_name, replica_name == own_name_, prng{seed_ ^ link.value()}(), now, can_testify};
   begin_probation(link, now);
 }
 
@@ -48,7 +49,8 @@ void source_choice::handle_census(link_id link, const census& counted, instant n
   one.counted = counted;
 }
 
-void source_choice::handle_closed(link_id link) {
+void source_choice::handle_closed(link_id link, instant now) {
+  may_return_until_ = now + reload_return_time;
   replicas_.erase(link);
   if (source_ == link) source_.reset();
 }
@@ -103,6 +105,12 @@ std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
     if (one.can_testify && can_serve(one, now)) out.emplace(link, one.present.digest);
   }
   return out;
+}
+
+bool source_choice::awaits_witness(instant now) const {
+  return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
+           return is_heard(entry.first, now) && !can_serve(entry.second, now);
+         });
 }
 
 instant source_choice::next_deadline() const noexcept { return std::min(next_change_at_, switch_at_); }

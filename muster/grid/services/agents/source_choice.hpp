@@ -28,7 +28,7 @@ class source_choice {
   void handle_attendance(link_id link, const attendance& present) { replicas_.at(link).present = present; }
   /// The agent has failed to decode a message, so it cannot read from this replica any more.
   void handle_unreadable(link_id link) { replicas_.at(link).is_readable = false; }
-  void handle_closed(link_id link);
+  void handle_closed(link_id link, instant now);
   /// Returns whether the source has changed.
   bool advance(instant now);
 
@@ -39,6 +39,8 @@ class source_choice {
   [[nodiscard]] bool can_testify(link_id link) const { return replicas_.at(link).can_testify; }
   /// The replicas that could be the source, and can testify, with the digests of their attendance.
   [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
+  /// Whether a replica that is no witness now may soon be one, because it is starting or has just returned.
+  [[nodiscard]] bool awaits_witness(instant now) const;
   /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
   /// As of the last `advance`.
@@ -46,12 +48,15 @@ class source_choice {
   [[nodiscard]] bool is_grid_small() const { return source_ && replicas_.at(*source_).counted.is_small; }
   [[nodiscard]] bool is_source_cut_off() const { return source_ && replicas_.at(*source_).present.is_cut_off; }
   [[nodiscard]] bool is_source_own() const { return source_ && replicas_.at(*source_).is_own; }
-  [[nodiscard]] bool has_had_source() const noexcept { return has_had_source_; }
+  [[nodiscard]] std::string_view source_name() const {
+    return source_ ? std::string_view{replicas_.at(*source_).name} : "";
+  }
   [[nodiscard]] instant last_contact() const noexcept { return last_contact_; }
   [[nodiscard]] instant next_deadline() const noexcept;
 
  private:
   struct replica {
+    std::string name{};
     bool is_own{false};
     std::uint64_t lot{0};
     instant last_heard{};
@@ -76,6 +81,7 @@ class source_choice {
   bool has_had_source_{false};
   instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
   instant lone_doubt_ends_at_{};
+  instant may_return_until_{};  ///< the replica whose session has closed last
   instant last_contact_;
   instant switch_at_{instant_never};  ///< set while another replica is better
 };

@@ -181,7 +181,8 @@ TEST(agent_wire, stored_knowledge_has_the_bytes_of_format_1) {
   const stored_knowledge stored{.saved_at_ms = 300,
                                 .last_contact_ms = 2,
                                 .is_handed_over = true,
-                                .facts = {.leader = "l"},
+                                .ttls = {{"c", 7}},
+                                .facts = grid_facts{.leader = "l"},
                                 .topics = {"w"},
                                 .content = {.stamps = {{"m", hearing::heard, {4, 5}}}}};
   expect_golden_bytes<stored_knowledge>("agents-2", {{"stored_knowledge", stored}}, encode, decode_stored_knowledge);

@@ -6,6 +6,7 @@
 
 #include "muster/base/trim.hpp"
 #include "muster/grid/catalog/descriptor/plan.hpp"
+#include "muster/grid/services/edits.hpp"
 
 namespace muster::problems {
 namespace {
@@ -94,6 +95,15 @@ findings examine_node(std::string_view name, bool is_needed, bool is_lost, const
     add_warnings(out, fmt::format("node '{}'", name), node->condition->daemon);
   }
   return out;
+}
+
+std::optional<finding> examine_address(const catalog::host& host) {
+  for (const auto& check : host.checks) {
+    if (host.role == catalog::host_role::external || check.definition.id != services::address_check_id) continue;
+    return finding{kind::address_lost,
+                   fmt::format("the machine of agent '{}' no longer has the address {}", host.name, host.address)};
+  }
+  return std::nullopt;
 }
 
 findings examine_server(const deployment::reported_server& server) {

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -33,6 +34,7 @@ struct replica_view {
 /// A node `is_needed` if servers are deployed on it. Any other may be absent, unless it is an agent that `is_lost`.
 [[nodiscard]] findings examine_node(std::string_view name, bool is_needed, bool is_lost,
                                     const deployment::grid_state& grid);
+[[nodiscard]] std::optional<finding> examine_address(const catalog::host& host);
 [[nodiscard]] findings examine_server(const deployment::reported_server& server);
 [[nodiscard]] findings examine_service(const services::service& service);
 [[nodiscard]] findings examine_group(const catalog::replica_group& group, const catalog::state& stored,

@@ -23,6 +23,7 @@ enum class kind : std::uint8_t {
   node_down,
   node_never_connected,
   agent_missing,
+  address_lost,
   other_grid,
   name_conflict,
   disk_filling,
@@ -34,15 +35,17 @@ enum class kind : std::uint8_t {
   group_unavailable,
   removal_paused,
   service_unavailable,
+  icegrid_move,
 };
 
 inline constexpr auto kind_names = std::to_array<std::string_view>(
-    {"no_master",           "replica_in_trouble",  "replica_refused",     "data_differs",        "slave_missing",
-     "slave_behind",        "application_invalid", "rollout_interrupted", "node_down",           "node_never_connected",
-     "agent_missing",       "other_grid",          "name_conflict",       "disk_filling",        "certificate_expiring",
-     "installation_failed", "server_start_failed", "server_crashing",     "server_check_failed", "group_unavailable",
-     "removal_paused",      "service_unavailable"});
-static_assert(kind_names.size() == static_cast<std::size_t>(kind::service_unavailable) + 1);
+    {"no_master",           "replica_in_trouble",   "replica_refused",     "data_differs",
+     "slave_missing",       "slave_behind",         "application_invalid", "rollout_interrupted",
+     "node_down",           "node_never_connected", "agent_missing",       "address_lost",
+     "other_grid",          "name_conflict",        "disk_filling",        "certificate_expiring",
+     "installation_failed", "server_start_failed",  "server_crashing",     "server_check_failed",
+     "group_unavailable",   "removal_paused",       "service_unavailable", "icegrid_move"});
+static_assert(kind_names.size() == static_cast<std::size_t>(kind::icegrid_move) + 1);
 
 [[nodiscard]] constexpr std::string_view to_string(kind value) {
   return kind_names.at(static_cast<std::size_t>(value));
@@ -67,7 +70,7 @@ struct problem final : catalog::counted<problem> {
 
   std::string key;  ///< sorts by kind, then by subject
   problems::kind kind;
-  std::string_view subject_type;  ///< a literal: replica, application, node, server, group or service
+  std::string_view subject_type;  ///< a literal: replica, application, node, server, group, service or grid
   std::string subject;
   std::string message;
   std::int64_t since_ms;  ///< when this replica has first seen it, by the wall clock

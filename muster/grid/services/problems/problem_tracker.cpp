@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
@@ -33,9 +33,17 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   for_each_changed(previous.grid.complaints, grid.complaints, add_node);
   for_each_changed(previous.grid.rivals, grid.rivals, add_node);
   for_each_changed(previous.lost_agents, state_.lost_agents, add_node);
+  observation::for_each_difference(previous.services.hosts, state_.services.hosts,
+                                   [&](const auto* before, const auto* after) {
+                                     if (before != nullptr && examine_address(*before->value)) {
+                                       nodes.insert(before->value->name);
+                                     }
+                                     if (after != nullptr && examine_address(*after->value)) {
+                                       nodes.insert(after->value->name);
+                                     }
+                                   });
   for (const auto& name : nodes) {
-    const bool is_lost = state_.lost_agents.get(name) != nullptr;
-    set_findings("node", name, examine_node(name, groups_of_node_.contains(name), is_lost, grid));
+    set_findings("node", name, examine_node_here(name));
     add_groups(groups_of_node_, name);
   }
   for_each_changed(previous.grid.servers, grid.servers, [&](auto id, const auto* server) {
@@ -44,7 +52,7 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
   });
   for (const auto& id : groups) {
     const auto* group = state_.stored.find_replica_group(id);
-    set_findings("group", id, group != nullptr ? examine_group(*group, state_.stored, grid) : findings{});
+    set_findings("group", id, group != nullptr ? examine_group_here(*group) : findings{});
   }
   observation::for_each_difference(
       previous.services.by_name, state_.services.by_name, [&](const auto* before, const auto* after) {
@@ -53,9 +61,55 @@ std::vector<event> problem_tracker::update(observed_state next, std::int64_t wal
         }
         if (after == nullptr) return;
         this->set_findings("service", after->value.name,
-                           after->value.is_built_in() ? findings{} : examine_service(after->value));
+                           after->value.is_built_in() ? findings{} : examine_service_here(after->value));
       });
+  if (state_.move_trouble) update_move();
   return std::exchange(events_, {});
+}
+
+bool problem_tracker::is_unmoved(const std::string& node) const {
+  return state_.move_trouble && groups_of_node_.contains(node) && state_.grid.nodes.find(node) == nullptr;
+}
+
+findings problem_tracker::examine_node_here(const std::string& name) const {
+  const bool is_lost = state_.lost_agents.get(name) != nullptr;
+  auto found = examine_node(name, groups_of_node_.contains(name) && !is_unmoved(name), is_lost, state_.grid);
+  const auto* host = state_.services.find_host(name);
+  if (auto lost = host != nullptr ? examine_address(*host) : std::nullopt) found.push_back(*std::move(lost));
+  return found;
+}
+
+findings problem_tracker::examine_group_here(const catalog::replica_group& group) const {
+  for (const auto& member : group.deployed_members) {
+    if (is_unmoved(member.entry.node)) return {};
+  }
+  return examine_group(group, state_.stored, state_.grid);
+}
+
+findings problem_tracker::examine_service_here(const services::service& service) const {
+  auto found = examine_service(service);
+  if (found.empty() || !state_.move_trouble) return found;
+  for (const auto& instance : service.instances) {
+    if (is_unmoved(instance.value.node)) return {};
+  }
+  return found;
+}
+
+void problem_tracker::update_move() {
+  std::vector<std::string> unmoved;
+  for (const auto& [node, groups] : groups_of_node_) {
+    if (!is_unmoved(node)) continue;
+    const bool has_left = state_.grid.seen_nodes.find(node) != nullptr;
+    unmoved.push_back(fmt::format("'{}'{}", node, has_left ? " (it has moved back, or is down)" : ""));
+  }
+  const auto& trouble = *state_.move_trouble;
+  auto text = fmt::format("these nodes have not moved from IceGrid: {}{}{}", fmt::join(unmoved, ", "),
+                          trouble.empty() ? "" : "; ", trouble);
+  if (unmoved.empty()) {
+    text = fmt::format("all nodes have moved, {} restart each replica without Muster.Registry.IceGrid.Locator",
+                       trouble.empty() ? "so stop IceGrid, and" : "but " + trouble + "; if you can do without it,");
+  }
+  set_findings("grid", "IceGrid", {{kind::icegrid_move, std::move(text)}});
 }
 
 void problem_tracker::update_replicas(const observed_state& previous) {

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -19,6 +20,7 @@ struct observed_state {
   std::vector<replica_view> replicas;
   services::view services{};
   agents::lost_agents lost_agents{};
+  std::optional<std::string> move_trouble{};  ///< set during a move from IceGrid, and empty if nothing is wrong with it
 };
 
 /// Keeps the list of problems. Sans-IO, and owned by one strand.
@@ -34,6 +36,12 @@ class problem_tracker {
 
   void update_replicas(const observed_state& previous);
   void update_applications(const observed_state& previous, names& nodes, names& groups);
+  /// Whether the node may still be IceGrid's, so that this grid cannot judge its servers.
+  [[nodiscard]] bool is_unmoved(const std::string& node) const;
+  [[nodiscard]] findings examine_service_here(const services::service& service) const;
+  [[nodiscard]] findings examine_node_here(const std::string& name) const;
+  [[nodiscard]] findings examine_group_here(const catalog::replica_group& group) const;
+  void update_move();
   void set_findings(std::string_view subject_type, std::string_view subject, const findings& found);
   void log(severity level, std::string_view name, const problem& changed);
 

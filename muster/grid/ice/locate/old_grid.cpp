@@ -1,0 +1,236 @@
+#include "muster/grid/ice/locate/old_grid.hpp"
+
+#include <algorithm>
+#include <mutex>
+#include <utility>
+#include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/locator/requests.hpp"
+
+namespace muster::ice {
+namespace {
+
+bool has_moved(const locator::view& view, const std::string& node) {
+  const auto* found = view.activity.nodes.find(node);
+  return found != nullptr && found->presence != locator::node_presence::awaited;
+}
+
+/// For an adapter that has moved: whether it is more than a last resort.
+bool serves_well(const locator::activity& activity, const descriptor::adapter_entry& adapter) {
+  if (activity.adapters.find(adapter.id) == nullptr) return starts_soon(activity.startability_of(adapter));
+  return !activity.is_failing(adapter.id) &&
+         activity.nodes.find(adapter.node)->presence == locator::node_presence::responsive;
+}
+
+/// Asks for as many adapters at once as are missing. IceGrid starts those that it is asked for.
+class unmoved_search : public std::enable_shared_from_this<unmoved_search> {
+ public:
+  struct member {
+    std::string id;
+    bool has_moved{false};
+    bool is_active{false};  ///< here; one that must first start may fail to
+  };
+
+  unmoved_search(old_grid& icegrid, registry::service& service, std::vector<member> members, std::size_t wanted,
+                 locator::encoding version, std::function<void(catalog::adapter_map)> done)
+      : icegrid_{icegrid},
+        service_{service},
+        members_{std::move(members)},
+        missing_{wanted},
+        version_{version},
+        done_{std::move(done)} {}
+
+  void advance() {
+    std::vector<std::string> asked;
+    {
+      const std::lock_guard lock{mutex_};
+      for (; next_ < members_.size() && asked.size() < missing_; ++next_) {
+        if (!members_[next_].has_moved) asked.push_back(members_[next_].id);
+        if (members_[next_].is_active) --missing_;
+      }
+      awaited_ = asked.size();
+    }
+    if (asked.empty()) return done_(found_);
+    const bool has_other = std::ranges::any_of(members_, &member::has_moved) || !found_.empty();
+    for (const auto& id : asked) ask(id, has_other ? old_grid::patience::brief : old_grid::patience::full);
+  }
+
+ private:
+  void ask(const std::string& id, old_grid::patience wait) {
+    bytes params;
+    const auto start = locator::begin_encapsulation(params, version_);
+    locator::append_string(params, id);
+    locator::end_encapsulation(params, start);
+    // IceGrid may wait a minute for a node that has stopped.
+    const auto is_here = [&service = service_, id] {
+      const auto state = service.current();
+      const auto* adapter = state->view.state.find_deployed_adapter(id);
+      return adapter != nullptr && has_moved(state->view, adapter->entry.node);
+    };
+    icegrid_.call({"Locator", "findAdapterById", Ice::OperationMode::Nonmutating, std::move(params), is_here}, wait,
+                  [self = shared_from_this(), id, is_here](const std::optional<old_grid::answer>& answer) {
+                    self->take(id, is_here() ? std::nullopt : answer);
+                  });
+  }
+
+  void take(const std::string& id, const std::optional<old_grid::answer>& answer) {
+    const auto reply = locator::read_proxy(answer && answer->is_ok ? byte_view{answer->body} : byte_view{});
+    {
+      const std::lock_guard lock{mutex_};
+      if (reply && reply->params.has_endpoints()) {
+        found_.set(catalog::adapter::make(id, /*replica_group=*/{}, reply->params.content(), /*row_key=*/0));
+        --missing_;
+      }
+      if (--awaited_ != 0) return;
+    }
+    advance();
+  }
+
+  old_grid& icegrid_;
+  registry::service& service_;
+  const std::vector<member> members_;
+  std::mutex mutex_;
+  std::size_t next_{0};
+  std::size_t missing_;
+  std::size_t awaited_{0};
+  catalog::adapter_map found_;
+  const locator::encoding version_;
+  const std::function<void(catalog::adapter_map)> done_;
+};
+
+class peer_finder final : public Ice::Object {
+ public:
+  peer_finder(std::shared_ptr<Ice::Object> servant, old_grid& icegrid)
+      : servant_{std::move(servant)}, icegrid_{icegrid} {}
+
+  bool _iceDispatch(IceInternal::Incoming& incoming, const Ice::Current& current) override {
+    // The first call marks the start of the parameters, and the second returns there.
+    incoming.startOver();
+    const Ice::Byte* first = nullptr;
+    Ice::Int size = 0;
+    incoming.readParamEncaps(first, size);
+    const byte_view params{first, static_cast<std::size_t>(size)};
+    if (!is_from_peer(current, params)) {
+      incoming.startOver();
+      return servant_->_iceDispatch(incoming, current);
+    }
+    icegrid_.call(
+        {current.id.name == "Query" ? "Query" : "Locator",
+         current.operation,
+         current.mode,
+         {params.begin(), params.end()}},
+        old_grid::patience::full,
+        [pending = IceInternal::IncomingAsync::create(incoming)](const std::optional<old_grid::answer>& answer) {
+          if (!answer) return fail_dispatch(*pending, {errc::unavailable, "IceGrid does not answer"});
+          pending->writeParamEncaps(answer->body.data(), static_cast<Ice::Int>(answer->body.size()), answer->is_ok);
+          pending->completed();
+        });
+    return false;
+  }
+
+ private:
+  static bool is_from_peer(const Ice::Current& current, byte_view params) {
+    if (current.ctx.contains(old_grid::loop_guard)) return false;
+    if (current.operation == "findAllObjectsByType") {
+      return unwrap(locator::read_string(params)).params == "::IceGrid::InternalRegistry";
+    }
+    if (current.operation != "findObjectById") return false;
+    const auto wanted = unwrap(locator::read_identity(params)).params;
+    return wanted.category == current.id.category && wanted.name.starts_with("InternalRegistry-");
+  }
+
+  const std::shared_ptr<Ice::Object> servant_;
+  old_grid& icegrid_;
+};
+
+class registration_relay final : public Ice::BlobjectArrayAsync {
+ public:
+  registration_relay(std::shared_ptr<Ice::BlobjectArrayAsync> servant, old_grid& icegrid, registry::service& service)
+      : servant_{std::move(servant)}, icegrid_{icegrid}, service_{service} {}
+
+  void ice_invokeAsync(std::pair<const Ice::Byte*, const Ice::Byte*> in,
+                       std::function<void(bool, const std::pair<const Ice::Byte*, const Ice::Byte*>&)> response,
+                       std::function<void(std::exception_ptr)> on_failure, const Ice::Current& current) override {
+    if (!is_of_unmoved_server(current, to_view(in))) {
+      return servant_->ice_invokeAsync(in, response, on_failure, current);
+    }
+    const bytes params{in.first, in.second};
+    icegrid_.call({"LocatorRegistry", current.operation, current.mode, params}, old_grid::patience::full,
+                  [=, this](const std::optional<old_grid::answer>& answer) {
+                    if (answer && answer->is_ok) return response(/*ok=*/true, to_range(answer->body));
+                    // The node may have moved, and only lack its session for a moment.
+                    servant_->ice_invokeAsync(to_range(params), response, on_failure, current);
+                  });
+  }
+
+ private:
+  [[nodiscard]] bool is_of_unmoved_server(const Ice::Current& current, byte_view params) const {
+    const bool has_group = current.operation == "setReplicatedAdapterDirectProxy";
+    const bool is_process = current.operation == "setServerProcessProxy";
+    const bool registers = has_group || is_process || current.operation == "setAdapterDirectProxy";
+    if (!registers || current.ctx.contains(old_grid::loop_guard)) return false;
+    const auto id = unwrap(has_group ? locator::read_replicated_adapter_registration(params)
+                                     : locator::read_adapter_registration(params))
+                        .params.adapter_id;
+    const auto state = service_.current();
+    const auto& view = state->view;
+    if (const auto* server = is_process ? view.state.find_server(id) : nullptr) {
+      return !has_moved(view, server->entry.node);
+    }
+    const auto* adapter = is_process ? nullptr : view.state.find_deployed_adapter(id);
+    return adapter != nullptr && !has_moved(view, adapter->entry.node);
+  }
+
+  const std::shared_ptr<Ice::BlobjectArrayAsync> servant_;
+  old_grid& icegrid_;
+  registry::service& service_;
+};
+
+}  // namespace
+
+std::optional<locator::view> with_unmoved_startable(const locator::view& view, std::string_view id) {
+  std::optional<locator::view> out;
+  const auto assume_startable = [&](const descriptor::adapter_entry& adapter) {
+    if (has_moved(view, adapter.node)) return;
+    auto& activity = (out ? *out : out.emplace(view)).activity;
+    constexpr float unknown_load = -1;
+    activity.nodes.set(new locator::node_activity{
+        adapter.node, locator::node_presence::responsive, {unknown_load, unknown_load, unknown_load}});
+    activity.servers.set(new locator::server_activity{adapter.server, /*in_is_enabled=*/true,
+                                                      locator::startability::startable, /*in_load_factor=*/1});
+  };
+  if (const auto* adapter = view.state.find_deployed_adapter(id)) assume_startable(adapter->entry);
+  if (const auto* group = view.state.find_replica_group(id)) {
+    for (const auto& member : group->deployed_members) assume_startable(member.entry);
+  }
+  return out;
+}
+
+void find_unmoved(old_grid& icegrid, registry::service& service, std::string_view id, std::vector<std::string> order,
+                  locator::encoding version, std::function<void(catalog::adapter_map)> done) {
+  const auto state = service.current();
+  const auto& view = state->view;
+  std::vector<unmoved_search::member> members;
+  for (auto& adapter_id : order) {
+    const auto* adapter = view.state.find_deployed_adapter(adapter_id);
+    if (adapter == nullptr) continue;  // a filter may return any id
+    const auto& entry = adapter->entry;
+    const bool is_here = has_moved(view, entry.node);
+    if (is_here && !serves_well(view.activity, entry)) continue;
+    members.push_back({std::move(adapter_id), is_here, is_here && view.activity.adapters.find(entry.id) != nullptr});
+  }
+  const auto* group = view.state.find_replica_group(id);
+  const int n_replicas = group != nullptr && group->is_deployed() ? group->deployment->entry.n_replicas : 0;
+  const auto wanted = n_replicas == 0 ? members.size() : static_cast<std::size_t>(std::max(n_replicas, 1));
+  std::make_shared<unmoved_search>(icegrid, service, std::move(members), wanted, version, std::move(done))->advance();
+}
+
+std::shared_ptr<Ice::Object> with_icegrid_peers(std::shared_ptr<Ice::Object> servant, old_grid& icegrid) {
+  return std::make_shared<peer_finder>(std::move(servant), icegrid);
+}
+
+std::shared_ptr<Ice::Object> with_icegrid_registrations(std::shared_ptr<Ice::BlobjectArrayAsync> servant,
+                                                        old_grid& icegrid, registry::service& service) {
+  return std::make_shared<registration_relay>(std::move(servant), icegrid, service);
+}
+
+}  // namespace muster::ice

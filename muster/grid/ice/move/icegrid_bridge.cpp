@@ -1,0 +1,116 @@
+#include "muster/grid/ice/move/icegrid_bridge.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include "muster/ice/base/byte_range.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr duration bridge_tick_interval = std::chrono::milliseconds{250};
+constexpr int bridge_timeout_ms = 2000;
+constexpr duration brief_wait = std::chrono::seconds{1};
+constexpr duration bridge_silence_max = std::chrono::seconds{5};
+
+}  // namespace
+
+icegrid_bridge::icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator)
+    : locator_{Ice::uncheckedCast<Ice::LocatorPrx>(locator)
+                   ->ice_connectionId("muster-move")
+                   ->ice_timeout(bridge_timeout_ms)},
+      pinged_{locator_->ice_invocationTimeout(bridge_timeout_ms)} {
+  strand_.post([this] { tick(); });
+}
+
+void icegrid_bridge::stop() {
+  strand_.stop();
+  for (const auto& [id, open] : std::exchange(calls_, {})) open.done(std::nullopt);
+}
+
+void icegrid_bridge::call(request asked, patience wait, answer_done done) {
+  const auto posted = strand_.try_post([this, asked = std::move(asked), wait, caller = done] {
+    const auto answer_to = asked.operation == "findAdapterById" ? with_memory(asked.params, caller) : caller;
+    const auto now = strand_.now();
+    if (is_muster_ || silent_since_ <= now - (wait == patience::brief ? brief_wait : bridge_silence_max)) {
+      return answer_to(std::nullopt);
+    }
+    calls_.emplace(++last_id_,
+                   open_call{answer_to, wait == patience::brief ? now + brief_wait : instant_never, asked.is_obsolete});
+    send(last_id_, asked);
+  });
+  if (!posted) done(std::nullopt);
+}
+
+old_grid::answer_done icegrid_bridge::with_memory(const bytes& params, const answer_done& done) {
+  return [this, params, done](const std::optional<answer>& given) {
+    if (given) last_answers_[params] = *given;
+    const auto known = last_answers_.find(params);
+    done(known != last_answers_.end() ? std::optional{known->second} : std::nullopt);
+  };
+}
+
+void icegrid_bridge::send(std::uint64_t id, const request& asked) {
+  const auto on_failure = [this, id](const std::exception_ptr&) { finish(id, std::nullopt); };
+  const auto invoke = [this, id, asked, on_failure](const std::shared_ptr<Ice::ObjectPrx>& object) {
+    if (!object) return on_failure(nullptr);
+    object->ice_invokeAsync(asked.operation, asked.mode, to_range(asked.params),
+                            [this, id](bool is_ok, std::pair<const Ice::Byte*, const Ice::Byte*> body) {
+                              finish(id, answer{is_ok, {body.first, body.second}});
+                            },
+                            on_failure, /*sent=*/nullptr, {{loop_guard, "1"}});
+  };
+  if (asked.object != "LocatorRegistry") {
+    return invoke(locator_->ice_identity({asked.object, locator_->ice_getIdentity().category}));
+  }
+  locator_->getRegistryAsync(invoke, on_failure);
+}
+
+void icegrid_bridge::finish(std::uint64_t id, std::optional<answer> given) {
+  strand_.post([this, id, given = std::move(given)] {
+    if (const auto entry = calls_.extract(id)) entry.mapped().done(given);
+  });
+}
+
+void icegrid_bridge::tick() {
+  const auto now = strand_.now();
+  if (!std::exchange(is_pinging_, true)) ping();
+  for (const auto& [id, open] : calls_) {
+    const bool is_obsolete = open.is_obsolete && open.is_obsolete();
+    if (is_obsolete || now >= open.deadline || silent_since_ <= now - bridge_silence_max) finish(id, std::nullopt);
+  }
+  strand_.at(now + bridge_tick_interval, [this] { tick(); });
+}
+
+// Only Muster knows this object, so IceGrid's answer is the exception.
+void icegrid_bridge::ping() {
+  silent_since_ = std::min(silent_since_, strand_.now());
+  const auto note = [this](bool is_heard, bool is_muster, const std::string& trouble) {
+    strand_.post([=, this] {
+      is_pinging_ = false;
+      is_muster_ = is_muster;
+      if (is_heard) silent_since_ = instant_never;
+      trouble_ = std::make_shared<const std::string>(trouble);
+    });
+  };
+  pinged_->findObjectByIdAsync(
+      {"MusterReplica", locator_->ice_getIdentity().category},
+      [note](const std::shared_ptr<Ice::ObjectPrx>&) {
+        note(/*is_heard=*/true, /*is_muster=*/true,
+             "Muster.Registry.IceGrid.Locator leads to Muster instead of IceGrid");
+      },
+      [note, connection = pinged_->ice_getCachedConnection()](const std::exception_ptr& failure) {
+        try {
+          std::rethrow_exception(failure);
+        } catch (const Ice::ObjectNotFoundException&) {
+          note(/*is_heard=*/true, /*is_muster=*/false, /*trouble=*/{});
+        } catch (const Ice::Exception&) {
+          // Another replica of IceGrid may answer on a new connection.
+          if (connection) connection->close(Ice::ConnectionClose::Forcefully);
+          note(/*is_heard=*/false, /*is_muster=*/false, "IceGrid does not answer: " + to_text(failure));
+        }
+      });
+}
+
+}  // namespace muster::ice

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <Ice/Ice.h>
+#include <atomic>
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include "muster/grid/ice/locate/old_grid.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::ice {
+
+/// Calls the registry of IceGrid from which this grid is moving, and pings it to tell a slow activation from silence.
+/// Any thread may call it. It must outlive the communicator.
+class icegrid_bridge final : public old_grid {
+ public:
+  explicit icegrid_bridge(const std::shared_ptr<Ice::ObjectPrx>& locator);
+
+  void call(request asked, patience wait, answer_done done) override;
+  /// Empty while IceGrid answers.
+  [[nodiscard]] std::string trouble() const { return *trouble_.load(); }
+  /// Ends all calls without an answer. Call it before the communicator is destroyed.
+  void stop();
+
+ private:
+  struct open_call {
+    answer_done done;
+    instant deadline;
+    std::function<bool()> is_obsolete;
+  };
+
+  /// The servers of a silent IceGrid most likely run on, so its last answer for an adapter is better than none.
+  [[nodiscard]] answer_done with_memory(const bytes& params, const answer_done& done);
+  void send(std::uint64_t id, const request& asked);
+  void finish(std::uint64_t id, std::optional<answer> given);
+  void tick();
+  void ping();
+
+  const std::shared_ptr<Ice::LocatorPrx> locator_;
+  const std::shared_ptr<Ice::LocatorPrx> pinged_;
+  std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
+  // These belong to `strand_`.
+  std::map<std::uint64_t, open_call> calls_;
+  std::map<bytes, answer> last_answers_;  ///< only deployed adapters are asked for
+  std::uint64_t last_id_{0};
+  instant silent_since_{instant_never};  ///< the time of the first ping that is not answered yet
+  bool is_pinging_{false};
+  bool is_muster_{false};
+  os::strand strand_{{.name = "icegrid bridge"}};
+};
+
+}  // namespace muster::ice

@@ -1,0 +1,213 @@
+#include "muster/grid/ice/move/import_keeper.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <future>
+#include <set>
+#include <utility>
+#include "muster/grid/ice/admin/data_transfer.hpp"
+#include "muster/ice/base/client_communicator.hpp"
+#include "muster/ice/base/exceptions.hpp"
+
+namespace muster::ice {
+namespace {
+
+constexpr duration keeper_interval = std::chrono::milliseconds{100};
+constexpr duration read_interval_min = std::chrono::seconds{1};
+/// IceGrid spends at most a tenth of its time on these reads.
+constexpr int read_rest_factor = 10;
+/// If a node has had a server enabled for so long, an operator has enabled it, or the node has got it from a slave.
+constexpr duration disabling_time_max = std::chrono::seconds{10};
+
+config::property_map login_properties(const config::property_map& properties) {
+  config::property_map out{{"Ice.Default.Locator", config::value_of(properties, "Muster.Registry.IceGrid.Locator")},
+                           {"IceGridAdmin.Username", config::value_of(properties, "Muster.Registry.IceGrid.Username")},
+                           {"IceGridAdmin.Password", config::value_of(properties, "Muster.Registry.IceGrid.Password")},
+                           {"Ice.Plugin.IceSSL", "1"},  // a stored proxy may have such endpoints
+                           {"Ice.MessageSizeMax", "262144"},
+                           {"Ice.Override.ConnectTimeout", "2000"}};
+  for (const auto& property : properties) {
+    if (property.first.starts_with("IceSSL.")) out.insert(property);
+  }
+  return out;
+}
+
+using entry_map = std::map<std::string, dynamic_entry>;
+
+std::optional<dynamic_entry> entry_in(const entry_map& entries, const std::string& key) {
+  const auto found = entries.find(key);
+  return found != entries.end() ? std::optional{found->second} : std::nullopt;
+}
+
+/// Calls `repeat(key, before, after)` for each entry that has changed only in IceGrid. A change here is the later one,
+/// because the programs now call this grid.
+template <typename Repeat>
+result<void> merge_entries(entry_map& last_read, const entry_map& now_read, const entry_map& own,
+                           const Repeat& repeat) {
+  std::set<std::string> keys;
+  for (const auto* entries : {&std::as_const(last_read), &now_read}) {
+    for (const auto& entry : *entries) keys.insert(entry.first);
+  }
+  for (const auto& key : keys) {
+    const auto before = entry_in(last_read, key);
+    const auto after = entry_in(now_read, key);
+    if (before == after) continue;
+    if (auto repeated = entry_in(own, key) == before ? repeat(key, before, after) : result<void>{}; !repeated) {
+      return repeated;
+    }
+    last_read.erase(key);
+    if (after) last_read.emplace(key, *after);
+  }
+  return {};
+}
+
+}  // namespace
+
+result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesystem::path& database_directory,
+                                                            const config::property_map& properties,
+                                                            const icegrid_bridge* bridge, registry::service& service) {
+  auto notes = import_notes::load(database_directory);
+  if (!notes && notes.error().code != errc::not_found) {
+    return fail(notes.error().code, "{}; delete the file to go on without it", notes.error().message);
+  }
+  if (bridge == nullptr && (!notes || notes->disabled.empty())) return nullptr;
+  std::unique_ptr<import_keeper> out{new import_keeper{database_directory, bridge, service}};
+  if (notes) service.nodes().set_disabled_by_import(out->notes_.emplace(*std::move(notes)).disabled);
+  if (bridge != nullptr) {
+    auto communicator = make_client_communicator(login_properties(properties), /*locator=*/{});
+    if (!communicator) return fail(communicator.error());
+    out->communicator_ = *std::move(communicator);
+    out->trouble_ = std::make_shared<const std::string>(
+        out->notes_ ? "IceGrid has not been read yet"
+                    : "this master was not imported from the running IceGrid, so it misses what registers there");
+    out->reporter_.post([keeper = out.get()] { keeper->keep_reporting(); });
+  }
+  if (out->notes_) out->follower_.post([keeper = out.get()] { keeper->keep_following(); });
+  return out;
+}
+
+import_keeper::~import_keeper() {
+  is_stopping_ = true;
+  reporter_.stop();
+  if (communicator_) communicator_->destroy();  // this ends a call that blocks
+  follower_.stop();
+}
+
+void import_keeper::keep_reporting() {
+  auto trouble = bridge_->trouble();
+  if (trouble.empty() && service_.current()->accepts_changes) trouble = *trouble_.load();
+  service_.set_move_trouble(std::move(trouble));
+  reporter_.at(reporter_.now() + keeper_interval, [this] { keep_reporting(); });
+}
+
+void import_keeper::keep_following() {
+  const auto began_at = follower_.now();
+  const bool reads = bridge_ != nullptr && began_at >= next_read_at_ && service_.current()->accepts_changes;
+  if (reads || !notes_->disabled.empty()) {
+    auto next = *notes_;
+    result<void> outcome;
+    try {
+      if (reads) outcome = read_icegrid(next);
+    } catch (const Ice::Exception&) {
+      outcome = fail(errc::unavailable, "IceGrid cannot be read: {}", to_text(std::current_exception()));
+    }
+    if (is_stopping_) return;  // the read may be incomplete
+    if (!outcome) session_.reset();
+    drop_settled_servers(next);
+    if (next != *notes_) {
+      notes_ = std::move(next);
+      service_.nodes().set_disabled_by_import(notes_->disabled);
+      if (auto saved = notes_->save(directory_); !saved) outcome = saved;
+    }
+    if (reads) {
+      trouble_ = std::make_shared<const std::string>(outcome ? "" : outcome.error().message);
+      const auto now = follower_.now();
+      next_read_at_ = now + std::max(read_interval_min, outcome ? (now - began_at) * read_rest_factor : duration{});
+    }
+  }
+  follower_.at(follower_.now() + keeper_interval, [this] { keep_following(); });
+}
+
+void import_keeper::drop_settled_servers(import_notes& notes) {
+  const auto state = service_.current();
+  if (!state->is_serving) return;
+  const auto now = follower_.now();
+  std::erase_if(notes.disabled, [&](const std::string& id) {
+    const auto* reported = state->nodes.servers.find(id);
+    if (reported == nullptr) return state->view.state.find_server(id) == nullptr;
+    return !reported->status.is_enabled ||
+           now >= reported_since_.try_emplace(id, now).first->second + disabling_time_max;
+  });
+}
+
+result<void> import_keeper::read_icegrid(import_notes& notes) {
+  const auto unread = [](const error& cause) {
+    return fail(cause.code, "what is registered in IceGrid cannot be read: {}",
+                cause.code == errc::permission_denied
+                    ? "it refuses Muster.Registry.IceGrid.Username and Muster.Registry.IceGrid.Password"
+                    : cause.message);
+  };
+  if (!session_) {
+    auto session = admin_client::log_in(communicator_, admin_client::purpose::for_reading);
+    if (!session) return unread(session.error());
+    session_.emplace(*std::move(session));
+  }
+  const auto proxies = make_proxy_text_codec(communicator_);
+  const auto data = read_registry(*session_, proxies);
+  if (!data) return unread(data.error());
+  if (auto repeated = repeat_changes(notes.last_read, dynamic_entries::of(*data, proxies)); !repeated) return repeated;
+  const auto servers = read_server_states(*session_);
+  if (!servers) return unread(servers.error());
+  // A node that has stopped answers no more, and its servers stay as they were.
+  std::erase_if(notes.disabled, [&](const auto& id) { return std::ranges::count(servers->unknown, id) == 0; });
+  notes.disabled.insert(notes.disabled.end(), servers->disabled.begin(), servers->disabled.end());
+  std::ranges::sort(notes.disabled);
+  const auto state = service_.current();
+  for (const auto& theirs : data->applications) {
+    const auto* ours = state->view.state.find_application(theirs.descriptor.name);
+    if (ours == nullptr || ours->info->revision != theirs.revision || ours->info->uuid != theirs.uuid) {
+      return fail(errc::conflict,
+                  "application '{}' is not as it is in IceGrid; stop the master, and import again with --replace",
+                  theirs.descriptor.name);
+    }
+  }
+  return {};
+}
+
+result<void> import_keeper::repeat_changes(dynamic_entries& last_read, const dynamic_entries& now_read) {
+  if (last_read == now_read) return {};
+  const auto proxies = make_proxy_text_codec(communicator_);
+  const auto own = dynamic_entries::of(transfer::to_registry_data(service_.current()->view.state, proxies), proxies);
+  using maybe_entry = std::optional<dynamic_entry>;
+  const auto proxy_of = [&](const dynamic_entry& entry) {
+    return proxies.read(entry.proxy).value_or(catalog::encoded_proxy{});
+  };
+  const auto repeat_adapter = [&](const std::string& id, const maybe_entry& /*before*/, const maybe_entry& after) {
+    return after ? propose(catalog::set_adapter{id, after->group_or_type, proxy_of(*after)}, id)
+                 : propose(catalog::unset_adapter{id}, id);
+  };
+  const auto repeat_object = [&](const std::string& /*key*/, const maybe_entry& before, const maybe_entry& after) {
+    if (before && after && before->group_or_type == after->group_or_type) {
+      return propose(catalog::update_object{proxy_of(*after)});
+    }
+    auto outcome =
+        before ? propose(catalog::remove_object{to_identity(proxy_of(*before).view().identity)}) : result<void>{};
+    return outcome && after ? propose(catalog::add_object{after->group_or_type, proxy_of(*after)}) : outcome;
+  };
+  return merge_entries(last_read.adapters, now_read.adapters, own.adapters, repeat_adapter).and_then([&] {
+    return merge_entries(last_read.objects, now_read.objects, own.objects, repeat_object);
+  });
+}
+
+result<void> import_keeper::propose(catalog::change change, const std::string& adapter) {
+  const auto outcome = std::make_shared<std::promise<result<void>>>();
+  if (is_stopping_) return fail(errc::unavailable, "the replica stops");
+  service_.repeat_from_icegrid(std::move(change), adapter, [outcome](const auto& serial) {
+    outcome->set_value(
+        serial ? result<void>{}
+               : fail(serial.error().code, "a registration in IceGrid cannot be repeated: {}", serial.error().message));
+  });
+  return outcome->get_future().get();
+}
+
+}  // namespace muster::ice

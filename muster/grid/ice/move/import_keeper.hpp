@@ -1,0 +1,59 @@
+#pragma once
+
+#include <Ice/Ice.h>
+#include <atomic>
+#include <filesystem>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include "muster/config/property_map.hpp"
+#include "muster/grid/ice/admin/admin_client.hpp"
+#include "muster/grid/ice/move/icegrid_bridge.hpp"
+#include "muster/grid/ice/move/import_notes.hpp"
+#include "muster/grid/registry/service.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::ice {
+
+/// Carries on an import from IceGrid at a running replica. It has the nodes disable what IceGrid had disabled. During a
+/// move it also reads IceGrid again and again, repeats what has changed there, and tells the replica what is wrong.
+class import_keeper {
+ public:
+  /// Null unless there is something to do. `bridge` is null unless the grid is moving. Call it before the service
+  /// starts.
+  [[nodiscard]] static result<std::unique_ptr<import_keeper>> start(const std::filesystem::path& database_directory,
+                                                                    const config::property_map& properties,
+                                                                    const icegrid_bridge* bridge,
+                                                                    registry::service& service);
+  import_keeper(const import_keeper&) = delete;
+  import_keeper& operator=(const import_keeper&) = delete;
+  ~import_keeper();
+
+ private:
+  import_keeper(std::filesystem::path directory, const icegrid_bridge* bridge, registry::service& service)
+      : directory_{std::move(directory)}, bridge_{bridge}, service_{service} {}
+
+  void keep_reporting();
+  void keep_following();
+  [[nodiscard]] result<void> read_icegrid(import_notes& notes);
+  [[nodiscard]] result<void> repeat_changes(dynamic_entries& last_read, const dynamic_entries& now_read);
+  [[nodiscard]] result<void> propose(catalog::change change, const std::string& adapter = {});
+  void drop_settled_servers(import_notes& notes);
+
+  const std::filesystem::path directory_;
+  const icegrid_bridge* const bridge_;
+  registry::service& service_;
+  std::atomic<bool> is_stopping_{false};
+  std::atomic<std::shared_ptr<const std::string>> trouble_{std::make_shared<const std::string>()};
+  Ice::CommunicatorPtr communicator_;
+  // These belong to `follower_`, whose calls block.
+  std::optional<import_notes> notes_;
+  std::optional<admin_client> session_;
+  std::map<std::string, instant> reported_since_;  ///< the disabled servers that a node calls enabled
+  instant next_read_at_{};
+  os::strand follower_{{.name = "icegrid import"}};
+  os::strand reporter_{{.name = "icegrid report"}};
+};
+
+}  // namespace muster::ice

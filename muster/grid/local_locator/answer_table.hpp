@@ -1,0 +1,45 @@
+#pragma once
+
+#include <cstddef>
+#include <list>
+#include <string>
+#include <string_view>
+#include <unordered_map>
+#include <utility>
+#include "muster/grid/local_locator/ice_frames.hpp"
+
+namespace muster::local_locator {
+
+/// The replicas' last answers, for the time without any. It drops those that have gone unasked for longest. Sans-IO,
+/// and owned by one thread.
+class answer_table {
+ public:
+  answer_table() = default;
+  /// `stored` is an earlier result of `encode`. Anything else gives an empty table.
+  explicit answer_table(byte_view stored);
+  answer_table(const answer_table&) = delete;
+  answer_table& operator=(const answer_table&) = delete;
+
+  /// An exception, or a reply with the null proxy or an empty list, removes the earlier answer. Requests with different
+  /// contexts count as different, because a filter may read the context.
+  void note(const ice_request& request, const ice_answer& answer);
+  /// The reply's encapsulation, or null.
+  [[nodiscard]] const bytes* find(const ice_request& request) const;
+
+  /// Whether an answer has changed since the last `encode`.
+  [[nodiscard]] bool has_changed() const noexcept { return has_changed_; }
+  [[nodiscard]] bytes encode();
+
+ private:
+  using entry_list = std::list<std::pair<std::string, bytes>>;
+
+  void put(std::string key, byte_view reply);
+  void erase(entry_list::iterator entry);
+
+  entry_list entries_;  ///< the oldest first
+  std::unordered_map<std::string_view, entry_list::iterator> by_key_;
+  std::size_t size_bytes_{0};
+  bool has_changed_{false};
+};
+
+}  // namespace muster::local_locator

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <Ice/Current.h>
+#include <cstddef>
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+
+/// A server's side of Ice's protocol 1.0. The source is the page "Protocol Messages" of Ice's manual.
+namespace muster::local_locator {
+
+inline constexpr std::size_t frame_header_bytes = 14;
+/// Ice's default for `Ice.MessageSizeMax`.
+inline constexpr std::size_t frame_bytes_max = std::size_t{1} << 20U;
+
+struct ice_request {
+  std::int32_t id{0};  ///< 0 if the caller wants no reply
+  Ice::Identity target{};
+  std::string facet{};
+  std::string operation{};
+  Ice::OperationMode mode{};
+  Ice::Context context{};
+  bytes params{};  ///< a whole encapsulation
+};
+
+enum class reply_status : std::uint8_t {
+  ok = 0,
+  user_exception = 1,
+  no_object = 2,
+  no_operation = 4,
+  local_exception = 5,
+  unknown_exception = 7,
+};
+
+struct ice_answer {
+  reply_status status{};
+  bytes body{};  ///< an encapsulation, the text of an exception, or nothing if the target is missing
+
+  [[nodiscard]] static ice_answer failure(std::string_view text,
+                                          reply_status status = reply_status::unknown_exception) {
+    return {status, {text.begin(), text.end()}};
+  }
+};
+
+/// Reads a header. Fails with `corrupt` unless it is Ice's, and the frame is within `frame_bytes_max`.
+[[nodiscard]] result<std::size_t> size_of_frame(byte_view header);
+/// A heartbeat has no requests. Fails with `unavailable` if the client closes the connection, and with `corrupt` for
+/// all that a client must not send. Any whole frame is safe.
+[[nodiscard]] result<std::vector<ice_request>> read_requests(byte_view frame);
+void append_reply(bytes& out, const ice_request& request, const ice_answer& answer);
+
+}  // namespace muster::local_locator

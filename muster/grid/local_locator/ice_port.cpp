@@ -1,0 +1,176 @@
+#include "muster/grid/local_locator/ice_port.hpp"
+
+#include <sys/resource.h>
+#include <algorithm>
+#include <boost/asio/write.hpp>
+#include <chrono>
+#include <utility>
+#include "muster/grid/catalog/ice_encoding.hpp"
+#include "muster/net/framing.hpp"
+
+namespace muster::local_locator {
+namespace {
+
+namespace asio = boost::asio;
+using asio::ip::tcp;
+using error_code = boost::system::error_code;
+
+constexpr std::size_t ice_connections_max = 8192;
+constexpr std::size_t ice_read_bytes = 4096;
+/// A client beyond one of these limits loses its connection.
+constexpr std::size_t open_request_bytes_max = std::size_t{16} << 20U;
+constexpr std::size_t unsent_bytes_max = std::size_t{16} << 20U;
+
+std::size_t weight_of(const ice_request& request) {
+  constexpr std::size_t overhead_bytes = 512;
+  constexpr std::size_t entry_overhead_bytes = 128;
+  auto size = overhead_bytes + request.target.name.size() + request.target.category.size() + request.facet.size() +
+              request.operation.size() + request.params.size();
+  for (const auto& [key, value] : request.context) size += entry_overhead_bytes + key.size() + value.size();
+  return size;
+}
+
+}  // namespace
+
+class ice_connection : public std::enable_shared_from_this<ice_connection> {
+ public:
+  ice_connection(tcp::socket socket, ice_port& port) : socket_{std::move(socket)}, port_{port} {
+    error_code ignored;
+    caller->endpoint = socket_.remote_endpoint(ignored);
+    socket_.set_option(tcp::no_delay{true}, ignored);
+  }
+
+  void start() {
+    catalog::append(unsent_, net::validate_message());
+    write();
+    read();
+  }
+
+  void reply(const ice_request& request, const ice_answer& answer) {
+    open_bytes_ -= weight_of(request);
+    if (request.id == 0 || is_closing_) return;
+    append_reply(unsent_, request, answer);
+    unsent_.size() > unsent_bytes_max ? close() : write();
+  }
+
+  void ask_to_close() {
+    is_closing_ = true;
+    catalog::append(unsent_, net::close_message());
+    write();
+  }
+
+  /// Returns false if no request is open.
+  bool beat() {
+    if (open_bytes_ == 0 || is_closing_) return false;
+    catalog::append(unsent_, net::validate_message());
+    write();
+    return true;
+  }
+
+  const std::shared_ptr<ice_caller> caller{std::make_shared<ice_caller>()};
+
+ private:
+  void close() {
+    error_code ignored;
+    socket_.close(ignored);
+    port_.connections_.erase(shared_from_this());
+  }
+
+  void read() {
+    const auto known = input_.size();
+    input_.resize(known + ice_read_bytes);
+    socket_.async_read_some(asio::buffer(input_) + known,
+                            [self = shared_from_this(), known](error_code failure, std::size_t size) {
+                              self->input_.resize(known + size);
+                              if (self->is_closing_) self->input_.clear();
+                              failure || !self->take_frames() ? self->close() : self->read();
+                            });
+  }
+
+  /// Returns false if the connection must close.
+  bool take_frames() {
+    byte_view rest = input_;
+    while (rest.size() >= frame_header_bytes) {
+      const auto size = size_of_frame(rest);
+      if (!size) return false;
+      if (rest.size() < *size) break;
+      auto requests = read_requests(rest.first(*size));
+      if (!requests) return false;
+      rest = rest.subspan(*size);
+      for (auto& request : *requests) {
+        open_bytes_ += weight_of(request);
+        if (open_bytes_ > open_request_bytes_max) return false;
+        port_.take_(std::make_shared<ice_call>(std::move(request), shared_from_this()));
+      }
+    }
+    input_.erase(input_.begin(), input_.end() - std::ssize(rest));
+    if (open_bytes_ != 0) port_.keep_beating();
+    return true;
+  }
+
+  void write() {
+    if (!being_sent_.empty() || unsent_.empty()) return;
+    being_sent_.swap(unsent_);
+    asio::async_write(socket_, asio::buffer(being_sent_), [self = shared_from_this()](error_code failure, std::size_t) {
+      self->being_sent_.clear();
+      failure ? self->close() : self->write();
+    });
+  }
+
+  tcp::socket socket_;
+  ice_port& port_;
+  bytes input_;
+  bytes being_sent_;
+  bytes unsent_;
+  std::size_t open_bytes_{0};
+  bool is_closing_{false};
+};
+
+ice_call::ice_call(ice_request asked, const std::shared_ptr<ice_connection>& from)
+    : request{std::move(asked)}, caller{from->caller}, connection_{from} {}
+
+void ice_call::answer(const ice_answer& given) {
+  const auto connection = connection_.lock();
+  if (!std::exchange(is_answered_, true) && connection) connection->reply(request, given);
+}
+
+ice_port::ice_port(tcp::acceptor acceptor, std::function<void(const call_pointer&)> take)
+    : acceptor_{std::move(acceptor)}, take_{std::move(take)}, connections_max_{ice_connections_max} {
+  // The servers need files too.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    connections_max_ = std::min<std::size_t>(connections_max_, files.rlim_max / 4);
+  }
+}
+
+void ice_port::accept() {
+  acceptor_.async_accept([this](error_code failure, tcp::socket socket) {
+    if (!failure && connections_.size() < connections_max_) {
+      const auto& connection = *connections_.insert(std::make_shared<ice_connection>(std::move(socket), *this)).first;
+      connection->start();
+      if (!acceptor_.is_open()) connection->ask_to_close();
+    }
+    if (!acceptor_.is_open()) return;
+    if (!failure) return accept();
+    retry_timer_.expires_after(std::chrono::milliseconds{100});  // most likely no file descriptor is free
+    retry_timer_.async_wait([this](error_code) { accept(); });
+  });
+}
+
+void ice_port::keep_beating() {
+  if (std::exchange(is_beating_, true)) return;
+  heartbeat_timer_.expires_after(std::chrono::milliseconds{500});
+  heartbeat_timer_.async_wait([this](error_code) {
+    is_beating_ = false;
+    for (const auto& connection : connections_) {
+      if (connection->beat()) keep_beating();
+    }
+  });
+}
+
+os::file_descriptor ice_port::close() {
+  for (const auto& connection : connections_) connection->ask_to_close();
+  error_code ignored;
+  return os::file_descriptor{acceptor_.release(ignored)};
+}
+
+}  // namespace muster::local_locator

@@ -1,0 +1,71 @@
+#pragma once
+
+#include <boost/asio/io_context.hpp>
+#include <boost/asio/ip/tcp.hpp>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <map>
+#include <memory>
+#include <set>
+#include "muster/grid/local_locator/ice_frames.hpp"
+#include "muster/os/file.hpp"
+
+namespace muster::local_locator {
+
+class ice_connection;
+
+/// The other end of a connection.
+struct ice_caller {
+  boost::asio::ip::tcp::endpoint endpoint;
+  std::map<int, bool> belongs_to;  ///< by the process id of a server, as far as that has been examined
+};
+
+/// One request that awaits its answer. Only the port's thread may call `answer`.
+class ice_call {
+ public:
+  ice_call(ice_request asked, const std::shared_ptr<ice_connection>& from);
+
+  /// Only the first answer counts.
+  void answer(const ice_answer& given);
+  /// Whether it has no answer yet, and its client is still there.
+  [[nodiscard]] bool is_open() const noexcept { return !is_answered_ && !connection_.expired(); }
+
+  const ice_request request;
+  const std::shared_ptr<ice_caller> caller;
+
+ private:
+  std::weak_ptr<ice_connection> connection_;
+  bool is_answered_{false};
+};
+
+using call_pointer = std::shared_ptr<ice_call>;
+
+/// Accepts Ice's connections without TLS. Ice's own run time cannot take over a listening socket, which a reload needs.
+/// Only the thread that runs the context may call it.
+class ice_port {
+ public:
+  ice_port(boost::asio::ip::tcp::acceptor acceptor, std::function<void(const call_pointer&)> take);
+
+  void start() { accept(); }
+  /// Asks all clients to close their connections. Ice then repeats their open requests on new ones, which wait in the
+  /// backlog of the result.
+  [[nodiscard]] os::file_descriptor close();
+  [[nodiscard]] bool has_connections() const noexcept { return !connections_.empty(); }
+
+ private:
+  friend class ice_connection;
+
+  void accept();
+  /// A client closes a connection on which it has long heard nothing, but an activation may take longer.
+  void keep_beating();
+
+  boost::asio::ip::tcp::acceptor acceptor_;
+  boost::asio::steady_timer retry_timer_{acceptor_.get_executor()};
+  boost::asio::steady_timer heartbeat_timer_{acceptor_.get_executor()};
+  bool is_beating_{false};
+  const std::function<void(const call_pointer&)> take_;
+  std::size_t connections_max_;
+  std::set<std::shared_ptr<ice_connection>> connections_;
+};
+
+}  // namespace muster::local_locator

@@ -1,0 +1,48 @@
+#include "muster/grid/local_locator/listener.hpp"
+
+#include <fstream>
+#include <string>
+#include "muster/os/file.hpp"
+
+namespace muster::local_locator {
+namespace {
+
+using boost::asio::ip::tcp;
+
+result<tcp::acceptor> listen_at(boost::asio::io_context& context, const tcp::endpoint& endpoint,
+                                os::passed_sockets& inherited) {
+  try {
+    auto socket = inherited.take_bound(SOCK_STREAM, endpoint.data(), endpoint.size());
+    return socket ? tcp::acceptor{context, endpoint.protocol(), socket.release()} : tcp::acceptor{context, endpoint};
+  } catch (const boost::system::system_error& failure) {
+    return fail(errc::unavailable, "{}:{} cannot be opened ({})", endpoint.address().to_string(), endpoint.port(),
+                failure.code().message());
+  }
+}
+
+}  // namespace
+
+// The file has the wanted port and the chosen one.
+result<tcp::acceptor> listen(boost::asio::io_context& context, const config::host_and_port& wanted,
+                             const std::filesystem::path& file, os::passed_sockets& inherited, event_log& log) {
+  const auto address = boost::asio::ip::make_address(wanted.host);
+  std::uint16_t wanted_before = 0;
+  std::uint16_t chosen = 0;
+  std::ifstream{file} >> wanted_before >> chosen;
+  const auto first = chosen != 0 && wanted_before == wanted.port ? chosen : wanted.port;
+  auto acceptor = listen_at(context, {address, first}, inherited);
+  if (!acceptor && first != wanted.port) acceptor = listen_at(context, {address, wanted.port}, inherited);
+  if (!acceptor) acceptor = listen_at(context, {address, 0}, inherited);
+  if (!acceptor) return acceptor;
+  const auto port = acceptor->local_endpoint().port();
+  if (port == first) return acceptor;
+  const auto text = fmt::format("{} {}\n", wanted.port, port);
+  const auto saved = os::save_file(file, bytes{text.begin(), text.end()});
+  if (first == 0 && saved) return acceptor;
+  log.write(event{severity::warning, "locator_port_changed"}.with(
+      "message", fmt::format("the port {} is not free, so the local locator listens at {}{}", first, port,
+                             saved ? "" : " until the next start: " + saved.error().message)));
+  return acceptor;
+}
+
+}  // namespace muster::local_locator

@@ -1,0 +1,18 @@
+#pragma once
+
+#include <boost/asio/ip/tcp.hpp>
+#include <filesystem>
+#include "muster/base/event.hpp"
+#include "muster/grid/daemon/passed_sockets.hpp"
+#include "muster/grid/daemon/settings/host_port.hpp"
+
+namespace muster::local_locator {
+
+/// Listens at `wanted`. If that port is taken, it chooses another, and prefers that one from then on, because running
+/// servers have it. `file` holds the choice.
+[[nodiscard]] result<boost::asio::ip::tcp::acceptor> listen(boost::asio::io_context& context,
+                                                            const config::host_and_port& wanted,
+                                                            const std::filesystem::path& file,
+                                                            os::passed_sockets& inherited, event_log& log);
+
+}  // namespace muster::local_locator

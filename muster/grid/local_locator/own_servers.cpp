@@ -1,0 +1,200 @@
+#include "muster/grid/local_locator/own_servers.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+#include "muster/grid/locator/balancing.hpp"
+#include "muster/grid/locator/replies.hpp"
+#include "muster/grid/locator/requests.hpp"
+#include "muster/grid/node/processes/listening_process.hpp"
+
+namespace muster::local_locator {
+
+struct own_servers::registration {
+  locator::encoding version{};
+  bool is_process{false};
+  std::string id{};  ///< of the adapter, or of the server
+  std::string group{};
+  catalog::encoded_proxy proxy{};
+};
+
+namespace {
+
+using locator::locator_exception;
+
+ice_answer answer_of(reply_status status, byte_view body) { return {status, {body.begin(), body.end()}}; }
+
+ice_answer exception_of(locator::encoding version, locator_exception exception) {
+  return answer_of(reply_status::user_exception, locator::exception_reply(version, exception));
+}
+
+bool is_named(const descriptor::adapter_plan& adapter, std::string_view id) {
+  return adapter.id == id || adapter.replica_group == id;
+}
+
+bool has_group(const std::vector<grid_node::own_server>& servers, std::string_view id) {
+  return std::ranges::any_of(servers, [&](const auto& server) {
+    return std::ranges::count(server.plan->adapters, id, &descriptor::adapter_plan::replica_group) != 0;
+  });
+}
+
+/// The null proxy if no such adapter is active. One whose server fails its check is the last resort.
+catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& servers, std::string_view id,
+                                    locator::encoding version) {
+  catalog::encoded_proxy found;
+  for (const auto& [plan, status] : servers) {
+    for (const auto& adapter : plan->adapters) {
+      const auto active = std::ranges::find(status.adapters, adapter.id, &node_protocol::active_adapter::id);
+      if (!status.is_enabled || !is_named(adapter, id) || active == status.adapters.end()) continue;
+      if (!locator::supports_encoding(active->proxy.view(), version)) continue;
+      found = active->proxy;
+      if (status.condition.check_failure.empty() && !status.condition.is_withdrawn) return found;
+    }
+  }
+  return found;
+}
+
+}  // namespace
+
+void own_servers::find(const std::string& adapter_or_group,
+                       std::function<void(std::vector<grid_node::own_server>)> done) {
+  node_.read([inbox = inbox_, adapter_or_group, done = std::move(done)](const grid_node::node& node) {
+    inbox->post([done, found = node.servers_with(adapter_or_group)] { done(found); });
+  });
+}
+
+void own_servers::locate(const call_pointer& call, search how, const std::function<void()>& otherwise) {
+  const auto request = locator::read_string(call->request.params);
+  if (!request || request->params.empty()) return otherwise();
+  const std::string id{request->params};
+  find(id, [=, this, version = request->version](const std::vector<grid_node::own_server>& servers) {
+    if (how == search::active_adapter && has_group(servers, id)) return otherwise();
+    if (const auto proxy = active_proxy(servers, id, version); !proxy.is_null()) {
+      ice_answer answer;
+      locator::append_proxy_reply(version, proxy.with_identity({"dummy", ""}).content(), answer.body);
+      return call->answer(answer);
+    }
+    const auto startable = std::ranges::find_if(
+        servers, [](const auto& server) { return server.status.is_enabled && server.status.starts_on_demand; });
+    if (how != search::with_activation || startable == servers.end()) return otherwise();
+    const auto adapter =
+        std::ranges::find_if(startable->plan->adapters, [&](const auto& one) { return is_named(one, id); });
+    node_.command(node_protocol::activate_adapter{startable->status.id, adapter->id},
+                  [=, this, inbox = inbox_](const result<void>&) {
+                    inbox->post([=, this] { locate(call, search::active_member, otherwise); });
+                  });
+  });
+}
+
+void own_servers::take_registration(const call_pointer& call, const std::function<void()>& otherwise) {
+  const auto& operation = call->request.operation;
+  const auto request = operation == "setReplicatedAdapterDirectProxy"
+                           ? locator::read_replicated_adapter_registration(call->request.params)
+                           : locator::read_adapter_registration(call->request.params);
+  if (!request) return call->answer(ice_answer::failure(request.error().message, reply_status::local_exception));
+  const auto& [id, group, proxy] = request->params;
+  find_owner(call, {request->version, operation == "setServerProcessProxy", std::string{id}, std::string{group}, proxy},
+             otherwise);
+}
+
+void own_servers::find_owner(const call_pointer& call, const registration& wanted,
+                             const std::function<void()>& otherwise) {
+  const auto decide = [=, this](const std::optional<grid_node::own_server>& owner) {
+    if (owner) return checks_callers_ ? check_caller(call, wanted, *owner) : carry_out(call, wanted, owner->status.id);
+    if (!checks_callers_) return otherwise();
+    refuse(call, wanted,
+           fmt::format("no server of this node has '{}'; under TLS, any other program needs a certificate and the "
+                       "locator of the replicas",
+                       wanted.id));
+  };
+  node_.read([inbox = inbox_, wanted, decide](const grid_node::node& node) {
+    auto owner = wanted.is_process ? node.find_server(wanted.id) : std::nullopt;
+    for (auto& server : wanted.is_process ? std::vector<grid_node::own_server>{} : node.servers_with(wanted.id)) {
+      if (std::ranges::count(server.plan->adapters, wanted.id, &descriptor::adapter_plan::id) != 0) {
+        owner = std::move(server);
+      }
+    }
+    inbox->post([decide, owner] { decide(owner); });
+  });
+}
+
+void own_servers::check_caller(const call_pointer& call, const registration& wanted,
+                               const grid_node::own_server& owner) {
+  const auto& status = owner.status;
+  if (status.pid == 0 && status.state == node_protocol::server_state::activating && call->is_open()) {
+    // The program is faster than the news of its start.
+    slow_work_.post([=, this] {
+      slow_work_.at(slow_work_.now() + std::chrono::milliseconds{2},
+                    [=, this] { inbox_->post([=, this] { find_owner(call, wanted, [] {}); }); });
+    });
+    return;
+  }
+  checks_.push_back(
+      {call, status.pid, [=, this, server = status.id](bool is_own) {
+         if (is_own) return carry_out(call, wanted, server);
+         refuse(call, wanted,
+                fmt::format("under TLS, only the processes of server '{}' may register '{}'", server, wanted.id));
+       }});
+  if (checks_.size() == 1) continue_checks();
+}
+
+void own_servers::continue_checks() {
+  for (; !checks_.empty(); checks_.pop_front()) {
+    const auto& [call, pid, done] = checks_.front();
+    // Once the connection has ended, another program may have its port.
+    if (!call->is_open()) continue;
+    const auto known = call->caller->belongs_to.find(pid);
+    if (known == call->caller->belongs_to.end()) break;
+    done(known->second);
+  }
+  if (checks_.empty()) return;
+  const auto caller = checks_.front().call->caller;
+  const auto address = caller->endpoint.address();
+  const os::local_connection connection{
+      (address.is_v4() ? make_address_v6(boost::asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes(),
+      caller->endpoint.port(), port_};
+  slow_work_.post([=, this, pid = checks_.front().pid] {
+    inbox_->post([=, this, is_own = pid != 0 && os::belongs_to_server(connection, pid)] {
+      caller->belongs_to.emplace(pid, is_own);
+      continue_checks();
+    });
+  });
+}
+
+void own_servers::carry_out(const call_pointer& call, const registration& wanted, const std::string& server) {
+  const auto finish = [=, this](const result<void>& outcome) {
+    if (outcome) return call->answer(answer_of(reply_status::ok, locator::void_reply(wanted.version)));
+    auto exception = locator_exception::adapter_not_found;
+    if (outcome.error().code == errc::already_exists) exception = locator_exception::adapter_already_active;
+    if (outcome.error().code == errc::invalid_argument) exception = locator_exception::invalid_replica_group_id;
+    if (wanted.is_process) exception = locator_exception::server_not_found;
+    refuse(call, wanted, outcome.error().message, exception_of(wanted.version, exception));
+  };
+  const auto done = [inbox = inbox_, finish](const result<void>& outcome) { inbox->post([=] { finish(outcome); }); };
+  if (wanted.is_process) return node_.command(node_protocol::register_process{server, wanted.proxy}, done);
+  const node_protocol::register_adapter command{server, wanted.id, wanted.proxy};
+  if (wanted.group.empty()) return node_.command(command, done);
+  find(wanted.group, [=, this](const std::vector<grid_node::own_server>& members) {
+    for (const auto& member : members) {
+      for (const auto& adapter : member.plan->adapters) {
+        if (adapter.id == wanted.id && adapter.replica_group == wanted.group) return node_.command(command, done);
+      }
+    }
+    finish(fail(errc::invalid_argument, "the descriptor does not put adapter '{}' into '{}'", wanted.id, wanted.group));
+  });
+}
+
+void own_servers::refuse(const call_pointer& call, const registration& wanted, const std::string& reason,
+                         const std::optional<ice_answer>& exception) {
+  // A server that is being removed takes back what the node has forgotten. And any user can call, so the log is spared.
+  if (const auto now = slow_work_.now(); !wanted.proxy.is_null() && now >= next_log_at_) {
+    next_log_at_ = now + std::chrono::milliseconds{100};
+    log_.write(event{severity::warning, "registration_refused"}
+                   .with("adapter", wanted.id)
+                   .with("replica_group", wanted.group)
+                   .with("message", reason));
+  }
+  call->answer(exception.value_or(ice_answer::failure(reason)));
+}
+
+}  // namespace muster::local_locator

@@ -1,0 +1,67 @@
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <memory>
+#include <optional>
+#include "muster/base/event.hpp"
+#include "muster/grid/daemon/http/loop_inbox.hpp"
+#include "muster/grid/local_locator/ice_port.hpp"
+#include "muster/grid/local_locator/node_access.hpp"
+#include "muster/os/strand.hpp"
+
+namespace muster::local_locator {
+
+/// Answers the requests that concern the node's own servers, and needs no replica for that. Only the port's thread may
+/// call it, and the callbacks run there.
+class own_servers {
+ public:
+  enum class search : std::uint8_t {
+    active_adapter,  ///< no group, because a filter may have excluded its member
+    active_member,
+    with_activation,
+  };
+
+  /// With `checks_callers`, only a server's own processes may register its adapters. `slow_work` finds that out.
+  own_servers(node_access node, bool checks_callers, std::uint16_t port, std::shared_ptr<os::loop_inbox> inbox,
+              os::strand& slow_work, event_log& log)
+      : node_{std::move(node)},
+        checks_callers_{checks_callers},
+        port_{port},
+        inbox_{std::move(inbox)},
+        slow_work_{slow_work},
+        log_{log} {}
+
+  /// For `findAdapterById`. Calls `otherwise` unless a server of this node has the adapter, or is a member of the
+  /// group.
+  void locate(const call_pointer& call, search how, const std::function<void()>& otherwise);
+  /// For the operations of `LocatorRegistry`. Calls `otherwise` if the registration is for a replica to decide.
+  void take_registration(const call_pointer& call, const std::function<void()>& otherwise);
+
+ private:
+  struct registration;
+  struct caller_check {
+    call_pointer call;
+    int pid{0};
+    std::function<void(bool is_own)> done;
+  };
+
+  void find(const std::string& adapter_or_group, std::function<void(std::vector<grid_node::own_server>)> done);
+  void find_owner(const call_pointer& call, const registration& wanted, const std::function<void()>& otherwise);
+  void check_caller(const call_pointer& call, const registration& wanted, const grid_node::own_server& owner);
+  void continue_checks();
+  void carry_out(const call_pointer& call, const registration& wanted, const std::string& server);
+  void refuse(const call_pointer& call, const registration& wanted, const std::string& reason,
+              const std::optional<ice_answer>& exception = {});
+
+  const node_access node_;
+  const bool checks_callers_;
+  const std::uint16_t port_;
+  const std::shared_ptr<os::loop_inbox> inbox_;
+  os::strand& slow_work_;
+  event_log& log_;
+  std::deque<caller_check> checks_;  ///< `slow_work_` has only the first
+  instant next_log_at_{};
+};
+
+}  // namespace muster::local_locator

@@ -1,0 +1,76 @@
+#pragma once
+
+#include <Ice/Ice.h>
+#include <boost/asio/steady_timer.hpp>
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+#include "muster/base/instant.hpp"
+#include "muster/grid/daemon/http/loop_inbox.hpp"
+#include "muster/grid/local_locator/ice_port.hpp"
+
+namespace muster::local_locator {
+
+/// Passes requests to the first replica that answers. Only the thread that runs the context may call it.
+///
+/// A slow answer may be an activation, so a replica is judged by a ping, which it gets only while a request waits. If
+/// it misses that, its requests also go to the next replica, and the first answer counts.
+class replica_pool {
+ public:
+  using locator_list = std::vector<std::shared_ptr<Ice::LocatorPrx>>;
+  struct ports {
+    /// The locators of the replicas with which the node has sessions, the best first.
+    std::function<locator_list()> replicas;
+    std::function<void(const call_pointer&, const ice_answer&)> on_answer;
+    /// No replica answers. The first call comes when the pool finds that. The last one comes some seconds later, and
+    /// must lead to an answer.
+    std::function<void(const call_pointer&, bool is_last)> on_alone;
+  };
+
+  replica_pool(boost::asio::io_context& context, std::shared_ptr<os::loop_inbox> inbox, ports dependencies);
+
+  /// The request's target is `Locator`, `Query` or `LocatorRegistry`. The last is never called over TLS, which would
+  /// lend the node's certificate to the caller.
+  void pass_on(const call_pointer& call);
+
+ private:
+  struct replica {
+    std::shared_ptr<Ice::LocatorPrx> locator;
+    std::shared_ptr<Ice::ObjectPrx> query;
+    instant heard_at{};
+    instant pinged_at{instant_never};  ///< while a ping is under way
+    instant silent_since{instant_never};
+  };
+  using replica_pointer = std::shared_ptr<replica>;
+  struct job {
+    call_pointer call;
+    std::set<replica_pointer> awaited{};
+    std::set<replica_pointer> refusers{};  ///< these have answered that they cannot help
+    ice_answer refusal{};
+    instant sent_at{};
+    instant gives_up_at{instant_never};
+  };
+  using job_pointer = std::shared_ptr<job>;
+
+  void refresh_replicas(instant now);
+  void tick();
+  /// Returns false if the job is over.
+  [[nodiscard]] bool advance(const job_pointer& open, instant now);
+  [[nodiscard]] bool is_alone(instant now) const;
+  void send(const job_pointer& open, const replica_pointer& target);
+  void handle_failure(const job_pointer& open, const replica_pointer& target, const std::exception_ptr& failure);
+  void ping(const replica_pointer& target, instant now);
+
+  const std::shared_ptr<os::loop_inbox> inbox_;
+  const ports ports_;
+  const instant started_at_;
+  std::vector<replica_pointer> replicas_;
+  instant refreshed_at_{};
+  std::vector<job_pointer> jobs_;
+  boost::asio::steady_timer timer_;
+  bool is_ticking_{false};
+};
+
+}  // namespace muster::local_locator

@@ -1,0 +1,253 @@
+#include "muster/grid/local_locator/server.hpp"
+
+#include <atomic>
+#include <chrono>
+#include <map>
+#include <optional>
+#include <thread>
+#include <utility>
+#include "muster/grid/ice/locate/byte_servant.hpp"
+#include "muster/grid/ice/locate/encoded_proxies.hpp"
+#include "muster/grid/local_locator/answer_table.hpp"
+#include "muster/grid/local_locator/listener.hpp"
+#include "muster/grid/local_locator/own_servers.hpp"
+#include "muster/grid/local_locator/replica_pool.hpp"
+#include "muster/grid/locator/replies.hpp"
+#include "muster/ice/base/exceptions.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::local_locator {
+namespace {
+
+constexpr std::size_t answers_file_bytes_max = std::size_t{16} << 20U;
+constexpr duration answers_save_interval = std::chrono::seconds{10};
+/// For a client to close its connection when it is asked to.
+constexpr duration close_wait_max = std::chrono::milliseconds{250};
+
+bool is_for_adapter(const ice_request& request) {
+  return request.target.name == "Locator" && request.operation == "findAdapterById";
+}
+
+/// The form in which the node's own objects are stored.
+ice_request request_for(catalog::identity_view object) {
+  ice_request request{.target = {"Locator", ""}, .operation = "findObjectById"};
+  const auto start = locator::begin_encapsulation(request.params, locator::encoding::v1_1);
+  locator::append_string(request.params, object.name);
+  locator::append_string(request.params, object.category);
+  locator::end_encapsulation(request.params, start);
+  return request;
+}
+
+class threaded_server final : public server {
+ public:
+  threaded_server(options settings, event_log& log)
+      : options_{std::move(settings)}, log_{log}, answers_{load(answers_file())}, own_objects_{load(objects_file())} {}
+  ~threaded_server() override {
+    os::passed_sockets unused;
+    threaded_server::stop(unused);
+  }
+
+  result<void> open(os::passed_sockets& inherited) {
+    auto acceptor = listen(context_, options_.wanted, options_.directory / "locator-port", inherited, log_);
+    if (!acceptor) return fail(acceptor.error());
+    port_number_ = acceptor->local_endpoint().port();
+    const auto& host = options_.wanted.host;
+    proxy_ = fmt::format("{}/Locator:tcp -h {} -p {}", options_.instance_name,
+                         host.find(':') == host.npos ? host : '"' + host + '"', port_number_);
+    port_.emplace(*std::move(acceptor), std::bind_front(&threaded_server::take, this));
+    return {};
+  }
+
+  [[nodiscard]] const std::string& proxy() const noexcept override { return proxy_; }
+
+  void start(const Ice::CommunicatorPtr& communicator, ports dependencies) override {
+    own_proxy_ = ice::to_encoded(communicator->stringToProxy(proxy_)->ice_secure(false));
+    servers_.emplace(std::move(dependencies.node), options_.checks_callers, port_number_, inbox_, slow_work_, log_);
+    replicas_.emplace(
+        context_, inbox_,
+        replica_pool::ports{std::move(dependencies.replicas), std::bind_front(&threaded_server::take_answer, this),
+                            std::bind_front(&threaded_server::answer_alone, this)});
+    port_->start();
+    keep_saving();
+    thread_ = std::thread{[this] { context_.run(); }};
+  }
+
+  void note_objects(std::vector<catalog::encoded_proxy> objects) override {
+    inbox_->post([this, objects = std::move(objects)] {
+      for (const auto& object : objects) {
+        ice_answer answer;
+        locator::append_proxy_reply(locator::encoding::v1_1, object.content(), answer.body);
+        own_objects_.note(request_for(object.view().identity), answer);
+      }
+      save(own_objects_, objects_file());
+    });
+  }
+
+  void stop(os::passed_sockets& out) override {
+    if (!port_ || has_stopped_.exchange(true)) return;
+    if (!thread_.joinable()) {
+      inbox_->close();
+      return out.add(port_->close());
+    }
+    inbox_->post([this, &out] {
+      out.add(port_->close());
+      await_clients(os::now() + close_wait_max);
+    });
+    thread_.join();
+    inbox_->close();
+    save(answers_, answers_file());
+    slow_work_.stop();
+  }
+
+ private:
+  [[nodiscard]] std::filesystem::path answers_file() const { return options_.directory / "locator-answers"; }
+  [[nodiscard]] std::filesystem::path objects_file() const { return options_.directory / "locator-objects"; }
+
+  /// What a node without a grid finds is that of a former one.
+  [[nodiscard]] bytes load(const std::filesystem::path& file) const {
+    if (std::error_code ignored; !options_.knows_grid) std::filesystem::remove(file, ignored);
+    return os::read_file(file, answers_file_bytes_max).value_or(bytes{});
+  }
+
+  /// The answers are only a fallback, so a disk that refuses them is no reason to complain.
+  void save(answer_table& table, const std::filesystem::path& file) {
+    if (table.has_changed()) slow_work_.post([file, content = table.encode()] { (void)os::save_file(file, content); });
+  }
+
+  void keep_saving() {
+    save(answers_, answers_file());
+    save(own_objects_, objects_file());
+    timer_.expires_after(answers_save_interval);
+    timer_.async_wait([this](boost::system::error_code was_cancelled) {
+      if (!was_cancelled && !has_stopped_) keep_saving();
+    });
+  }
+
+  /// Closing a socket that has unread bytes would reset it, and the client might miss the request to close.
+  void await_clients(instant deadline) {
+    timer_.expires_after(std::chrono::milliseconds{2});
+    timer_.async_wait([this, deadline](boost::system::error_code) {
+      port_->has_connections() && os::now() < deadline ? await_clients(deadline) : context_.stop();
+    });
+  }
+
+  void take(const call_pointer& call) {
+    const auto& request = call->request;
+    const auto* types = types_of(request);
+    if (types == nullptr) return call->answer({reply_status::no_object});
+    try {
+      if (ice_answer answer; types->answer(request.operation, request.params, answer.body)) return call->answer(answer);
+      if (const auto name = own_object_for(request); !name.empty()) return answer_with_own(*call, name);
+    } catch (const Ice::LocalException&) {
+      return call->answer(ice_answer::failure(ice::to_text(std::current_exception()), reply_status::local_exception));
+    }
+    if (request.target.name == "Locator" || request.target.name == "Query") return replicas_->pass_on(call);
+    const bool registers =
+        request.target.name == "LocatorRegistry" &&
+        (request.operation == "setAdapterDirectProxy" || request.operation == "setServerProcessProxy" ||
+         request.operation == "setReplicatedAdapterDirectProxy");
+    if (!registers) return call->answer({reply_status::no_operation});
+    servers_->take_registration(call, [this, call] { replicas_->pass_on(call); });
+  }
+
+  [[nodiscard]] const ice::object_types* types_of(const ice_request& request) const {
+    static const ice::object_types finder{"::Ice::LocatorFinder"};
+    if (!request.facet.empty()) return nullptr;
+    if (request.target == Ice::Identity{"LocatorFinder", "Ice"}) return &finder;
+    return types_of(catalog::view_of(request.target));
+  }
+
+  [[nodiscard]] const ice::object_types* types_of(catalog::identity_view id) const {
+    static const std::map<std::string_view, ice::object_types> by_name{
+        {"Locator", ice::object_types{"::IceGrid::Locator", {"::Ice::Locator"}}},
+        {"LocatorRegistry", ice::object_types{"::Ice::LocatorRegistry"}},
+        {"Query", ice::object_types{"::IceGrid::Query"}}};
+    const auto found = by_name.find(id.name);
+    return id.category == options_.instance_name && found != by_name.end() ? &found->second : nullptr;
+  }
+
+  /// The name of the object of this locator for which the request asks, if any.
+  [[nodiscard]] std::string_view own_object_for(const ice_request& request) const {
+    const auto& name = request.target.name;
+    if (name == "LocatorFinder" && request.operation == "getLocator") return "Locator";
+    if (name == "Locator" && request.operation == "getRegistry") return "LocatorRegistry";
+    if (name == "Locator" && request.operation == "getLocalQuery") return "Query";
+    if ((name != "Locator" && name != "Query") || request.operation != "findObjectById") return {};
+    const auto wanted = ice::unwrap(locator::read_identity(request.params)).params;
+    return types_of(wanted) != nullptr ? wanted.name : std::string_view{};
+  }
+
+  void answer_with_own(ice_call& call, std::string_view name) const {
+    const auto& params = call.request.params;
+    const auto version = call.request.operation == "findObjectById"
+                             ? ice::unwrap(locator::read_identity(params)).version
+                             : ice::unwrap(locator::read_no_params(params)).version;
+    ice_answer answer;
+    locator::append_proxy_reply(version, own_proxy_.with_identity({name, options_.instance_name}).content(),
+                                answer.body);
+    call.answer(answer);
+  }
+
+  void take_answer(const call_pointer& call, const ice_answer& answer) {
+    answers_.note(call->request, answer);
+    if (answer.status == reply_status::user_exception && call->request.operation == "findObjectById") {
+      if (const auto asked = locator::read_identity(call->request.params)) {
+        own_objects_.note(request_for(asked->params), answer);
+      }
+    }
+    constexpr std::size_t null_reply_bytes = locator::encapsulation_header_bytes + sizeof locator::null_proxy;
+    if (!is_for_adapter(call->request) || answer.body.size() != null_reply_bytes) return call->answer(answer);
+    // The replica may not have heard yet of an adapter that has just registered here.
+    servers_->locate(call, own_servers::search::active_adapter, [call, answer] { call->answer(answer); });
+  }
+
+  /// Returns false unless the call asks for a well-known object of this node's servers.
+  bool answer_for_own_object(ice_call& call) const {
+    const auto asked = locator::read_identity(call.request.params);
+    if (!asked || call.request.operation != "findObjectById") return false;
+    const auto* stored = own_objects_.find(request_for(asked->params));
+    const auto object = locator::read_proxy(stored != nullptr ? byte_view{*stored} : byte_view{});
+    if (!object) return false;
+    ice_answer answer;
+    locator::append_proxy_reply(asked->version, object->params.content(), answer.body);
+    call.answer(answer);
+    return true;
+  }
+
+  void answer_alone(const call_pointer& call, bool is_last) {
+    if (answer_for_own_object(*call)) return;
+    const auto from_table = [this, call, is_last] {
+      if (const auto* known = answers_.find(call->request)) return call->answer({reply_status::ok, *known});
+      if (is_last) call->answer(ice_answer::failure("this node reaches no replica, and does not know the answer"));
+    };
+    is_for_adapter(call->request) ? servers_->locate(call, own_servers::search::with_activation, from_table)
+                                  : from_table();
+  }
+
+  const options options_;
+  event_log& log_;
+  std::string proxy_;
+  std::uint16_t port_number_{0};
+  catalog::encoded_proxy own_proxy_;
+  answer_table answers_;
+  answer_table own_objects_;
+  std::atomic<bool> has_stopped_{false};
+  boost::asio::io_context context_{1};
+  const std::shared_ptr<os::loop_inbox> inbox_{std::make_shared<os::loop_inbox>(context_)};
+  boost::asio::steady_timer timer_{context_};
+  os::strand slow_work_{{.name = "local locator"}};
+  std::optional<ice_port> port_;
+  std::optional<own_servers> servers_;
+  std::optional<replica_pool> replicas_;
+  std::thread thread_;
+};
+
+}  // namespace
+
+result<std::unique_ptr<server>> server::open(const options& settings, os::passed_sockets& inherited, event_log& log) {
+  auto out = std::make_unique<threaded_server>(settings, log);
+  if (auto opened = out->open(inherited); !opened) return fail(opened.error());
+  return out;
+}
+
+}  // namespace muster::local_locator
