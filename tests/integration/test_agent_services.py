@@ -403,6 +403,36 @@ class DefinitionFilesTest(unittest.TestCase):
         self.assertEqual(self.ports(), {"web": 8080, "db-1": 1, "db-2": 2})
         self.assertEqual(self.consul.get("agent/service/db-1")["Meta"], {"Snake_Case": "kept"})
 
+    def test_valid_files_of_consul_do_not_stop_the_agent(self):
+        alive = {"name": "alive", "ttl": "1h"}
+        self.write("empty.json", b"\n")
+        self.write("lists.json", {"service": [{"name": "a", "port": 1, "meta": [{"check": "x"}],
+                                               "check": [{**alive, "service_id": "a"}]}],
+                                  "check": [{"id": "disk", "ttl": "1h"}]})
+        self.write("consul.hcl", b'data_dir = "/opt/consul"\r\nconnect { enabled = true }\r\n')
+        self.write("two.hcl", b"""services { name = "b" port = 2 check { ttl = "1h" } check { ttl = "2h" } }
+                                  services { name = "c", port = 3, tags = ["x",] }  # a comment""")
+        self.agent.start().wait_log("settings of Consul's agent: data_dir, connect")
+        self.assertEqual(self.ports(), {"web": 8080, "a": 1, "b": 2, "c": 3})
+        self.assertEqual(set(self.consul.get("agent/checks")),
+                         {"service:web", "service:a", "disk", "service:b:1", "service:b:2"})
+        self.assertEqual(self.consul.get("agent/service/a")["Meta"], {"check": "x"})
+        for text, reason in ((b'service { name = "m" connect { sidecar_service {} } }', "no service mesh"),
+                             (b'servce { name = "m" }', "'servce'"), (b"service {\n name = m }", "line 2")):
+            self.write("wrong.hcl", text)
+            self.assertRegex(self.agent.request("PUT", "/v1/agent/reload")[2], "wrong.hcl.*" + reason)
+
+    def test_reads_that_consul_answers_are_not_refused(self):
+        self.agent.start().consul.put("check/fail/service:web")
+        for path in ("catalog/service/web?passing", "health/service/web?stale&max_stale=5s&merge-central-config&peer=",
+                     "agent/service/web?hash=old&wait=1s"):
+            self.assertIn("8080", json.dumps(self.consul.get(path)), path)
+        self.assertEqual([one["ID"] for one in self.consul.get("catalog/node-services/a")["Services"]], ["web"])
+
+    def test_lua_can_print_the_index(self):
+        index = self.agent.start().request("GET", "/v1/catalog/services")[1]["X-Consul-Index"]
+        self.assertEqual(f"{float(index):.14g}", index)
+
     def test_what_the_files_no_longer_define_goes_and_the_rest_keeps_its_state(self):
         def restart():
             self.agent.kill()

@@ -55,6 +55,23 @@ class CheckTest(ServiceTest):
         self.master.start(prefix=("env", f"SSL_CERT_FILE={pem}"))
         self.agent.wait_health({"strict": "passing", "lax": "passing"})
 
+    def test_a_healthy_server_passes_with_a_trusted_issuer_and_a_space_in_its_url(self):
+        self.start_replicas()
+        folder, signer = self.grid.scratch, []
+        for name in ("root", "issuer", "web"):
+            pem, key = folder / f"{name}.pem", folder / f"{name}.key"
+            run("openssl", "req", "-x509", "-newkey", "ed25519", "-nodes", "-subj", f"/CN={name}", "-addext",
+                "subjectAltName=IP:127.0.0.1", "-keyout", key, "-out", pem, *signer)
+            signer = ["-CA", pem, "-CAkey", key]
+        tls = ssl.SSLContext(ssl.PROTOCOL_TLS_SERVER)
+        tls.load_cert_chain(pem, key)
+        web = self.enterContext(Web(tls=tls))
+        self.master.stop()
+        self.master.start(prefix=("env", f"SSL_CERT_FILE={folder}/issuer.pem"))
+        self.check("a", HTTP=web.url + "My App", OutputMaxSize=1024)
+        self.agent.wait_health({"a": "passing"})
+        self.assertEqual(web.requests[0][1], "/My%20App")
+
     def test_neither_a_redirect_nor_a_name_nor_a_proxy_leads_out_of_the_allowed_networks(self):
         slave = self.start_replicas("slave1", Muster__Registry__Services__CheckNetworks="127.0.0.2/31")
         web, inside, outside = (self.enterContext(Web(f"127.0.0.{number}")) for number in (2, 3, 4))

@@ -41,7 +41,7 @@ result<void> agent_driver::open(bool knows_grid) {
   if (stored && !knows_grid) stored->facts.reset();
   if (!stored || !stored->facts) knowledge_file_.remove();
   has_resumed_ = stored && core_->restore(*std::move(stored), os::wall_clock_ms(), strand_.now());
-  auto edits = read_definition_folder(options_.settings);
+  auto edits = read_definition_folder(options_.settings, &ports_.log);
   if (!edits && !has_resumed_) {
     return fail(edits.error().code, "Muster.Agent.Services.Directory: {}", edits.error().message);
   }
@@ -112,7 +112,7 @@ void agent_driver::edit(catalog::service_edit wanted, bool is_from_own_machine, 
 
 void agent_driver::reload(const edit_done& done) {
   const auto posted = disk_.try_post([this, done] {
-    strand_.post([this, done, edits = read_definition_folder(options_.settings)] {
+    strand_.post([this, done, edits = read_definition_folder(options_.settings, &ports_.log)] {
       const auto defined =
           edits ? core_->handle_definitions(*edits, os::wall_clock_ms(), strand_.now()) : fail(edits.error());
       apply_effects();

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -10,9 +11,16 @@
 #include "muster/grid/catalog/apply_services.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 #include "muster/grid/front_end/consul/bodies.hpp"
+#include "muster/grid/front_end/consul/definition_file.hpp"
 
 namespace muster::agent_runtime {
 namespace {
+
+std::optional<consul::file_syntax> syntax_of(const std::filesystem::path& file) {
+  const auto extension = in_lower_case(file.extension().string());
+  if (extension == ".hcl") return consul::file_syntax::hcl;
+  return extension == ".json" ? std::optional{consul::file_syntax::json} : std::nullopt;
+}
 
 result<std::set<std::filesystem::path>> definition_files_in(const std::filesystem::path& folder) {
   std::set<std::filesystem::path> out;
@@ -21,11 +29,7 @@ result<std::set<std::filesystem::path>> definition_files_in(const std::filesyste
        next.increment(failure)) {
     const auto& file = next->path();
     if (file.filename().string().starts_with('.')) continue;  // editors keep their own files so
-    const auto extension = in_lower_case(file.extension().string());
-    if (extension == ".hcl") {
-      return fail(errc::invalid_argument, "'{}': Muster reads only JSON, not HCL", file.string());
-    }
-    if (extension == ".json") out.insert(file);
+    if (syntax_of(file)) out.insert(file);
   }
   if (failure) return fail(errc::invalid_argument, "cannot read '{}': {}", folder.string(), failure.message());
   return out;
@@ -53,7 +57,8 @@ result<void> add_definition(catalog::service_edit edit, catalog::state& defined)
 
 }  // namespace
 
-result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings) {
+result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings,
+                                                                  event_log* log) {
   if (settings.definitions_directory.empty()) return {};
   const auto files = definition_files_in(settings.definitions_directory);
   if (!files) return fail(files.error());
@@ -61,9 +66,13 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   for (const auto& file : *files) {
     const auto text = os::read_text_file(file, consul::body_bytes_max);
     if (!text) return fail(text.error());
-    auto edits = consul::read_definitions(*text);
-    if (!edits) return fail(edits.error().code, "'{}': {}", file.string(), edits.error().message);
-    for (auto& edit : *edits) all.push_back({file, std::move(edit)});
+    auto read = consul::read_definition_file(*text, *syntax_of(file));
+    if (!read) return fail(read.error().code, "'{}': {}", file.string(), read.error().message);
+    for (auto& edit : read->edits) all.push_back({file, std::move(edit)});
+    if (log == nullptr || read->ignored_settings.empty()) continue;
+    log->write(event{severity::warning, "configuration_warning"}.with(
+        "message", fmt::format("'{}': Muster ignores these settings of Consul's agent: {}", file.string(),
+                               fmt::join(read->ignored_settings, ", "))));
   }
   std::stable_partition(all.begin(), all.end(), [](const definition& one) {
     return std::holds_alternative<catalog::register_instance>(one.edit);

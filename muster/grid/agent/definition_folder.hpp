@@ -1,15 +1,17 @@
 #pragma once
 
 #include <vector>
+#include "muster/base/event.hpp"
 #include "muster/grid/catalog/registration.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
 
 namespace muster::agent_runtime {
 
-/// Reads the services and checks that the files `*.json` in the agent's folder define. The services come first, because
-/// a check may belong to a service of another file. An error names its file.
+/// Reads the services and checks that the files `*.json` and `*.hcl` in the agent's folder define. The services come
+/// first, because a check may belong to a service of another file. An error names its file. `log` gets the warnings.
 ///
 /// The files must be valid by themselves, whatever is registered. So a start that once succeeded cannot fail later.
-[[nodiscard]] result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings);
+[[nodiscard]] result<std::vector<catalog::service_edit>> read_definition_folder(const config::agent_settings& settings,
+                                                                                event_log* log = nullptr);
 
 }  // namespace muster::agent_runtime

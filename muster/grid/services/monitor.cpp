@@ -20,6 +20,10 @@ constexpr duration stall_min = milliseconds{1500};
 /// Otherwise a master that stalls often would never let a long TTL expire.
 constexpr int grants_max = 3;
 constexpr duration retry_delay = milliseconds{100};
+/// It divides no usual interval, so the checks that do not fit into one fall between the others.
+constexpr duration probe_spacing = milliseconds{101};
+constexpr int probes_at_once = 5;
+constexpr duration burst_gap = std::chrono::seconds{1};
 constexpr std::size_t unsettled_max = 2048;
 constexpr std::size_t running_probes_max = 2048;
 constexpr std::int64_t timeout_ms_default = 10'000;
@@ -135,10 +139,7 @@ void monitor::follow(watch wanted) {
   } else {
     forget(key);
     wanted.number = ++last_number_;
-    // A new master spreads its first probes over their interval. A new check runs at once.
-    const duration spread =
-        wanted.check->last.is_initial ? duration{} : milliseconds{wanted.number} % wanted.interval();
-    wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : spread);
+    wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : next_probe_delay() % wanted.interval());
     silence_of(wanted).add(wanted.silent_since);
     known = watches_.emplace(key, std::move(wanted)).first;
   }
@@ -147,6 +148,13 @@ void monitor::follow(watch wanted) {
   // A report that was under way for longer than the TTL must not leave the check without a deadline.
   if (one.has_ttl() && one.due_at == instant_never && !one.shows(health::critical)) renew(one);
   arm(one);
+}
+
+/// A new check runs at once. Of many that come together, each runs a little after the one before.
+duration monitor::next_probe_delay() {
+  if (now_ - std::exchange(last_new_probe_at_, now_) > burst_gap) next_probe_at_ = now_;
+  next_probe_at_ = std::max(next_probe_at_, now_) + probe_spacing;
+  return std::max(next_probe_at_ - now_ - probes_at_once * probe_spacing, duration{});
 }
 
 void monitor::forget(const std::string& key) {

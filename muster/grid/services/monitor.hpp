@@ -82,6 +82,7 @@ class monitor {
 
   void follow_adapter(std::string_view id);
   void follow(watch wanted);
+  [[nodiscard]] duration next_probe_delay();
   void forget(const std::string& key);
   void grant_full_time();
   void renew(watch& one);
@@ -101,6 +102,8 @@ class monitor {
   bool is_master_{false};
   instant now_{};
   instant last_tick_{};
+  instant last_new_probe_at_{};
+  instant next_probe_at_{};
   bool is_refused_{false};  ///< the last proposal has failed
   std::unordered_map<std::string, watch> watches_;
   std::map<std::pair<instant, std::uint64_t>, watch*> timers_;  ///< may be early, so a renewal need not touch them

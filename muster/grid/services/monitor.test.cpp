@@ -108,6 +108,21 @@ TEST_F(a_master, does_not_pile_up_the_instances_of_a_crash_loop) {
   EXPECT_EQ(status("100"), "gone");
 }
 
+TEST_F(a_master, does_not_run_a_hundred_checks_at_once) {
+  for (int number = 0; number < 100; ++number) {
+    add(std::to_string(number), {.kind = catalog::check_kind::tcp, .interval_ms = 20'000, .target = "host:80"});
+  }
+  std::size_t count = 0;
+  for (const auto end = now + 50s; now < end;) {
+    master.handle_tick(now += 100ms);
+    const auto probes = master.poll_ready().probes;
+    EXPECT_LE(probes.size(), 6U);
+    count += probes.size();
+    for (const auto& wanted : probes) master.handle_probe(wanted, {health::passing}, now);
+  }
+  EXPECT_EQ(count, 300U);
+}
+
 TEST_F(a_master, changes_health_only_at_the_thresholds) {
   add("a", {.kind = catalog::check_kind::tcp,
             .interval_ms = 1000,

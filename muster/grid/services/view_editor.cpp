@@ -53,8 +53,8 @@ place place_of(const instance& one, std::string_view key) {
 }
 
 view_editor::view_editor(std::int64_t wall_clock_ms) {
-  // This leaves room for a million changes a second, and stays below the 2^53 of JavaScript's numbers.
-  view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 1000 + 1;
+  // This leaves room for 25,000 changes a second. Until 2096 it has at most 14 digits, which is all that Lua prints.
+  view_.index = view_.catalog_index = view_.absence_index = static_cast<std::uint64_t>(wall_clock_ms) * 25 + 1;
 }
 
 void view_editor::list_on_machine(std::string_view machine, const place& at, bool is_there) {

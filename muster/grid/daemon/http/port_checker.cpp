@@ -43,6 +43,7 @@ class system_authorities {
       store.reset(X509_STORE_new());
       if (!store) return CURLE_OUT_OF_MEMORY;
       X509_STORE_set_default_paths(store.get());
+      X509_STORE_set_flags(store.get(), X509_V_FLAG_PARTIAL_CHAIN);  // an authority is trusted without its root
     }
     const auto is_set = SSL_CTX_ctrl(static_cast<SSL_CTX*>(context), SSL_CTRL_SET_VERIFY_CERT_STORE, 1, store.get());
     return is_set == 1 ? CURLE_OK : CURLE_OUT_OF_MEMORY;

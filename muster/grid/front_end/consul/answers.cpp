@@ -29,10 +29,10 @@ bool is_named(std::string_view name, std::string_view wanted) {
   return name.size() == wanted.size() && in_lower_case(name) == in_lower_case(wanted);
 }
 
-instance_list of_service(const reading& in) {
+instance_list of_service(const reading& in, bool wants_passing = false) {
   const auto* service = in.state.services.find(in.wanted.name);
   if (service == nullptr) return {};
-  auto out = service->callable(in.wanted.wants_passing ? health::passing : health::critical);
+  auto out = service->callable(wants_passing ? health::passing : health::critical);
   std::erase_if(
       out, [&](const auto* one) { return !one->has_tags(in.wanted.tags) || !has_wanted_meta(in, one->host.get()); });
   return out;
@@ -106,6 +106,22 @@ json::object catalog_entry(const reading& in, const services::instance& one) {
   return entry;
 }
 
+result<written> node_text(const reading& in, bool is_list) {
+  const auto* host = in.state.services.find_host(in.wanted.name);
+  const auto instances = of_node(in, in.wanted.name);
+  if (host == nullptr && instances.empty()) return written{is_list ? R"({"Node":null,"Services":null})" : "null"};
+  std::map<std::string_view, const services::instance*> by_id;
+  for (const auto* one : instances) by_id[one->id()] = one;
+  item_writer out{is_list ? "[]" : "{}", in};
+  for (const auto& [id, one] : by_id) {
+    is_list ? out.add(service_json(*one->record)) : out.add(id, service_json(*one->record));
+  }
+  return out.finish().map([&](const written& listed) {
+    return written{fmt::format(R"({{"Node":{},"Services":{}}})", json::serialize(node_json(in, {host, in.wanted.name})),
+                               listed.body)};
+  });
+}
+
 }  // namespace
 
 result<written> catalog_datacenters(const reading& in) { return written{fmt::format(R"(["{}"])", in.self.datacenter)}; }
@@ -147,23 +163,12 @@ result<written> catalog_nodes(const reading& in) {
   return out.finish();
 }
 
-result<written> catalog_node(const reading& in) {
-  const auto* host = in.state.services.find_host(in.wanted.name);
-  const auto instances = of_node(in, in.wanted.name);
-  if (host == nullptr && instances.empty()) return written{"null"};
-  std::map<std::string_view, const services::instance*> by_id;
-  for (const auto* one : instances) by_id[one->id()] = one;
-  item_writer out{"{}", in};
-  for (const auto& [id, one] : by_id) out.add(id, service_json(*one->record));
-  return out.finish().map([&](const written& listed) {
-    return written{fmt::format(R"({{"Node":{},"Services":{}}})", json::serialize(node_json(in, {host, in.wanted.name})),
-                               listed.body)};
-  });
-}
+result<written> catalog_node(const reading& in) { return node_text(in, /*is_list=*/false); }
+result<written> catalog_node_services(const reading& in) { return node_text(in, /*is_list=*/true); }
 
 result<written> health_service(const reading& in) {
   item_writer out{"[]", in};
-  for (const auto* one : of_service(in)) {
+  for (const auto* one : of_service(in, in.wanted.wants_passing)) {
     json::array checks;
     add_host_checks(one->host.get(), checks);
     add_instance_checks(*one, checks);

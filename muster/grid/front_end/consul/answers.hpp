@@ -21,6 +21,7 @@ namespace muster::consul {
 [[nodiscard]] result<written> catalog_service(const reading& in);
 [[nodiscard]] result<written> catalog_nodes(const reading& in);
 [[nodiscard]] result<written> catalog_node(const reading& in);
+[[nodiscard]] result<written> catalog_node_services(const reading& in);
 [[nodiscard]] result<written> health_service(const reading& in);
 [[nodiscard]] result<written> health_checks(const reading& in);
 [[nodiscard]] result<written> health_node(const reading& in);

@@ -1,7 +1,6 @@
 #include "muster/grid/front_end/consul/bodies.hpp"
 
 #include <algorithm>
-#include <boost/json/parser.hpp>
 #include <map>
 #include <utility>
 #include "muster/base/ascii.hpp"
@@ -26,6 +25,12 @@ void read_http_fields(field_reader& in, catalog::check_definition& check) {
   }
 }
 
+std::string with_escaped_spaces(std::string_view url) {
+  std::string out;
+  for (const char letter : url) letter == ' ' ? out += "%20" : out += letter;
+  return out;
+}
+
 catalog::service_check read_check(field_reader& in, const std::string& id, const std::string& name) {
   using enum catalog::check_kind;
   catalog::check_definition check{.id = in.text("CheckID", in.text("ID", id)),
@@ -39,12 +44,12 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   in.read("FailuresBeforeCritical", check.failures_before_critical);
   read_http_fields(in, check);
   const auto status = in.status("critical");
-  const auto url = in.text("HTTP");
+  const auto url = with_escaped_spaces(in.text("HTTP"));
   const auto port = in.text("TCP");
   const auto service = in.text("GRPC");
   const auto* grpc_scheme = in.flag("GRPCUseTLS") ? "grpcs:" : "grpc:";
   const auto ttl_ms = in.time_ms("TTL");
-  in.ignore({"Token"});  // an agent would present it to its servers
+  in.ignore({"Token", "OutputMaxSize"});  // an agent would present the token to its servers
   in.refuse_unread("; a check has a TTL, HTTP, TCP or GRPC, and runs no script");
   check.kind = !url.empty() ? http : !port.empty() ? tcp : !service.empty() ? grpc : ttl;
   check.target = url + port + service;
@@ -181,25 +186,16 @@ result<catalog::deregister_external> read_catalog_removal(std::string_view body,
   });
 }
 
-result<std::vector<catalog::service_edit>> read_definitions(std::string_view text) {
-  json::parser parser;
-  json::error_code failure;
-  if (const auto read = parser.write(text, failure); failure) {
-    return fail(errc::invalid_argument, "line {} is not JSON in UTF-8: {}",
-                1 + std::ranges::count(text.substr(0, read), '\n'), failure.message());
-  }
-  return read_body(text, [](const json::value& document, result<void>& outcome) {
-    field_reader in{document, "the file", outcome};
-    std::vector<catalog::service_edit> edits;
-    for (const auto* service : in.objects("service", "services")) {
-      edits.emplace_back(catalog::register_instance{read_service(*service, "a service", outcome)});
-    }
-    for (const auto* check : in.objects("check", "checks")) {
-      edits.emplace_back(read_separate_check(*check, "a check", outcome));
-    }
-    in.refuse_unread("; such a file has only service, services, check and checks");
-    return edits;
-  });
+result<catalog::registration> read_service_object(const json::value& object) {
+  result<void> outcome;
+  auto record = read_service(object, "a service", outcome);
+  return outcome.map([&] { return std::move(record); });
+}
+
+result<catalog::put_check> read_check_object(const json::value& object) {
+  result<void> outcome;
+  auto edit = read_separate_check(object, "a check", outcome);
+  return outcome.map([&] { return std::move(edit); });
 }
 
 result<catalog::report_check> read_update_body(std::string_view check_id, std::string_view body) {

@@ -1,9 +1,9 @@
 #pragma once
 
+#include <boost/json/value.hpp>
 #include <cstddef>
 #include <optional>
 #include <string_view>
-#include <vector>
 #include "muster/base/instant.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
@@ -20,8 +20,9 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 [[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter);
 [[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body,
                                                                         std::string_view datacenter);
-/// Reads a file that defines services and checks for an agent.
-[[nodiscard]] result<std::vector<catalog::service_edit>> read_definitions(std::string_view text);
+/// These two read a part of a file.
+[[nodiscard]] result<catalog::registration> read_service_object(const boost::json::value& object);
+[[nodiscard]] result<catalog::put_check> read_check_object(const boost::json::value& object);
 
 /// Fails with `not_found` unless `wanted` is empty or names `own`.
 [[nodiscard]] result<void> check_datacenter(std::string_view wanted, std::string_view own);

@@ -57,10 +57,13 @@ class field_tester {
     return false;
   }
 
-  [[nodiscard]] bool holds_for_absent() const { return (test_.asks == operation::is_empty) != test_.is_negated; }
+  [[nodiscard]] bool holds_for_absent() const {
+    return (test_.asks == operation::is_empty || test_.asks == operation::is_nil) != test_.is_negated;
+  }
 
   /// The field's type is not known here, so it equals the zero value of each type.
   [[nodiscard]] bool holds_for_zero() const {
+    if (test_.asks == operation::is_nil) return holds_for_absent();
     const bool holds = test_.asks == operation::equals ? test_.value.text.empty() || test_.value.truth == false
                                                        : holds_for(boost::json::string{}).value_or(false);
     return holds != test_.is_negated;
@@ -71,6 +74,7 @@ class field_tester {
     switch (test_.asks) {
       case operation::equals: return equals(field);
       case operation::contains: return contains(field);
+      case operation::is_nil: return false;
       case operation::is_empty:
         if (field.is_string()) return field.get_string().empty();
         if (field.is_array()) return field.get_array().empty();
@@ -121,13 +125,59 @@ class field_tester {
   const filter_test& test_;
 };
 
-result<bool> evaluate_filter(const filter_expression& expression, const boost::json::value& entry) {
+/// The values that the names of the enclosing `any` and `all` have, from the innermost one outwards.
+struct filter_scope {
+  std::string_view name;  ///< empty for the outermost, which has the entry
+  const boost::json::value& value;
+  const filter_scope* outer{nullptr};
+
+  /// The value at which the path starts, and how many of its steps that takes.
+  [[nodiscard]] std::pair<const boost::json::value*, std::size_t> start_of(const std::vector<std::string>& path) const {
+    if (outer == nullptr) return {&value, 0};
+    return name == path.front() ? std::pair{&value, std::size_t{1}} : outer->start_of(path);
+  }
+};
+
+result<bool> evaluate_filter(const filter_expression& expression, const filter_scope& scope);
+
+result<bool> evaluate_loop(const filter_expression& loop, const filter_scope& scope) {
+  const auto& path = loop.test.path;
+  auto [reached, depth] = scope.start_of(path);
+  for (; reached != nullptr && !reached->is_null() && depth < path.size(); ++depth) {
+    reached = reached->is_object() ? reached->get_object().if_contains(path[depth]) : nullptr;
+  }
+  if (reached == nullptr || !(reached->is_structured() || reached->is_null())) {
+    return fail(errc::invalid_argument, "the filter's selector '{}' names no list or map",
+                escape_invalid_utf8(fmt::to_string(fmt::join(path, "."))));
+  }
+  const bool wants_all = loop.form == filter_expression::kind::for_all;
+  const auto* list = reached->if_array();
+  const auto* map = reached->if_object();
+  const auto size = list != nullptr ? list->size() : map != nullptr ? map->size() : 0;
+  for (std::size_t number = 0; number < size; ++number) {
+    const auto key = list != nullptr ? boost::json::value(number) : boost::json::value(map->begin()[number].key());
+    const auto& value = list != nullptr ? (*list)[number] : map->begin()[number].value();
+    // A single name stands for a list's value, or for a map's key.
+    const filter_scope with_key{loop.names.front(), key, &scope};
+    const filter_scope with_value{loop.names.back(), value, &with_key};
+    auto holds =
+        evaluate_filter(loop.operands.front(), map != nullptr && loop.names.size() == 1 ? with_key : with_value);
+    if (!holds || *holds != wants_all) return holds;
+  }
+  return wants_all;
+}
+
+result<bool> evaluate_filter(const filter_expression& expression, const filter_scope& scope) {
   using kind = filter_expression::kind;
-  if (expression.form == kind::test) return field_tester{expression.test}.holds_below(entry, /*depth=*/0);
+  if (expression.form == kind::for_any || expression.form == kind::for_all) return evaluate_loop(expression, scope);
+  if (expression.form == kind::test) {
+    const auto [start, depth] = scope.start_of(expression.test.path);
+    return field_tester{expression.test}.holds_below(*start, depth);
+  }
   // All operands are evaluated, so that a mistake in one is reported whatever the others give.
   std::size_t count = 0;
   for (const auto& operand : expression.operands) {
-    auto holds = evaluate_filter(operand, entry);
+    auto holds = evaluate_filter(operand, scope);
     if (!holds) return holds;
     if (*holds) ++count;
   }
@@ -143,6 +193,8 @@ result<filter> filter::parse(std::string_view text) {
   return filter{std::make_shared<const filter_expression>(*std::move(root))};
 }
 
-result<bool> filter::matches(const boost::json::value& entry) const { return evaluate_filter(*root_, entry); }
+result<bool> filter::matches(const boost::json::value& entry) const {
+  return evaluate_filter(*root_, {/*name=*/{}, entry});
+}
 
 }  // namespace muster::consul

@@ -47,6 +47,20 @@ TEST(filter, a_value_is_read_as_the_type_of_its_field) {
   expect_verdict(false, {"Service.ID == WEB-1", "Service.Port != 80", "Service.Meta.a-b == 1.0"});
 }
 
+TEST(filter, any_and_all_test_the_elements_of_a_list_or_map) {
+  expect_verdict(true, {"any Checks as c { c.Status == critical and any c.ServiceTags as t { t == prod } }",
+                        "any Service.Meta as key { key == env }", "any Service.Meta as _, v { v == live }",
+                        "any Service.Tags as i, t { i == 1 and t == v1.2 }", "all None as x { x == 1 }",
+                        "all Node.Meta as key { key == 1 }", "all not in Service.Tags"});
+  expect_verdict(false, {"all Checks as c { c.Status == passing }", "any None as x { x == 1 }"});
+  expect_outcome("no list or map", {"any Service.ID as x { x == 1 }", "any Nothing as x { x == 1 }"});
+  expect_outcome("begins with 'a'", {"any Checks as a { any Checks as b { b.Status == x } }"});
+}
+
+TEST(filter, what_is_absent_is_nil) {
+  expect_verdict(true, {"Node.Meta is nil", "Service.Meta.other is nil", "Service.Connect is nil", "None is not nil"});
+}
+
 TEST(filter, double_quotes_have_escapes_and_backticks_have_none) {
   expect_verdict(true, {R"(Service.Meta.text == "\"\u00e9\u20ac\U0001F600\\\n")", R"(Service.ID == "\x77\145b\u002d1")",
                         R"(`\` in Service.Meta.text)"});

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <utility>
 #include "muster/base/ascii.hpp"
+#include "muster/base/trim.hpp"
 #include "muster/base/utf8.hpp"
 #include "muster/grid/front_end/consul/filter.hpp"
 
@@ -139,9 +140,40 @@ class filter_parser {
       if (inner && !take(")")) return expected("'and', 'or' or ')'");
       return inner;
     }
+    if (const auto before = rest_; take_word("any") || take_word("all")) {
+      // Otherwise the word is a value, as in `all in Tags`.
+      auto selector = read_operand("a selector");
+      if (selector && take_word("as")) {
+        return read_loop(trim(before, " \t\r\n").starts_with("any") ? kind::for_any : kind::for_all, *selector, depth);
+      }
+      rest_ = before;
+    }
     auto test = read_test();
     if (!test) return fail(test.error());
     return filter_expression{.form = kind::test, .test = *std::move(test)};
+  }
+
+  /// Reads what follows `as`.
+  result<filter_expression> read_loop(kind form, const operand& selector, std::size_t depth) {
+    if (selector.path.empty()) return expected("a selector", selector.position);
+    // Loops over unrelated lists would multiply their times.
+    if (!element_name_.empty() && selector.path.front() != element_name_) {
+      return expected(fmt::format("a selector that begins with '{}'", element_name_), selector.position);
+    }
+    filter_expression out{.form = form, .test = {.path = selector.path}};
+    do {
+      skip_spaces();
+      if (next_word().empty()) return expected("a name for the element");
+      out.names.push_back(read_word());
+    } while (out.names.size() == 1 && take(","));
+    if (!take("{")) return expected("'{'");
+    const auto outer_name = std::exchange(element_name_, out.names.back());
+    auto inner = read_chain(kind::any_of, depth + 1);
+    element_name_ = outer_name;
+    if (!inner) return inner;
+    if (!take("}")) return expected("'and', 'or' or '}'");
+    out.operands.push_back(*std::move(inner));
+    return out;
   }
 
   result<filter_test> read_test() {
@@ -154,8 +186,8 @@ class filter_parser {
     const bool has_is = take_word("is");
     filter_test test{.is_negated = take_word("not")};
     if (has_is) {
-      if (!take_word("empty")) return expected("'empty'");
-      test.asks = operation::is_empty;
+      test.asks = take_word("nil") ? operation::is_nil : operation::is_empty;
+      if (test.asks == operation::is_empty && !take_word("empty")) return expected("'empty' or 'nil'");
       return finish_test(std::move(test), *std::move(left), operand{});
     }
     test.asks = operation::contains;
@@ -273,6 +305,7 @@ class filter_parser {
   std::size_t size_;
   std::string_view rest_;
   std::size_t pattern_count_{0};
+  std::string element_name_;  ///< of the innermost `any` or `all`
 };
 
 }  // namespace

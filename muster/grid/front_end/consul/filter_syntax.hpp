@@ -24,7 +24,7 @@ struct filter_literal {
 
 /// A test of the field that a selector names.
 struct filter_test {
-  enum class operation : std::uint8_t { equals, is_empty, contains, matches };
+  enum class operation : std::uint8_t { equals, is_empty, is_nil, contains, matches };
 
   std::vector<std::string> path{};
   operation asks{};
@@ -35,11 +35,13 @@ struct filter_test {
 };
 
 struct filter_expression {
-  enum class kind : std::uint8_t { all_of, any_of, none_of, test };
+  enum class kind : std::uint8_t { all_of, any_of, none_of, test, for_any, for_all };
 
   kind form{kind::all_of};
   std::vector<filter_expression> operands{};
-  filter_test test{};
+  filter_test test{};  ///< for `for_any` and `for_all`, its path leads to the list or map
+  /// The names by which the operand of these two knows an element: one, or else its key and its value.
+  std::vector<std::string> names{};
 };
 
 /// Fails with `invalid_argument`, also beyond the limits of `filter`.

@@ -111,16 +111,17 @@ constexpr auto route_rows = std::to_array<route_row>({
     read_row("agent/self", agent_self, extent::own),
     read_row("agent/members", agent_members, extent::members, index_scope::none, {"wan", "segment", "filter"}),
     read_row("agent/services", agent_services, extent::own, index_scope::all, {"filter"}),
-    read_row("agent/service/", agent_service, extent::own),
+    read_row("agent/service/", agent_service, extent::own, index_scope::none, {"hash"}),
     read_row("agent/checks", agent_checks, extent::own, index_scope::all, {"filter"}),
     read_row("agent/health/service/id/", agent_health_by_id, extent::own, index_scope::none, {"format"}),
     read_row("agent/health/service/name/", agent_health_by_name, extent::own, index_scope::none, {"format"}),
     read_row("catalog/datacenters", catalog_datacenters, extent::own),
     read_row("catalog/services", catalog_services, extent::outlines, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/service/", catalog_service, extent::service, index_scope::service,
-             {"filter", "node-meta", "tag", "wake"}),
+             {"filter", "node-meta", "tag", "passing", "wake"}),
     read_row("catalog/nodes", catalog_nodes, extent::everything, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/node/", catalog_node, extent::everything, index_scope::all, {"filter"}),
+    read_row("catalog/node-services/", catalog_node_services, extent::everything, index_scope::all, {"filter"}),
     read_row("health/service/", health_service, extent::service, index_scope::service,
              {"filter", "node-meta", "tag", "passing", "wake"}),
     read_row("health/checks/", health_checks, extent::service, index_scope::service, {"filter", "node-meta"}),
@@ -146,13 +147,14 @@ result<api::parsed_target> parse_below_prefix(std::string_view target) {
 std::string path_of(const api::parsed_target& target) { return fmt::format("{}", fmt::join(target.segments, "/")); }
 
 result<void> check_parameters(const route_row& row, const arguments& given) {
-  constexpr auto common = std::to_array<std::string_view>(
-      {"dc", "token", "index", "wait", "stale", "consistent", "cached", "pretty", "near"});
+  constexpr auto common =
+      std::to_array<std::string_view>({"dc", "token", "index", "wait", "stale", "consistent", "cached", "pretty",
+                                       "near", "max_stale", "merge-central-config"});
   if (row.path.ends_with('/') && row.path != key_path && given.name.empty()) {
     return fail(errc::invalid_argument, "a name must follow /v1/{}", row.path);
   }
   for (const auto& [key, value] : given.target.parameters) {
-    const bool is_neutral = key.empty() || (key == "filter" && value.empty()) ||
+    const bool is_neutral = key.empty() || ((key == "filter" || key == "peer") && value.empty()) ||
                             ((key == "ns" || key == "partition") && (value.empty() || value == "default"));
     if (is_neutral || std::ranges::count(common, key) + std::ranges::count(row.parameters, key) != 0) continue;
     return fail(errc::invalid_argument, "Muster does not support the parameter '{}' for /v1/{}", key, row.path);

@@ -49,7 +49,7 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
   take_suffix(rest, settings.datacenter);
   if (rest.empty() || rest == "service" || rest == "addr" || rest == "node") return {branch, domain};
   if (take_suffix(rest, "node")) return {node, domain, std::string{rest}};
-  if (take_suffix(rest, "service")) return {service, domain, std::string{rest}};
+  if (take_suffix(rest, "service") || rest.starts_with('_')) return {service, domain, std::string{rest}};
   const auto parsed = take_suffix(rest, "addr") ? read_hexadecimal(rest) : std::nullopt;
   return {.meaning = parsed ? address : missing, .domain = domain, .address = parsed.value_or(config::ip_address{})};
 }

@@ -1,0 +1,22 @@
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <vector>
+#include "muster/base/result.hpp"
+#include "muster/grid/catalog/registration.hpp"
+
+namespace muster::consul {
+
+enum class file_syntax : std::uint8_t { json, hcl };
+
+struct definition_file {
+  std::vector<catalog::service_edit> edits{};
+  std::vector<std::string> ignored_settings{};  ///< of Consul's agent
+};
+
+/// Reads a file of Consul's folder, which defines services and checks. Any input is safe.
+[[nodiscard]] result<definition_file> read_definition_file(std::string_view text, file_syntax syntax);
+
+}  // namespace muster::consul

@@ -1,0 +1,184 @@
+#include "muster/grid/front_end/consul/hcl.hpp"
+
+#include <algorithm>
+#include <boost/json/parse.hpp>
+#include <string>
+#include <utility>
+#include <vector>
+#include "muster/base/ascii.hpp"
+#include "muster/base/trim.hpp"
+#include "muster/base/utf8.hpp"
+
+namespace muster::consul {
+namespace {
+
+namespace json = boost::json;
+
+/// Reads a file by recursive descent. It is used once.
+class hcl_parser {
+ public:
+  explicit hcl_parser(std::string_view text) : text_{text}, rest_{text} {}
+
+  /// Reads up to and with the closing brace, or at depth 0 to the end.
+  result<json::value> read_items(std::size_t depth) {
+    json::object out;
+    while (depth == 0 ? !is_at_end() : !take("}")) {
+      const auto key = read_key();
+      auto value = key ? read_item_value(depth) : fail(key.error());
+      if (!value) return value;
+      if (!add(out, *key, *std::move(value))) return expected("a name that has no value yet");
+      take(",");
+    }
+    return json::value(std::move(out));
+  }
+
+ private:
+  static bool add(json::object& to, const std::string& key, json::value value) {
+    auto* known = to.if_contains(key);
+    if (known == nullptr) return to.emplace(key, std::move(value)).second;
+    if (!known->is_structured() || !value.is_structured()) return false;
+    if (known->is_object()) {
+      auto first = std::move(*known);
+      known->emplace_array().push_back(std::move(first));
+    }
+    auto& list = known->get_array();
+    if (value.is_object()) {
+      list.push_back(std::move(value));
+    } else {
+      list.insert(list.end(), value.get_array().begin(), value.get_array().end());
+    }
+    return true;
+  }
+
+  /// Reads what follows a key: `= VALUE`, or a block with any labels.
+  result<json::value> read_item_value(std::size_t depth) {
+    if (depth >= hcl_nesting_max) return too_deep();
+    if (take("=")) return read_value(depth);
+    if (take("{")) return read_items(depth + 1);
+    const auto label = read_key();
+    if (!label) return expected("'=' or '{'");
+    return read_item_value(depth + 1).map([&](json::value inner) {
+      json::object out;
+      out.emplace(*label, std::move(inner));
+      return json::value(std::move(out));
+    });
+  }
+
+  result<json::value> read_value(std::size_t depth) {
+    if (depth >= hcl_nesting_max) return too_deep();
+    if (take("{")) return read_items(depth + 1);
+    if (take("[")) return read_list(depth + 1);
+    const auto as_value = [](const std::string& text) { return json::value(json::string_view{text}); };
+    if (take("<<")) return read_here_document().map(as_value);
+    if (take("\"")) return read_string().map(as_value);
+    json::error_code failure;
+    auto plain = json::parse(read_word(), failure);
+    if (failure || plain.is_null()) return expected("a number, true, false, a list, a block or a text in quotes");
+    return plain;
+  }
+
+  result<json::value> read_list(std::size_t depth) {
+    json::array out;
+    while (!take("]")) {
+      auto value = read_value(depth);
+      if (!value) return value;
+      out.push_back(*std::move(value));
+      if (!take(",") && !rest_.starts_with(']')) return expected("',' or ']'");
+    }
+    return json::value(std::move(out));
+  }
+
+  result<std::string> read_key() {
+    if (take("\"")) return read_string();
+    const auto word = read_word();
+    if (word.empty()) return expected(rest_.empty() ? "more before its end" : "a name");
+    return std::string{word};
+  }
+
+  /// The opening quote has been taken. The escapes are those of JSON, which HCL shares.
+  result<std::string> read_string() {
+    std::string quoted{'"'};
+    for (; !rest_.starts_with('"'); rest_.remove_prefix(1)) {
+      if (rest_.empty() || rest_.starts_with('\n')) return expected("a closing quote");
+      if (rest_.starts_with("\\\"") || rest_.starts_with("\\\\")) {
+        quoted += '\\';
+        rest_.remove_prefix(1);
+      }
+      rest_.starts_with('\t') ? quoted += "\\t" : quoted += rest_.front();
+    }
+    rest_.remove_prefix(1);
+    json::error_code failure;
+    const auto text = json::parse(quoted + '"', failure);
+    if (failure) return expected(R"(UTF-8, and escapes such as \\ or \n)");
+    return std::string{text.get_string()};
+  }
+
+  /// `<<` has been taken. After `<<-`, the lines lose the indentation of the closing word.
+  result<std::string> read_here_document() {
+    auto end_word = trim(read_line(), " \t\r");
+    const bool is_indented = end_word.starts_with('-');
+    if (is_indented) end_word.remove_prefix(1);
+    std::vector<std::string_view> lines;
+    do {
+      if (rest_.empty() || end_word.empty()) return expected("the word that ends the text after '<<'");
+      lines.push_back(trim_back(read_line(), "\r"));
+    } while (trim(lines.back(), " \t") != end_word);
+    const auto indentation = lines.back().substr(0, is_indented ? lines.back().find(end_word) : 0);
+    lines.pop_back();
+    std::string out;
+    for (const auto line : lines)
+      out.append(line.substr(line.starts_with(indentation) ? indentation.size() : 0)) += '\n';
+    if (escape_invalid_utf8(out) != out) return expected("UTF-8");
+    return out;
+  }
+
+  std::string_view read_line() {
+    const auto line = rest_.substr(0, rest_.find('\n'));
+    rest_.remove_prefix(std::min(line.size() + 1, rest_.size()));
+    return line;
+  }
+
+  std::string_view read_word() {
+    const auto is_in_word = [](char c) { return is_ascii_alphanumeric(c) || c == '_' || c == '-' || c == '.'; };
+    const std::string_view word{rest_.begin(), std::ranges::find_if_not(rest_, is_in_word)};
+    rest_.remove_prefix(word.size());
+    return word;
+  }
+
+  bool take(std::string_view symbol) {
+    if (is_at_end() || !rest_.starts_with(symbol)) return false;
+    rest_.remove_prefix(symbol.size());
+    return true;
+  }
+
+  /// Skips spaces and comments.
+  bool is_at_end() {
+    for (;;) {
+      rest_.remove_prefix(std::min(rest_.find_first_not_of(" \t\r\n"), rest_.size()));
+      if (rest_.starts_with('#') || rest_.starts_with("//")) {
+        read_line();
+      } else if (const auto end = rest_.starts_with("/*") ? rest_.find("*/", 2) : rest_.npos; end != rest_.npos) {
+        rest_.remove_prefix(end + 2);
+      } else {
+        return rest_.empty();
+      }
+    }
+  }
+
+  [[nodiscard]] tl::unexpected<error> expected(std::string_view wanted) const {
+    return fail(errc::invalid_argument, "line {} is not HCL: it needs {}",
+                1 + std::ranges::count(text_.substr(0, text_.size() - rest_.size()), '\n'), wanted);
+  }
+  [[nodiscard]] tl::unexpected<error> too_deep() const {
+    return expected(fmt::format("at most {} levels", hcl_nesting_max));
+  }
+
+  const std::string_view text_;
+  std::string_view rest_;
+};
+
+}  // namespace
+
+result<json::value> parse_hcl(std::string_view text) { return hcl_parser{text}.read_items(/*depth=*/0); }
+
+}  // namespace muster::consul
