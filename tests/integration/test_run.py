@@ -130,7 +130,7 @@ class RefusalTest(RunTest):
                 (["my.web", *WEB], "letters, digits"),
                 (["w" * 64, *WEB], "up to 63"),
                 (["Consul", *WEB], "built in"),
-                (["web", "--port", "80", *WEB], "--port"),
+                (["web", "--port", "80000", *WEB], "--port"),
                 (["web", "--copies", "0", *WEB], "--copies"),
                 (["web", "--copies", "many", *WEB], "--copies"),
                 (["web", "--env", "COLOUR", *WEB], "NAME=VALUE"),

@@ -114,7 +114,9 @@ result<void> print_descriptor(const config::deploy_program& wanted) {
   if (!survey(wanted, found)) {
     std::vector<known_node> nodes{{os::host_name()}};
     for (const auto& name : wanted.nodes) nodes.push_back({name});
-    found.nodes = place_copies(wanted, nodes, /*placed=*/{}).value();
+    auto placed = place_copies(wanted, nodes, /*placed=*/{});
+    if (!placed) return fail(placed.error());
+    found.nodes = *std::move(placed);
   }
   fmt::print("{}", descriptor_text(wanted, found.nodes));
   return {};

@@ -42,6 +42,7 @@ result<std::vector<std::string>> place_copies(const config::deploy_program& want
     const auto found = placed.find(server_of_copy(wanted.name, i + 1));
     if (found == placed.end()) continue;
     if (!wanted.nodes.empty() && std::ranges::count(wanted.nodes, found->second) == 0) continue;
+    if (wanted.port != 0 && copies_on[found->second] != 0) continue;
     out[i] = found->second;
     ++copies_on[out[i]];
   }
@@ -49,7 +50,10 @@ result<std::vector<std::string>> place_copies(const config::deploy_program& want
   for (auto& node : out) {
     if (!node.empty()) continue;
     node = std::ranges::min_element(*candidates, {}, load_of)->name;
-    ++copies_on[node];
+    if (++copies_on[node] > 1 && wanted.port != 0) {
+      return fail(errc::invalid_argument, "with --port each copy needs a node of its own, and there are too few for {}",
+                  wanted.copies);
+    }
   }
   return out;
 }

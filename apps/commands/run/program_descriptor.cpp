@@ -53,12 +53,15 @@ result<std::string> absolute_path(const std::string& path) {
 
 result<std::string> check_of(const config::deploy_program& wanted) {
   const auto has_port = [](const std::string& text) { return descriptor::with_port(text, 1) != text; };
-  const bool listens = wanted.is_on_demand || std::ranges::any_of(wanted.command, has_port) ||
+  const bool listens = wanted.is_on_demand || wanted.port != 0 || std::ranges::any_of(wanted.command, has_port) ||
                        std::ranges::any_of(wanted.environment, has_port);
   if (wanted.check == "none" && wanted.is_on_demand) {
     return fail(errc::invalid_argument, "--on-demand needs a check, because callers wait until it passes");
   }
-  if (wanted.check == "none" || (wanted.check.empty() && !listens)) return "";
+  if (wanted.check == "none" && wanted.restarts_failing) {
+    return fail(errc::invalid_argument, "--restart-failing needs a check");
+  }
+  if (wanted.check == "none" || (wanted.check.empty() && !listens)) return wanted.check;
   if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";
   auto check = wanted.check.starts_with('/') ? "http://localhost:{port}" + wanted.check : wanted.check;
   if (check != "ice" && descriptor::parse_check_target(descriptor::with_port(check, 1))) return check;
@@ -79,10 +82,12 @@ std::string server_text(const config::deploy_program& wanted) {
   };
   add_property("Muster.Ice", "0");
   add_property("Muster.Service.Name", wanted.name);
-  add_property("Muster.Service.Port", "auto");
+  add_property("Muster.Service.Port", wanted.port != 0 ? std::to_string(wanted.port) : "auto");
+  add_property("Muster.Check.Implied", wanted.check == "none" ? "0" : "");
   add_property("Muster.Service.Tags", fmt::to_string(fmt::join(wanted.tags, ",")));
   add_property("Muster.Service.OnDemand", wanted.is_on_demand ? "1" : "");
-  add_property("Muster.Check", wanted.check);
+  add_property("Muster.Check", wanted.check != "none" ? wanted.check : "");
+  add_property("Muster.Check.Restart", wanted.restarts_failing ? "1" : "");
   add_property("Muster.Check.Grace", wanted.grace);
   return out + "\n      </server>\n";
 }
@@ -101,6 +106,13 @@ result<config::deploy_program> resolve_program(config::deploy_program wanted) {
   program = *path;
   wanted.directory = *directory;
   wanted.check = *check;
+  if (const auto port = static_cast<std::uint16_t>(wanted.port); port != 0) {
+    wanted.check = descriptor::with_port(wanted.check, port);
+    wanted.environment.insert(wanted.environment.begin(), "PORT={port}");
+    for (auto* texts : {&wanted.command, &wanted.environment}) {
+      for (auto& text : *texts) text = descriptor::with_port(text, port);
+    }
+  }
   for (const auto& texts : {wanted.command, wanted.environment, wanted.tags, {wanted.directory, wanted.user}}) {
     const auto found = std::ranges::find_if_not(texts, fits_into_xml);
     if (found == texts.end()) continue;

@@ -47,10 +47,15 @@ void add_run_options(CLI::App& app, deploy_program& out) {
   app.add_option("--copies", out.copies, "How many copies to run (default 1).")
       ->type_name("N")
       ->check(CLI::Range(1, 1000).description(""));
-  app.add_option("--check", out.check,
-                 "An HTTP path such as /health, tcp, none, or a value of Muster.Check. The default is tcp with {port} "
-                 "or --on-demand, and otherwise none.")
+  app.add_option("--port", out.port, "The program's fixed port. Each machine then takes only one copy.")
+      ->type_name("N")
+      ->check(CLI::Range(1, 65535).description(""));
+  app.add_option(
+         "--check", out.check,
+         "An HTTP path such as /health, tcp, none, or a value of Muster.Check. The default is tcp, but a program "
+         "without {port} is checked only once it has listened.")
       ->type_name("CHECK");
+  app.add_flag("--restart-failing", out.restarts_failing, "Replace a copy that fails its check.");
   app.add_option("--grace", out.grace, "How long a copy may take to pass its check (default 30s).")
       ->type_name("TIME")
       ->check(check_grace);

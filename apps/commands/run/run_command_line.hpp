@@ -16,6 +16,7 @@ struct deploy_program {
   std::string name{};
   std::vector<std::string> command{};  ///< the program and its arguments; never empty
   int copies{1};
+  int port{0};          ///< 0: each node chooses
   std::string check{};  ///< a path, `tcp`, `none`, or a value of `Muster.Check`
   std::string grace{};
   std::string delay{};
@@ -24,6 +25,7 @@ struct deploy_program {
   std::string user{};
   std::vector<std::string> tags{};
   std::vector<std::string> nodes{};
+  bool restarts_failing{false};
   bool is_on_demand{false};
   bool prints{false};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< they lead to the grid

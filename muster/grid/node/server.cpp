@@ -284,7 +284,7 @@ node_protocol::server_status server::status() const {
   }
   snapshot.condition = condition_;
   snapshot.port.number = last_start_.port;
-  snapshot.condition.awaits_check = check_ && !checking_.has_passed;
+  snapshot.condition.awaits_check = has_binding_check() && !checking_.has_passed;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
   snapshot.deactivation_timeout =

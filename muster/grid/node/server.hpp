@@ -62,7 +62,7 @@ class server {
   void handle(const action_done& done);
   void handle(const call_done& done);
   void handle(const process_ended& ended);
-  void handle(const process_replaced& replaced) { pid_ = replaced.pid; }
+  void handle(const process_replaced& replaced);
 
   /// Call it after each input, and at `next_deadline`.
   void advance();
@@ -138,6 +138,8 @@ class server {
   void forgive_failures();
   [[nodiscard]] instant forgiveness_time() const noexcept;
   void configure_check();
+  /// A program that names no check is held to its port once it has listened there. Until then it may be a worker.
+  [[nodiscard]] bool has_binding_check() const noexcept { return check_ && (!is_check_implied_ || has_listened_); }
   [[nodiscard]] instant next_check_time() const noexcept;
   [[nodiscard]] bool is_warming_up() const noexcept;
   /// The time from a failed check to the next one, for a process that is awaited eagerly.
@@ -162,6 +164,8 @@ class server {
   void check_activation();
   void deliver_properties();
   void finish_delivery(const call_done& done);
+  /// How long the process still serves after it has left the lists.
+  [[nodiscard]] duration stop_delay() const;
   void begin_deactivation();
   void ask_process_to_end();
   void wait_for_leftovers();
@@ -231,6 +235,7 @@ class server {
   std::int32_t pid_{0};
   start_facts last_start_;
   bool is_identified_{false};  ///< the host has been told to make the registering process the server's process
+  bool has_daemonised_{false};
   std::optional<held_registration> held_registration_;
   std::optional<ending> ending_;
   catalog::encoded_proxy process_;  ///< the *process object* (`Ice::Process`); null until it registers
@@ -250,7 +255,7 @@ class server {
   duration deactivation_timeout_{};
   instant start_time_{};
   instant deadline_{instant_never};       ///< when the activation or the deactivation times out
-  instant ask_to_end_at_{instant_never};  ///< when to send SIGTERM if no process object has registered
+  instant ask_to_end_at_{instant_never};  ///< when to send SIGTERM, if that is delayed
 
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
@@ -269,6 +274,8 @@ class server {
   descriptor::program_traits traits_;  ///< of `desired_plan_`
   std::optional<descriptor::health_check> check_;
   check_state checking_;
+  bool is_check_implied_{false};
+  bool has_listened_{false};  ///< on its chosen port, under any plan
 
   // The withdrawal and the proof.
   instant withdrawn_until_{};

@@ -24,7 +24,7 @@ void server::judge_end(const process_ended& ended) {
     return;
   }
   // Callers who wait for a woken program would start it again and again.
-  const bool has_never_passed = traits_.wakes_by_name && check_ && !checking_.has_passed;
+  const bool has_never_passed = traits_.wakes_by_name && has_binding_check() && !checking_.has_passed;
   const bool is_early = !activation_time_ || has_never_passed ||
                         (has_mode(descriptor::activation_mode::always) && ending_->time - start_time_ < start_period);
   if (ended.has_failed || (!ending_->was_expected && (is_early || !ended.has_exited_with_0))) {
@@ -72,6 +72,13 @@ void server::configure_check() {
   traits_ = descriptor::read_program_traits(value_of);
   // The master has validated the properties. An older master has not, and then the server has no check.
   auto check = descriptor::read_server_check(value_of, last_start_.port).value_or(std::nullopt);
+  is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
+  if (is_check_implied_) {
+    const auto with_check = [&](const std::string& name) {
+      return name == "Muster.Check" ? "tcp:{port}" : value_of(name);
+    };
+    check = descriptor::read_server_check(with_check, last_start_.port).value_or(std::nullopt);
+  }
   if (check == check_) return;
   check_ = std::move(check);
   checking_ = {};
@@ -115,6 +122,7 @@ void server::finish_check(const call_done& done) {
   if (!failure) {
     checking_.failure_count = 0;
     checking_.has_passed = true;
+    has_listened_ |= check_->port == last_start_.port;
     if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
     return;
   }
@@ -123,7 +131,7 @@ void server::finish_check(const call_done& done) {
     checking_.due_at = std::min(shared_.now + *pause, *activation_time_ + check_->grace);
     return;
   }
-  if (checking_.failure_count < check_->failures) return;
+  if (checking_.failure_count < check_->failures || !has_binding_check()) return;
   if (std::exchange(condition_.check_failure, *failure).empty()) {
     log(severity::warning, "server_check_failed").with("message", *failure);
   }

@@ -51,7 +51,7 @@ std::optional<result<void>> server::proof_verdict() const {
     return failed(install_failure_.empty() ? "it has ended" : install_failure_);
   }
   if (state_ != state::active || shared_.now < *activation_time_ + start_period) return std::nullopt;
-  if (!check_ || (checking_.has_passed && checking_.failure_count == 0)) return result<void>{};
+  if (!has_binding_check() || (checking_.has_passed && checking_.failure_count == 0)) return result<void>{};
   if (condition_.check_failure.empty() || is_warming_up()) return std::nullopt;
   return failed("it fails its check: " + condition_.check_failure);
 }

@@ -24,6 +24,14 @@ constexpr duration script_grace = std::chrono::seconds{5};
 constexpr duration script_grace_after_death = std::chrono::seconds{2};
 constexpr duration kill_delay_after_death = std::chrono::seconds{4};
 
+/// The callers of a program without Ice may not try another instance, so their proxies must first drop it.
+constexpr duration withdrawal_time = std::chrono::seconds{1};
+constexpr duration daemonising_time_max = std::chrono::seconds{5};
+
+bool uses_ice(const descriptor::server_plan& plan) {
+  return descriptor::read_program_traits(descriptor::properties_of(plan)).uses_ice;
+}
+
 }  // namespace
 
 void server::stop_if_due() {
@@ -33,12 +41,31 @@ void server::stop_if_due() {
   if (!start_waiters_.empty()) is_start_requested_ = true;
   // A server that is still starting gets time to register its process object, so that the node can shut it down through
   // that object.
+  const auto delay = stop_delay();
   if (state_ == state::activating && running_plan_->registers_process && process_.is_null()) {
     ask_to_end_at_ = std::min(deadline_, shared_.now + deactivation_timeout_ / 2);
+  } else if (delay != duration{}) {
+    ask_to_end_at_ = shared_.now + delay;
   } else {
     ask_process_to_end();
   }
   begin_deactivation();
+  deadline_ += delay;
+}
+
+duration server::stop_delay() const {
+  const bool is_listed = state_ == state::active && (checking_.has_passed || has_listened_) &&
+                         condition_.check_failure.empty() && !condition_.is_withdrawn && !shared_.drained_at;
+  return is_listed && !uses_ice(*running_plan_) ? withdrawal_time : duration{};
+}
+
+void server::handle(const process_replaced& replaced) {
+  pid_ = replaced.pid;
+  if (!running_plan_ || uses_ice(*running_plan_) || std::exchange(has_daemonised_, true)) return;
+  const bool is_starting =
+      shared_.now < start_time_ + daemonising_time_max || (check_ && !is_check_implied_ && !checking_.has_passed);
+  // Otherwise the program has ended, and these are its leftovers.
+  if (!is_starting) is_outdated_ = true;
 }
 
 void server::begin_deactivation() {
@@ -115,6 +142,7 @@ void server::become_inactive() {
   }
   started_plan_ = running_plan_ = nullptr;
   is_outdated_ = is_stopping_itself_ = is_identified_ = repeats_delivery_ = may_lack_registration_ = false;
+  has_daemonised_ = false;
   pid_ = 0;
   ending_.reset();
   process_ = {};
