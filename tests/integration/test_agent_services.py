@@ -407,7 +407,7 @@ class DefinitionFilesTest(unittest.TestCase):
         alive = {"name": "alive", "ttl": "1h"}
         self.write("empty.json", b"\n")
         self.write("lists.json", {"service": [{"name": "a", "port": 1, "meta": [{"check": "x"}],
-                                               "check": [{**alive, "service_id": "a"}]}],
+                                               "check": [{**alive, "service_id": "a"}], "checks": None}],
                                   "check": [{"id": "disk", "ttl": "1h"}]})
         self.write("consul.hcl", b'data_dir = "/opt/consul"\r\nconnect { enabled = true }\r\n')
         self.write("two.hcl", b"""services { name = "b" port = 2 check { ttl = "1h" } check { ttl = "2h" } }

@@ -207,6 +207,12 @@ class BothGridsTest(MoveTest):
         wait_until(lambda: "does not answer" not in self.grid.status(), "the status is as before")
         self.wait_remaining("node2")
 
+    def test_running_servers_of_stock_nodes_do_not_vanish_with_the_stock_master(self) -> None:
+        self.begin_move()
+        self.assertEqual(self.ask("single-node2.Hello", self.master), "single-node2")
+        self.stock.kill()
+        self.assertEqual(self.ask("single-node2.Hello", self.master), "single-node2")
+
 
 class RefusalTest(MoveTest):
     def test_changes_of_applications_are_refused_with_the_reason(self) -> None:

@@ -190,10 +190,11 @@ class threaded_server final : public server {
 
   void take_answer(const call_pointer& call, const ice_answer& answer) {
     answers_.note(call->request, answer);
-    if (answer.status == reply_status::user_exception && call->request.operation == "findObjectById") {
-      if (const auto asked = locator::read_identity(call->request.params)) {
-        own_objects_.note(request_for(asked->params), answer);
-      }
+    if (call->request.operation == "findObjectById") {
+      // The object may have gone, or have moved to another node.
+      const auto stored =
+          locator::read_identity(call->request.params).map([](const auto& asked) { return request_for(asked.params); });
+      if (stored && own_objects_.find(*stored) != nullptr) own_objects_.note(*stored, answer);
     }
     constexpr std::size_t null_reply_bytes = locator::encapsulation_header_bytes + sizeof locator::null_proxy;
     if (!is_for_adapter(call->request) || answer.body.size() != null_reply_bytes) return call->answer(answer);

@@ -122,7 +122,7 @@ void server::finish_check(const call_done& done) {
   if (!failure) {
     checking_.failure_count = 0;
     checking_.has_passed = true;
-    has_listened_ |= check_->port == last_start_.port;
+    has_listened_ |= last_start_.port != 0 && check_->port == last_start_.port;
     if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
     return;
   }

@@ -54,18 +54,22 @@ void server::stop_if_due() {
 }
 
 duration server::stop_delay() const {
-  const bool is_listed = state_ == state::active && (checking_.has_passed || has_listened_) &&
-                         condition_.check_failure.empty() && !condition_.is_withdrawn && !shared_.drained_at;
-  return is_listed && !uses_ice(*running_plan_) ? withdrawal_time : duration{};
+  if (state_ != state::active || condition_.is_withdrawn || shared_.drained_at) return {};
+  const bool has_service = !descriptor::properties_of(*running_plan_)("Muster.Service.Name").empty();
+  return has_service && !uses_ice(*running_plan_) && condition_.check_failure.empty() ? withdrawal_time : duration{};
 }
 
 void server::handle(const process_replaced& replaced) {
   pid_ = replaced.pid;
   if (!running_plan_ || uses_ice(*running_plan_) || std::exchange(has_daemonised_, true)) return;
-  const bool is_starting =
-      shared_.now < start_time_ + daemonising_time_max || (check_ && !is_check_implied_ && !checking_.has_passed);
-  // Otherwise the program has ended, and these are its leftovers.
-  if (!is_starting) is_outdated_ = true;
+  const duration uptime = shared_.now - start_time_;
+  // A launcher may wait until its daemon serves, and so end after the check has first passed.
+  const bool may_still_start = check_ && !is_check_implied_ && (!checking_.has_passed || uptime < check_->grace);
+  if (uptime < daemonising_time_max || may_still_start || !is_running()) return;
+  log(severity::warning, "server_left_over")
+      .with("pid", pid_)
+      .with("message", "the program has ended, so the processes that it has left are stopped");
+  is_outdated_ = true;
 }
 
 void server::begin_deactivation() {

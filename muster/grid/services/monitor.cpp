@@ -23,7 +23,6 @@ constexpr duration retry_delay = milliseconds{100};
 /// It divides no usual interval, so the checks that do not fit into one fall between the others.
 constexpr duration probe_spacing = milliseconds{101};
 constexpr int probes_at_once = 5;
-constexpr duration burst_gap = std::chrono::seconds{1};
 constexpr std::size_t unsettled_max = 2048;
 constexpr std::size_t running_probes_max = 2048;
 constexpr std::int64_t timeout_ms_default = 10'000;
@@ -139,7 +138,7 @@ void monitor::follow(watch wanted) {
   } else {
     forget(key);
     wanted.number = ++last_number_;
-    wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : next_probe_delay() % wanted.interval());
+    wanted.due_at = now_ + (wanted.has_ttl() ? wanted.interval() : first_probe_delay(wanted) % wanted.interval());
     silence_of(wanted).add(wanted.silent_since);
     known = watches_.emplace(key, std::move(wanted)).first;
   }
@@ -150,9 +149,10 @@ void monitor::follow(watch wanted) {
   arm(one);
 }
 
-/// A new check runs at once. Of many that come together, each runs a little after the one before.
-duration monitor::next_probe_delay() {
-  if (now_ - std::exchange(last_new_probe_at_, now_) > burst_gap) next_probe_at_ = now_;
+/// A new check runs at once. Of many that come together, or that a new master inherits, each runs a little later.
+duration monitor::first_probe_delay(const watch& one) {
+  if (!one.check->last.is_initial) return probe_spacing * static_cast<std::int64_t>(one.number - 1);
+  if (now_ - std::exchange(last_new_probe_at_, now_) > probe_spacing) next_probe_at_ = now_;
   next_probe_at_ = std::max(next_probe_at_, now_) + probe_spacing;
   return std::max(next_probe_at_ - now_ - probes_at_once * probe_spacing, duration{});
 }

@@ -82,7 +82,7 @@ class monitor {
 
   void follow_adapter(std::string_view id);
   void follow(watch wanted);
-  [[nodiscard]] duration next_probe_delay();
+  [[nodiscard]] duration first_probe_delay(const watch& one);
   void forget(const std::string& key);
   void grant_full_time();
   void renew(watch& one);

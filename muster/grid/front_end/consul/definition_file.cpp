@@ -54,10 +54,11 @@ json::value in_plain_form(const json::value& block, bool may_have_lists) {
       const bool is_single = key == "service" || key == "check";
       if (is_single) key += 's';
       const auto& value = member.value();
-      if ((key != "services" && key != "checks") || value.is_null()) {
+      if (key != "services" && key != "checks") {
         out[member.key()] = in_plain_form(value, /*may_have_lists=*/false);
         continue;
       }
+      if (value.is_null()) continue;
       auto& all = out[key].is_array() ? out[key].get_array() : out[key].emplace_array();
       auto position = is_single ? 0 : std::ssize(all);  // the ids of checks follow this order
       for (const auto& one : value.is_array() ? value.get_array() : json::array(1, value)) {

@@ -141,16 +141,17 @@ struct filter_scope {
 result<bool> evaluate_filter(const filter_expression& expression, const filter_scope& scope);
 
 result<bool> evaluate_loop(const filter_expression& loop, const filter_scope& scope) {
+  const bool wants_all = loop.form == filter_expression::kind::for_all;
   const auto& path = loop.test.path;
   auto [reached, depth] = scope.start_of(path);
   for (; reached != nullptr && !reached->is_null() && depth < path.size(); ++depth) {
     reached = reached->is_object() ? reached->get_object().if_contains(path[depth]) : nullptr;
+    if (reached == nullptr && std::ranges::count(map_fields, path[depth]) != 0) return wants_all;
   }
   if (reached == nullptr || !(reached->is_structured() || reached->is_null())) {
     return fail(errc::invalid_argument, "the filter's selector '{}' names no list or map",
                 escape_invalid_utf8(fmt::to_string(fmt::join(path, "."))));
   }
-  const bool wants_all = loop.form == filter_expression::kind::for_all;
   const auto* list = reached->if_array();
   const auto* map = reached->if_object();
   const auto size = list != nullptr ? list->size() : map != nullptr ? map->size() : 0;

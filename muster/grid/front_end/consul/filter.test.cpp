@@ -52,7 +52,8 @@ TEST(filter, any_and_all_test_the_elements_of_a_list_or_map) {
                         "any Service.Meta as key { key == env }", "any Service.Meta as _, v { v == live }",
                         "any Service.Tags as i, t { i == 1 and t == v1.2 }", "all None as x { x == 1 }",
                         "all Node.Meta as key { key == 1 }", "all not in Service.Tags"});
-  expect_verdict(false, {"all Checks as c { c.Status == passing }", "any None as x { x == 1 }"});
+  expect_verdict(false, {"all Checks as c { c.Status == passing }", "any None as x { x == 1 }",
+                         "any Service.TaggedAddresses as key { key == lan }"});
   expect_outcome("no list or map", {"any Service.ID as x { x == 1 }", "any Nothing as x { x == 1 }"});
   expect_outcome("begins with 'a'", {"any Checks as a { any Checks as b { b.Status == x } }"});
 }

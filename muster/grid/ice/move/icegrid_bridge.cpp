@@ -12,6 +12,7 @@ namespace {
 constexpr duration bridge_tick_interval = std::chrono::milliseconds{250};
 constexpr int bridge_timeout_ms = 2000;
 constexpr duration brief_wait = std::chrono::seconds{1};
+constexpr duration doubt_time = brief_wait / 2;
 constexpr duration bridge_silence_max = std::chrono::seconds{5};
 
 }  // namespace
@@ -46,13 +47,18 @@ void icegrid_bridge::call(request asked, patience wait, answer_done done) {
 old_grid::answer_done icegrid_bridge::with_memory(const bytes& params, const answer_done& done) {
   return [this, params, done](const std::optional<answer>& given) {
     if (given) last_answers_[params] = *given;
+    // If IceGrid is merely slow with this request, the server is probably down.
     const auto known = last_answers_.find(params);
-    done(known != last_answers_.end() ? std::optional{known->second} : std::nullopt);
+    const bool is_silent = silent_since_ <= strand_.now() - doubt_time;
+    done(is_silent && known != last_answers_.end() ? std::optional{known->second} : given);
   };
 }
 
 void icegrid_bridge::send(std::uint64_t id, const request& asked) {
-  const auto on_failure = [this, id](const std::exception_ptr&) { finish(id, std::nullopt); };
+  const auto on_failure = [this, id](const std::exception_ptr&) {
+    strand_.post([this] { silent_since_ = std::min(silent_since_, strand_.now() - doubt_time); });
+    finish(id, std::nullopt);
+  };
   const auto invoke = [this, id, asked, on_failure](const std::shared_ptr<Ice::ObjectPrx>& object) {
     if (!object) return on_failure(nullptr);
     object->ice_invokeAsync(asked.operation, asked.mode, to_range(asked.params),

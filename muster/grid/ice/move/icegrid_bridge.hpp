@@ -46,7 +46,7 @@ class icegrid_bridge final : public old_grid {
   std::map<std::uint64_t, open_call> calls_;
   std::map<bytes, answer> last_answers_;  ///< only deployed adapters are asked for
   std::uint64_t last_id_{0};
-  instant silent_since_{instant_never};  ///< the time of the first ping that is not answered yet
+  instant silent_since_{instant_never};  ///< the time of the first call that has failed, or ping that is open
   bool is_pinging_{false};
   bool is_muster_{false};
   os::strand strand_{{.name = "icegrid bridge"}};
