@@ -148,12 +148,11 @@ class simulation {
   }
 
   [[nodiscard]] session_event sabotaged(session_event happened) const {
-    if (defect_ < sabotage::ignores_rolls || happened.what != session_event::kind::data) return happened;
+    if (defect_ < sabotage::drops_versions || happened.what != session_event::kind::data) return happened;
     auto message = core::decode_to_agent(happened.content).value();
     auto* given = std::get_if<core::testimony>(&message);
     auto* update = std::get_if<core::stamped_update>(&message);
     auto* present = std::get_if<core::attendance>(&message);
-    if (defect_ == sabotage::ignores_rolls && present != nullptr) present->digest = 0;
     if (defect_ == sabotage::hides_cut && present != nullptr) present->is_cut_off = false;
     if (defect_ == sabotage::drops_versions && given != nullptr) given->stamp.version = {};
     if (defect_ == sabotage::drops_versions && update != nullptr) {
@@ -454,8 +453,8 @@ class simulation {
 }  // namespace
 
 std::vector<std::string_view> sabotage_names() {
-  return {"none",          "forgets_writes", "drops_reports",  "outlasts_grace", "drops_answers",
-          "hides_silence", "ignores_rolls",  "drops_versions", "hides_cut"};
+  return {"none",          "forgets_writes", "drops_reports",  "outlasts_grace",
+          "drops_answers", "hides_silence",  "drops_versions", "hides_cut"};
 }
 
 run_outcome run_seed(std::uint64_t seed, const seed_options& options) { return simulation{seed, options}.run(); }

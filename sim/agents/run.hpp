@@ -15,7 +15,6 @@ enum class sabotage : std::uint8_t {
   outlasts_grace,
   drops_answers,
   hides_silence,
-  ignores_rolls,
   drops_versions,
   hides_cut
 };

@@ -18,6 +18,7 @@ constexpr duration probation = std::chrono::seconds{2};
 constexpr duration probation_max = std::chrono::seconds{5};
 /// The replicas notice an agent's failure at slightly different times. That must not make all agents move.
 constexpr duration switch_delay = std::chrono::seconds{3};
+constexpr duration new_source_time = std::chrono::seconds{6};
 constexpr duration reload_return_time = std::chrono::seconds{5};
 
 }  // namespace
@@ -72,6 +73,7 @@ bool source_choice::advance(instant now) {
   const bool switches = has_choice && (!may_stay || now >= switch_at_);
   if (switches) {
     source_ = best->first;
+    source_is_new_until_ = now + new_source_time;
     has_had_source_ = true;
     lone_doubt_ends_at_ = {};
     switch_at_ = instant_never;
@@ -108,6 +110,7 @@ std::map<link_id, std::uint64_t> source_choice::witnesses(instant now) const {
 }
 
 bool source_choice::awaits_witness(instant now) const {
+  if (now >= source_is_new_until_) return false;
   return now < may_return_until_ || std::ranges::any_of(replicas_, [&](const auto& entry) {
            return is_heard(entry.first, now) && !can_serve(entry.second, now);
          });

@@ -40,6 +40,7 @@ class source_choice {
   /// The replicas that could be the source, and can testify, with the digests of their attendance.
   [[nodiscard]] std::map<link_id, std::uint64_t> witnesses(instant now) const;
   /// Whether a replica that is no witness now may soon be one, because it is starting or has just returned.
+  /// This counts only while the source is new. An older one has seen a machine go if it lacks it.
   [[nodiscard]] bool awaits_witness(instant now) const;
   /// It stays while it is silent, unless there is another. When it is heard again, it must be chosen anew.
   [[nodiscard]] std::optional<link_id> source() const noexcept { return source_; }
@@ -81,6 +82,7 @@ class source_choice {
   bool has_had_source_{false};
   instant next_change_at_{instant_never};  ///< when a replica may begin or cease to serve
   instant lone_doubt_ends_at_{};
+  instant source_is_new_until_{};
   instant may_return_until_{};  ///< the replica whose session has closed last
   instant last_contact_;
   instant switch_at_{instant_never};  ///< set while another replica is better
