@@ -9,8 +9,10 @@ install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPON
 install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
 install(PROGRAMS examples/web DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
-install(DIRECTORY examples/grid DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime USE_SOURCE_PERMISSIONS
-        PATTERN filter EXCLUDE PATTERN __pycache__ EXCLUDE)
+install(FILES examples/grid/Hello.ice examples/grid/hello.xml examples/grid/machines.xml
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
+install(PROGRAMS examples/grid/client.py examples/grid/server.py
+        DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
 install(FILES packaging/prometheus/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
 install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
 install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)

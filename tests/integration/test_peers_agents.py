@@ -97,7 +97,7 @@ class ProxyTest(MachinesTest):
         else:
             self.assertIn("Muster.Registry.Agents.RemoveAfter", sentence)
 
-    def test_an_agent_leaves_a_master_on_the_small_side_of_a_partition(self):
+    def test_an_agent_that_reaches_both_sides_of_a_partition_shows_both(self):
         a, b, c = self.start_machines("ab", "c")
         # A change that arrives while only the master is in reach shows that the proxy's agent reads from the master.
         self.edge.machine.part_from(b.machine)
@@ -110,7 +110,10 @@ class ProxyTest(MachinesTest):
         for other in (b, c):
             a.machine.part_from(other.machine)
         wait_equal(lambda: self.passing(a), ["a"])
-        self.wait_reached("b", "c")
+        self.wait_reached("a", "b", "c")
+        c.client.put("service/maintenance/web?enable=true")
+        self.wait_reached("a", "b")
+        c.client.put("service/maintenance/web?enable=false")
         for other in (b, c):
             a.machine.rejoin(other.machine)
         self.wait_reached("a", "b", "c")
