@@ -3,9 +3,10 @@ file(GLOB_RECURSE tests CONFIGURE_DEPENDS *.test.cpp)
 
 # The parsers of command lines are compiled together, because they alone include CLI11. Releases have installed them
 # as a part of muster::config_programs; see cmake/released_names.cmake.
-set(parts *_command_line daemon_parser verb_parser program_arguments property_argument show_text completion_script)
+set(parts *_command_line daemon_parser program_arguments property_argument show_text completion_script tree/*)
 list(TRANSFORM parts APPEND .[ch]pp)
 file(GLOB_RECURSE command_lines CONFIGURE_DEPENDS ${parts})
+list(REMOVE_ITEM command_lines ${tests})
 add_library(muster_command_lines STATIC ${command_lines})
 target_link_libraries(muster_command_lines PUBLIC muster_daemon PRIVATE $<BUILD_INTERFACE:muster_warnings>)
 set_target_properties(muster_command_lines PROPERTIES EXPORT_NAME command_lines)
@@ -30,6 +31,18 @@ target_link_libraries(muster_apps
 
 add_executable(muster main.cpp)
 target_link_libraries(muster PRIVATE muster_warnings muster_apps)
+
+# Writes a manual page for each command into man/.
+add_executable(write_man_pages write_man_pages.cpp)
+target_link_libraries(write_man_pages PRIVATE muster_warnings muster_command_lines)
+target_compile_definitions(write_man_pages PRIVATE MUSTER_VERSION="${PROJECT_VERSION}")
+set(man ${PROJECT_BINARY_DIR}/man)
+add_custom_command(OUTPUT ${man}/muster.1 DEPENDS write_man_pages
+    COMMAND ${CMAKE_COMMAND} -E rm -rf ${man}
+    COMMAND ${CMAKE_COMMAND} -E make_directory ${man}
+    COMMAND write_man_pages ${man})
+add_custom_target(muster_man_pages ALL DEPENDS ${man}/muster.1)
+
 foreach(target muster muster_apps muster_command_lines muster_console_command)
   muster_cold(${target})
 endforeach()

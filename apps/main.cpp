@@ -16,11 +16,6 @@ static int run(const config::show_text& command) {
   return 0;
 }
 
-static int run(const config::show_version&) {
-  print_version("muster");
-  return 0;
-}
-
 static int run(const config::run_registry& command) { return run_registry("muster registry", command.arguments); }
 
 static int run(const config::run_agent& command) { return run_agent("muster agent", command.arguments); }

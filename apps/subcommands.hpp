@@ -33,6 +33,8 @@ namespace muster::apps {
 [[nodiscard]] int run(const config::check_database& command);
 /// `muster db diverged`: shows or applies the changes that a former master had accepted but did not replicate.
 [[nodiscard]] int run(const config::show_diverged_tail& command);
+[[nodiscard]] int run(const config::show_version& command);
+[[nodiscard]] int run(const config::complete_word& command);
 
 /// Prints Muster's version. Under the name of a program of IceGrid, it also prints on standard error what that would.
 void print_version(std::string_view program);

@@ -1,59 +1,114 @@
 #include "apps/tool_command_line.hpp"
 
+#include <algorithm>
+#include <memory>
 #include <utility>
 
+#include "apps/commands/app/app_command_line.hpp"
 #include "apps/commands/completion/completion_script.hpp"
+#include "apps/commands/events/events_command_line.hpp"
 #include "apps/commands/operate/operate_command_line.hpp"
+#include "apps/commands/receptionist/receptionist_command_line.hpp"
 #include "apps/common/program_arguments.hpp"
+#include "apps/daemons/agent_command_line.hpp"
+#include "apps/daemons/node_command_line.hpp"
+#include "apps/tree/verb_parser.hpp"
+#include "muster/base/invariant.hpp"
 
 namespace muster::config {
 namespace {
 
-constexpr const char* overview = R"(muster: runs programs on your machines, and lets them find each other by name.
-Usage: muster VERB [ARGUMENTS]
+using version_command = std::variant<show_text, show_version>;
 
-  agent           run this machine's agent, with or without a replica
-  run             run copies of any program as a service, or update them
-  registry        run one replica of the registry, as master or as slave
-  node            run one node, which starts and watches the servers of applications
-  status          show the grid's problems, replicas, nodes and servers
-  servers         list, start, stop and restart servers; read their logs
-  nodes           list, drain and resume nodes
-  replicas        list, promote and forget replicas; pause takeover
-  services        list, watch, register and deregister services
-  cluster         list the members, keys and singletons of the joined cluster
-  app             check, deploy, compare and show applications
-  events          show who changed what, and when
-  token           create, list and remove bearer tokens
-  tls             make an authority, and the certificates of machines
-  receptionist    run a cluster node that registers and finds actors, controlled from standard input
-  db backup       copy a database while its replica runs
-  db restore      create a database from a copy
-  db export       write applications, objects and adapters as JSON
-  db import       fill a database from an export, or from a running IceGrid registry
-  db stat         show the term, the last change and the size of a database
-  db check        read a whole database and report whether it is intact
-  db diverged     show or reapply the changes that a failed master did not replicate
-  ping            ask whether a replica answers
-  completion      print the script that completes these commands in bash or zsh
+void declare_version(verb_parser& verb, version_command& parsed) {
+  verb.description("Show the version.");
+  verb.manual.examples = "{program}";
+  add_json_option(verb, verb.values_for<show_version>(parsed).writes_json);
+}
 
-  -h, --help      show this text; muster VERB --help explains a verb, with examples
-  -v, --version   show the version
+void declare_help(verb_parser& verb, std::vector<std::string>& words) {
+  verb.description("Explain a command, with its options and examples.");
+  verb.manual = {.usage = {"[COMMAND...]"}, .examples = "{program} servers logs"};
+  verb.add_operand("COMMAND", words, "The words of a command. Default: list all commands.")->required(false);
+}
 
-To begin:
-  muster agent --dev                         a whole grid on this machine
-  muster run --help                          how to run a program on it
-  muster registry --help                     how to start a master and a slave
-  muster registry --list-properties          every property, with its default
-  muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
-  muster receptionist --help                 how to start a cluster of two nodes
+void declare_muster(verb_parser& muster) {
+  muster.description("Run programs on your machines, and let them find each other by name.");
+  muster.manual = {
+      .usage = {"COMMAND [ARGUMENTS]"},
+      .sections = {{"Environment",
+                    "A command asks an agent, unless it has a locator or a configuration file.",
+                    {{"MUSTER_ADDR", "The agent's URL. Default: http://127.0.0.1:8500."},
+                     {"MUSTER_TOKEN",
+                      "The token to show. Default: the file `admin-token` of a local agent, if the user owns it or is "
+                      "root."},
+                     {"MUSTER_CACERT", "The file of the grid's authority. Default: the system's."},
+                     {"ICE_CONFIG", "A file with Ice's properties, such as Ice.Default.Locator."},
+                     {"NO_COLOR", "If it is set, the output has no colour."}}},
+                   {"Notes",
+                    "A TIME has a unit: ms, s, m, h or d. Through a link named `icegridregistry` or `icegridnode`, "
+                    "muster behaves like that program."}},
+      .examples = R"({program} agent --dev                  # a whole grid on this machine
+{program} run web -- ./web '{port}'    # run a program on it
+{program} help run                     # the same as muster run --help)",
+      .exit_status =
+          "0 success; 1 refused or failed (standard error says why); 2 wrong usage. The commands agent, registry, node "
+          "and receptionist exit with 1 on wrong usage."};
+  muster.add_flag("-v,--version")->description("Show the version.");
+}
 
-If you start muster through a link named icegridregistry or icegridnode, it behaves like that program.
+/// Adds commands to the root, under one heading of the help.
+class command_group {
+ public:
+  command_group(verb_parser& muster, const char* title) : muster_{muster}, title_{title} {}
 
-EXIT STATUS
-  0 success; 1 refused or failed (one line on standard error says why); 2 wrong usage.
-  The verbs agent, registry, node and receptionist exit with 1 on wrong usage.
-)";
+  template <typename Parsed>
+  command_group& add(const char* name, void (*declare)(verb_parser&, Parsed&)) {
+    auto& verb = muster_.add_verb(name);
+    verb.group(title_);
+    declare(verb, verb.keep<Parsed>());
+    return *this;
+  }
+
+ private:
+  verb_parser& muster_;
+  const char* title_;
+};
+
+std::unique_ptr<verb_parser> command_tree() {
+  auto muster = std::make_unique<verb_parser>("muster");
+  declare_muster(*muster);
+  command_group{*muster, "Run programs"}
+      .add("run", declare_run)
+      .add("remove", declare_remove)
+      .add("app", declare_app)
+      .add("servers", declare_operate);
+  command_group{*muster, "Find services and actors"}
+      .add("services", declare_operate)
+      .add("receptionist", declare_receptionist)
+      .add("cluster", declare_operate);
+  command_group{*muster, "Start a grid"}
+      .add("agent", declare_agent)
+      .add("registry", declare_registry)
+      .add("node", declare_node)
+      .add("tls", declare_tls)
+      .add("token", declare_token);
+  command_group{*muster, "Watch and repair a grid"}
+      .add("status", declare_operate)
+      .add("events", declare_events)
+      .add("nodes", declare_operate)
+      .add("replicas", declare_operate)
+      .add("ping", declare_ping)
+      .add("db", declare_db);
+  command_group{*muster, "Learn about muster"}
+      .add("help", declare_help)
+      .add("version", declare_version)
+      .add("completion", declare_completion);
+  // `muster node` is a command of its own, so it cannot be an alias. It has no positional argument to mistake for a
+  // verb.
+  muster->find_verb("node")->share_verbs_of(*muster->find_verb("nodes"));
+  return muster;
+}
 
 template <typename Variant>
 result<command> as_command(const result<Variant>& parsed) {
@@ -61,35 +116,63 @@ result<command> as_command(const result<Variant>& parsed) {
   return std::visit([](const auto& alternative) { return command{alternative}; }, *parsed);
 }
 
+command show_help(const verb_parser& verb) { return show_text{help_text(page_of(verb))}; }
+
+result<command> parse_help(const verb_parser& muster, std::span<const std::string> words) {
+  if (!words.empty() && asks_for_help(words.front())) return show_help(*muster.find_verb("help"));
+  const auto& verb = muster.descend(words);
+  if (verb.verbs().empty() || words.empty() || asks_for_help(words.front())) return show_help(verb);
+  return fail(verb.no_such_verb(words.front()));
+}
+
+std::vector<std::string> after_word(const std::string& word, std::span<const std::string> rest) {
+  std::vector<std::string> words{word};
+  words.insert(words.end(), rest.begin(), rest.end());
+  return words;
+}
+
+/// Hands the arguments to the parser of the command that the first of them names.
+result<command> parse_command(const verb_parser& verb, std::span<const std::string> arguments) {
+  const std::string& name = verb.get_name();
+  const auto rest = arguments.subspan(1);
+  if (name == "node" && !rest.empty() && !rest.front().starts_with('-') && !verb.verbs_like(rest.front()).empty()) {
+    return run_operate{after_word("nodes", rest)};
+  }
+  // Only the released spelling takes a token's name in place of a verb.
+  if (is_operate_command(name) || is_token_verb(arguments) || arguments.front() == "tokens") {
+    return run_operate{after_word(name, rest)};
+  }
+  if (name == "registry") return run_registry{{rest.begin(), rest.end()}};
+  if (name == "node") return run_node{{rest.begin(), rest.end()}};
+  if (name == "agent") return run_agent{{rest.begin(), rest.end()}};
+  if (name == "receptionist") return run_receptionist{{rest.begin(), rest.end()}};
+  if (name == "events") return run_events{{rest.begin(), rest.end()}};
+  if (name == "app") return run_app{{rest.begin(), rest.end()}};
+  if (name == "remove" && std::ranges::any_of(rest, asks_for_help)) return show_help(verb);
+  if (name == "remove") return run_app{after_word(name, rest)};
+  if (name == "run") return as_command(parse_run(rest));
+  if (name == "db") return as_command(parse_db(rest));
+  if (name == "token") return as_command(parse_token(rest));
+  if (name == "tls") return as_command(parse_tls(rest));
+  if (name == "ping") return as_command(parse_ping(rest));
+  if (name == "version") return as_command(parse_verb("muster version", declare_version, rest));
+  MUSTER_INVARIANT(name == "completion", "each command of the tree has a parser");
+  return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
+}
+
 }  // namespace
 
 result<command> parse_command_line(std::span<const std::string> arguments) {
-  if (arguments.empty() || asks_for_help(arguments.front())) return command{show_text{overview}};
-  const std::string& verb_name = arguments.front();
-  const auto rest = arguments.subspan(1);
-  if (verb_name == "-v" || verb_name == "--version") return command{show_version{}};
-  if (verb_name == "registry") return command{run_registry{{rest.begin(), rest.end()}}};
-  if (verb_name == "node") return command{run_node{{rest.begin(), rest.end()}}};
-  if (verb_name == "agent") return command{run_agent{{rest.begin(), rest.end()}}};
-  if (verb_name == "app") return command{run_app{{rest.begin(), rest.end()}}};
-  if (verb_name == "events") return command{run_events{{rest.begin(), rest.end()}}};
-  if (verb_name == "receptionist") return command{run_receptionist{{rest.begin(), rest.end()}}};
-  if (is_operate_command(verb_name) || is_token_verb(arguments)) {
-    return command{run_operate{{arguments.begin(), arguments.end()}}};
-  }
-  if (verb_name == "completion") {
-    return completion_script(rest).map([](auto text) { return command{show_text{std::move(text)}}; });
-  }
-  if (verb_name == "run") return as_command(parse_run(rest));
-  if (verb_name == "db") return as_command(parse_db(rest));
-  if (verb_name == "token") return as_command(parse_token(rest));
-  if (verb_name == "tls") return as_command(parse_tls(rest));
-  if (verb_name == "ping") return as_command(parse_ping(rest));
-  return fail(
-      errc::invalid_argument,
-      "muster {}: no such verb; the verbs are agent, run, registry, node, status, servers, nodes, replicas, services, "
-      "cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help",
-      verb_name);
+  const auto muster = command_tree();
+  if (arguments.empty() || asks_for_help(arguments.front())) return show_help(*muster);
+  const std::string& word = arguments.front();
+  if (word == "-v" || word == "--version") return show_version{};
+  if (word == "help") return parse_help(*muster, arguments.subspan(1));
+  if (word == "__complete" && arguments.size() == 3) return plan_completion(*muster, arguments[1], arguments[2]);
+  const auto* verb = muster->find_verb(word);
+  return verb != nullptr ? parse_command(*verb, arguments) : fail(muster->no_such_verb(word));
 }
+
+std::vector<command_page> command_pages() { return pages_of(*command_tree()); }
 
 }  // namespace muster::config

@@ -29,7 +29,7 @@ std::string refusal_of(std::vector<std::string> arguments) {
 }
 
 TEST(command_line, shows_an_overview_without_arguments) {
-  for (const char* word : {"registry", "receptionist", "db backup", "db diverged", "ping", "--version"}) {
+  for (const char* word : {"registry", "receptionist", "  db  ", "ping", "--version"}) {
     EXPECT_THAT(parse<show_text>({}).text, HasSubstr(word));
     EXPECT_THAT(parse<show_text>({"--help"}).text, HasSubstr(word));
   }
@@ -69,6 +69,24 @@ TEST(command_line, parses_the_timeout_and_locator_of_ping) {
   EXPECT_THAT(refusal_of({"ping", "--locator", "x", "--timeout", "0"}), HasSubstr("--timeout"));
 }
 
+TEST(command_line, a_time_may_have_a_unit_and_a_bare_number_keeps_its_meaning) {
+  EXPECT_EQ(parse<ping_replica>({"ping", "--timeout", "2"}).timeout, 2s);
+  EXPECT_EQ(parse<ping_replica>({"ping", "--timeout", "2e1"}).timeout, 20s);
+  EXPECT_EQ(parse<ping_replica>({"ping", "--timeout", "2m"}).timeout, 120s);
+  EXPECT_EQ(parse<ping_replica>({"ping", "--timeout", "1001ms"}).timeout, 1001ms);
+  EXPECT_THAT(refusal_of({"ping", "--timeout", "2h"}), HasSubstr("--timeout: expected a time from 1ms to 1h"));
+  EXPECT_EQ(parse<make_authority>({"tls", "authority", "ca", "--days", "30"}).days, 30);
+  EXPECT_EQ(parse<make_authority>({"tls", "authority", "ca", "--days", "48h"}).days, 2);
+  EXPECT_THAT(refusal_of({"tls", "authority", "ca", "--days", "36h"}), HasSubstr("--days: expected whole days"));
+}
+
+TEST(command_line, a_token_may_have_the_name_of_a_verb_or_of_a_typo) {
+  EXPECT_EQ(parse<make_token>({"token", "ls"}).suggestion, "did you mean `muster token list`?");
+  EXPECT_EQ(parse<make_token>({"token", "deployer"}).suggestion, "");
+  EXPECT_EQ(parse<make_token>({"token", "list", "--file", "f"}).name, "list");
+  EXPECT_EQ(parse<make_token>({"token", "--right", "admin", "create"}).name, "create");
+}
+
 TEST(command_line, ping_takes_properties_and_requires_a_locator_with_endpoints) {
   EXPECT_THAT(parse<ping_replica>({"ping", "--IceSSL.CAs=x", "--locator", "L:ssl -p 1", "--Ice.Config=f"}).properties,
               ElementsAre(Pair("IceSSL.CAs", "x"), Pair("Ice.Config", "f")));
@@ -91,12 +109,9 @@ TEST(command_line, explains_each_verb_with_an_example) {
 }
 
 TEST(command_line, names_a_missing_or_unexpected_argument) {
-  EXPECT_EQ(refusal_of({"serve"}),
-            "muster serve: no such verb; the verbs are agent, run, registry, node, status, servers, nodes, replicas, "
-            "services, cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help");
-  EXPECT_THAT(refusal_of({"db", "drop"}), HasSubstr("muster db drop: no such verb"));
-  EXPECT_EQ(refusal_of({"db", "backup", "a"}),
-            "muster db backup: FOLDER is required; muster db backup --help explains it");
+  EXPECT_EQ(refusal_of({"serve"}), "serve: no such verb; did you mean `muster servers`?");
+  EXPECT_EQ(refusal_of({"db", "drop"}), "drop: no such verb; muster db --help lists the verbs");
+  EXPECT_EQ(refusal_of({"db", "backup", "a"}), "FOLDER is required; muster db backup --help shows what is allowed");
   EXPECT_THAT(refusal_of({"db", "stat", "a", "b"}), HasSubstr("muster db stat --help explains it"));
 }
 

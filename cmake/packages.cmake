@@ -3,9 +3,9 @@
 
 if(TARGET muster)
   install(TARGETS muster COMPONENT runtime)
-  add_dependencies(installable muster)
+  install(DIRECTORY ${PROJECT_BINARY_DIR}/man/ DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
+  add_dependencies(installable muster muster_man_pages)
 endif()
-install(FILES packaging/muster.1 DESTINATION ${CMAKE_INSTALL_MANDIR}/man1 COMPONENT runtime)
 install(FILES packaging/examples/master.conf packaging/examples/slave.conf packaging/examples/node.conf
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)
 install(PROGRAMS examples/web DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples COMPONENT runtime)

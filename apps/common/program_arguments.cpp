@@ -1,8 +1,10 @@
 #include "apps/common/program_arguments.hpp"
 
 #include <algorithm>
+#include <utility>
 
 #include "apps/common/property_argument.hpp"
+#include "apps/tree/suggestion.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 
@@ -21,64 +23,99 @@ std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::str
   return out;
 }
 
+result<void> parse_options(CLI::App& app, std::string_view program, std::vector<std::string> arguments,
+                           std::string_view stray_message) {
+  std::ranges::reverse(arguments);  // CLI11 expects them in reverse order
+  try {
+    app.parse(arguments);
+    return {};
+  } catch (const CLI::ParseError& exception) {
+    // CLI11's messages differ between its versions, so write our own message if an argument was left over.
+    std::vector<std::string> rest = app.remaining();
+    std::erase(rest, "--");
+    if (rest.empty()) {
+      return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
+    }
+    const std::string& word = rest.front();
+    if (!word.starts_with("-")) return fail(errc::invalid_argument, "{}: {}", word, stray_message);
+    const auto meant = names_like(word.substr(0, word.find('=')), long_options_of(app));
+    const auto advice = meant.empty() ? fmt::format("{} --help lists the options", program) : did_you_mean(meant);
+    return fail(errc::invalid_argument, "{}: no such option; {}", word, advice);
+  }
+}
+
 result<std::vector<std::pair<std::string, std::string>>> parse_arguments(CLI::App& app, std::string_view program,
                                                                          std::span<const std::string> arguments,
                                                                          std::string_view stray_message) {
   auto [properties, options] = split_properties(arguments);
-  std::reverse(options.begin(), options.end());  // CLI11 expects them in reverse order
-  try {
-    app.parse(options);
-    return properties;
-  } catch (const CLI::ParseError& exception) {
-    // CLI11's messages differ between its versions, so write our own message if an argument was left over.
-    const std::vector<std::string> rest = app.remaining();
-    if (rest.empty()) {
-      return fail(errc::invalid_argument, "{}; {} --help shows what is allowed", exception.what(), program);
-    }
-    if (!rest.front().starts_with("-")) return fail(errc::invalid_argument, "{}: {}", rest.front(), stray_message);
-    return fail(errc::invalid_argument, "{}: no such option; {} --help lists the options", rest.front(), program);
-  }
+  const auto status = parse_options(app, program, std::move(options), stray_message);
+  if (!status) return fail(status.error());
+  return properties;
 }
 
-void add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
+std::vector<std::string> long_options_of(const CLI::App& app) {
+  std::vector<std::string> names;
+  for (const auto* option : app.get_options()) {
+    for (const auto& name : option->get_lnames()) names.push_back("--" + name);
+  }
+  return names;
+}
+
+void add_help_and_version_flags(CLI::App& parser) {
+  parser.set_help_flag();  // without arguments, this removes CLI11's own --help
+  parser.add_flag("-h,--help")->description("Show the help.");
+  parser.add_flag("-v,--version")->description("Show the version.");
+}
+
+void add_json_option(CLI::App& parser, bool& writes_json, const char* description) {
+  parser.add_flag("--json", writes_json, description);
+}
+
+CLI::Option* add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
   const auto set_property = [&properties](const std::string& url) { properties.emplace_back(agent_property, url); };
-  parser
-      .add_option_function<std::string>(
-          "--agent", set_property,
-          "Without a locator, ask this agent (default: MUSTER_ADDR, or http://127.0.0.1:8500).")
+  return parser
+      .add_option_function<std::string>("--agent", set_property,
+                                        "Without a locator, ask this agent. HOST and HOST:PORT mean HTTP. Default: "
+                                        "MUSTER_ADDR, or http://127.0.0.1:8500.")
       ->type_name("URL")
       ->check([](const std::string& url) { return url.empty() ? "expected a URL" : ""; });
 }
 
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties) {
-  add_agent_option(parser, properties);
+  add_agent_option(parser, properties)->group(connection_options_title);
   const auto add_property_option = [&](const char* option, const char* type_name, const char* property,
                                        const char* description) {
     const auto set_property = [&properties, property](const std::string& value) {
       properties.emplace_back(property, value);
     };
-    parser.add_option_function<std::string>(option, set_property, fmt::format("{} ({}).", description, property))
-        ->type_name(type_name);
+    parser.add_option_function<std::string>(option, set_property, fmt::format("{} It sets {}.", description, property))
+        ->type_name(type_name)
+        ->group(connection_options_title);
   };
-  add_property_option("--locator", "PROXY", "Ice.Default.Locator", "Proxy of the registry's locator");
-  add_property_option("-r,--replica", "NAME", "IceGridAdmin.Replica", "Ask this replica instead of the master");
-  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's user name");
-  add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password", "The administrator's password");
-}
-
-std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width, std::string footer) {
-  app.get_formatter()->column_width(column_width);
-  constexpr std::string_view placeholder = "{program}";
-  for (std::size_t offset = footer.find(placeholder); offset != std::string::npos;
-       offset = footer.find(placeholder, offset)) {
-    footer.replace(offset, placeholder.size(), program);
-  }
-  return app.help() + footer;
+  add_property_option("--locator", "PROXY", "Ice.Default.Locator",
+                      "Log in over Ice at this registry, and ask no agent.");
+  add_property_option("-r,--replica", "REPLICA", "IceGridAdmin.Replica",
+                      "Ask this replica. Default: the agent's; over Ice the master, or for reading a slave if the "
+                      "master is down.");
+  add_property_option("-u,--username", "NAME", "IceGridAdmin.Username", "The administrator's name. Default: muster.");
+  add_property_option("-p,--password", "TEXT", "IceGridAdmin.Password",
+                      "The password. Other users can see a command line, so prefer a token or a configuration file.");
 }
 
 std::string check_delay(const std::string& value) {
   const bool is_valid = parse_duration(value) && parse_integer(value).value_or(0) == 0;
   return is_valid ? "" : "expected a time with a unit, such as 30s";
+}
+
+CLI::Validator time_as_number_of(duration unit) {
+  const auto convert = [unit](std::string& value) {
+    const bool has_unit = value.find_first_not_of("0123456789.") != std::string::npos;
+    if (const auto time = parse_duration(value); time && has_unit) {
+      value = fmt::to_string(static_cast<double>(time->count()) / static_cast<double>(unit.count()));
+    }
+    return std::string{};
+  };
+  return CLI::Validator{convert, /*validator_desc=*/""};
 }
 
 }  // namespace muster::config

@@ -8,18 +8,22 @@
 
 #include <CLI/CLI.hpp>
 
+#include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 
-/// Parsing and help for the commands that take both options and properties.
+/// Options and properties that several commands have.
 namespace muster::config {
 
 /// Returns the arguments that set a property (such as --Ice.Config=FILE) as names and values, and the other arguments.
 [[nodiscard]] std::pair<std::vector<std::pair<std::string, std::string>>, std::vector<std::string>> split_properties(
     std::span<const std::string> arguments);
 
-/// Returns the arguments that set properties (`--A.B=1`), in order, and lets `app` parse the others. Fails with
-/// `invalid_argument` and a message that names the first invalid argument. `stray_message` is the message for an
-/// argument that is neither an option nor a property.
+/// Lets `app` parse the arguments. Fails with `invalid_argument` and a message that names the first invalid argument,
+/// and suggests an option for a typo. `stray_message` is the message for a surplus argument that is no option.
+[[nodiscard]] result<void> parse_options(CLI::App& app, std::string_view program, std::vector<std::string> arguments,
+                                         std::string_view stray_message);
+
+/// Returns the arguments that set properties (`--A.B=1`), in order, and gives the others to `parse_options`.
 [[nodiscard]] result<std::vector<std::pair<std::string, std::string>>> parse_arguments(
     CLI::App& app, std::string_view program, std::span<const std::string> arguments, std::string_view stray_message);
 
@@ -27,18 +31,36 @@ namespace muster::config {
   return argument == "-h" || argument == "--help";
 }
 
+/// Such as "--json", for each option that has a long name.
+[[nodiscard]] std::vector<std::string> long_options_of(const CLI::App& app);
+
+/// Adds `--version`, and makes `--help` an ordinary flag. The caller reads both with `CLI::App::count`.
+void add_help_and_version_flags(CLI::App& parser);
+
+void add_json_option(CLI::App& parser, bool& writes_json, const char* description = "Write the result as JSON.");
+
 /// Adds `--agent`, which appends `agent_property`.
-void add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
+CLI::Option* add_agent_option(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
+
+/// The title under which the help lists the options of `add_connection_options`.
+inline constexpr const char* connection_options_title = "Connection options";
 
 /// Adds the options that say where and as whom to log in. Each appends its property.
 void add_connection_options(CLI::App& parser, std::vector<std::pair<std::string, std::string>>& properties);
 
-/// The help text: a table of the options, followed by `footer`, in which `{program}` is replaced with the program's
-/// name.
-[[nodiscard]] std::string help_text(CLI::App& app, std::string_view program, std::size_t column_width,
-                                    std::string footer);
-
 /// CLI11's validator for `--delay`: the complaint, or an empty text.
 [[nodiscard]] std::string check_delay(const std::string& value);
+
+/// CLI11's transformer for an option whose bare number counts `unit`s. It turns a time with a unit into that number.
+[[nodiscard]] CLI::Validator time_as_number_of(duration unit);
+
+/// Like `CLI::Range`, whose own message would quote a transformed value, and not what the user has typed.
+template <typename Number>
+[[nodiscard]] CLI::Validator number_from_to(Number least, Number most, const char* complaint) {
+  const auto check = [range = CLI::Range(least, most), complaint](std::string& value) {
+    return std::string{range(value).empty() ? "" : complaint};
+  };
+  return CLI::Validator{check, /*validator_desc=*/""};
+}
 
 }  // namespace muster::config

@@ -8,56 +8,52 @@ namespace muster::config {
 namespace {
 
 constexpr const char* agent_description =
-    "Runs this machine's agent. Programs register with it and find each other through it, over Consul's HTTP interface "
-    "and DNS. With --server it also runs a replica of the registry.";
+    "Programs register with the agent and find each other through it, over Consul's HTTP interface and DNS. With "
+    "--server it also runs a replica of the registry. Beyond loopback it needs --tls or --insecure.\n"
+    "SIGINT and SIGTERM stop it. SIGUSR2 replaces it with the installed program, and its programs keep running. The "
+    "unit `muster-agent` takes its options from OPTIONS= in /etc/default/muster-agent.";
 
-constexpr const char* server_options_heading = "To recover a --server";
+constexpr const char* agent_examples = R"(# To try it:
+{program} --dev
 
-constexpr const char* agent_footer = R"(
-PORTS
-  At --client: 8500 for HTTP and the console, and 8600 for DNS.
-  At --bind, with --server: 4061 for Ice clients, 4062 for Ice servers, 4063 for replicas and agents.
+# On several machines, with certificates from `muster tls`. The first server
+# founds the grid, the second joins it, and so does every other machine:
+{program} --server --bind 10.0.0.1 --tls /etc/muster/tls
+{program} --server --join 10.0.0.1 --tls /etc/muster/tls
+{program} --join 10.0.0.1,10.0.0.2 --tls /etc/muster/tls)";
 
-PROPERTIES
-  The options only produce properties. Add or replace any with --Name=Value, or in a file named
-  with --Ice.Config=FILE. `muster registry --list-properties` and `muster node --list-properties`
-  describe them.
-
-EXAMPLES
-  To try it:
-    {program} --dev
-
-  A grid on several machines, with certificates from `muster tls`:
-    {program} --server --bind 10.0.0.1 --tls /etc/muster/tls     # founds the grid
-    {program} --server --join 10.0.0.1 --tls /etc/muster/tls     # a second replica
-    {program} --join 10.0.0.1,10.0.0.2 --tls /etc/muster/tls     # every other machine
-
-EXIT STATUS
-  0 stopped on request; 1 an option or a property is invalid, or the start failed.
-  One line on standard error says why.
-)";
-
-void add_agent_options(CLI::App& app, agent_options& to) {
-  const auto add_text = [&](const char* name, const char* value, auto& target, const char* description) {
-    return app.add_option(name, target, description)->type_name(value)->allow_extra_args(false);
-  };
-  app.add_flag("--dev", to.is_dev, "Run a whole grid on loopback, and keep nothing. Implies --run-programs.");
-  app.add_flag("--server", to.is_server, "Also run a replica. Without --join, it founds a grid if it has none.");
-  add_text("--join", "HOST,...", to.join, "The --bind addresses of servers. One that runs is enough.")->delimiter(',');
-  add_text("--etcd", "URL,...", to.etcd, "With --server: etcd decides which server is the master.")->delimiter(',');
-  add_text("--name", "NAME", to.name, "This machine's name in the grid. Default: its certificate's, or its host name.");
-  add_text("--bind", "ADDRESS", to.bind,
-           "The address at which other machines reach this one. Default: the one that leads to --join, or 127.0.0.1.");
-  add_text("--client", "ADDRESS", to.client, "Where HTTP and DNS listen. Default: 127.0.0.1.");
-  add_text("--data", "DIR", to.data,
-           "Where the agent keeps its data. Default: ~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
-  add_text("--tls", "DIR", to.tls, "This machine's folder from `muster tls certificate`.");
-  app.add_flag("--insecure", to.is_insecure, "Trust everybody on the network, instead of --tls.");
-  app.add_flag("--require-token", to.requires_token, "HTTP callers on this machine need a token too.");
-  app.add_flag("--run-programs", to.runs_programs, "Run the programs that applications deploy on this machine.");
-  add_text("--services", "DIR", to.services, "A folder of JSON or HCL files that define services and checks.");
-  add_text("--meta", "KEY=VALUE", to.meta, "Metadata of this machine. May be repeated.");
-  app.add_flag("--print-config", to.prints_config, "Show the properties, and start nothing.");
+void add_agent_options(verb_parser& verb, agent_options& to) {
+  verb.add_flag("--dev", to.is_dev, "Run a whole grid on loopback, and keep nothing. Implies --run-programs.");
+  verb.add_flag("--server", to.is_server,
+                "Also run a replica. Without --join, it founds a grid if it has none. Later it starts in the role that "
+                "it had last.");
+  verb.add_value("--join", "HOST,...", to.join,
+                 "The --bind addresses of servers, each with `:PORT` if that is not 4061. One that runs is enough: the "
+                 "agent learns the others from it, and remembers them.")
+      ->delimiter(',');
+  verb.add_value("--etcd", "URL,...", to.etcd,
+                 "With --server: etcd decides which server is the master, so another takes over by itself.")
+      ->delimiter(',');
+  verb.add_value("--name", "NAME", to.name,
+                 "This machine's name as a node, and as a replica. Default: its certificate's, or its host name.");
+  verb.add_value("--bind", "ADDRESS", to.bind,
+                 "The address at which other machines reach this one. Default: the one that leads to --join, or "
+                 "127.0.0.1.");
+  verb.add_value("--client", "ADDRESS", to.client, "Where HTTP and DNS listen. Default: 127.0.0.1.");
+  verb.add_value("--data", "DIR", to.data,
+                 "Where the agent keeps node/ and output/, and on a server registry/ and `admin-token`. Default: "
+                 "~/.local/state/muster-agent, or /var/lib/muster-agent for root.");
+  verb.add_value("--tls", "DIR", to.tls, "This machine's folder from `muster tls certificate`.");
+  verb.add_flag("--insecure", to.is_insecure,
+                "Trust everybody on the network, instead of --tls. Beyond loopback, deployments are then refused.");
+  verb.add_flag("--require-token", to.requires_token,
+                "HTTP callers on this machine need a token too, and --insecure admits none without. DNS stays open.");
+  verb.add_flag("--run-programs", to.runs_programs,
+                "Run the programs that `muster run` and applications deploy on this machine.");
+  verb.add_value("--services", "DIR", to.services,
+                 "A folder of JSON or HCL files that define services and checks, each of up to 512 KiB.");
+  verb.add_value("--meta", "KEY=VALUE", to.meta, "Metadata of this machine, for `?node-meta`. May be repeated.");
+  verb.add_flag("--print-config", to.prints_config, "Show the properties, and start nothing.");
 }
 
 result<void> check_combination(const agent_command_line& line) {
@@ -83,22 +79,40 @@ result<void> check_combination(const agent_command_line& line) {
 
 }  // namespace
 
-result<agent_command_line> parse_agent_command_line(std::string_view program, std::span<const std::string> arguments) {
-  agent_options options;
-  daemon_parser parser{program, agent_description, server_options_heading};
-  add_agent_options(parser.app(), options);
-  auto common = parser.parse(arguments);
-  if (!common) return fail(common.error());
-  agent_command_line line{*std::move(common), std::move(options)};
-  if (line.requested != agent_command_line::action::run) return line;
-  return check_combination(line).map([&] { return std::move(line); });
+void declare_agent(verb_parser& verb, agent_command_line& line) {
+  verb.description("Run this machine's agent, with or without a replica.");
+  verb.manual = {
+      .description = agent_description,
+      .usage = {"--dev [OPTIONS]", "--server [--join HOST,...] [OPTIONS]", "--join HOST,... [OPTIONS]"},
+      .sections = {{"Ports",
+                    {},
+                    {{"8500", "HTTP and the console, at --client."},
+                     {"8600", "DNS, at --client."},
+                     {"4060", "The locator for this machine's Ice programs, on loopback."},
+                     {"4061", "With --server: Ice clients, at --bind."},
+                     {"4062", "With --server: Ice servers, at --bind."},
+                     {"4063",
+                      "With --server: replicas and agents, at --bind. Give a Glacier2 router on that machine another "
+                      "port."}}},
+                   {"Properties",
+                    "The options only produce properties. Add or replace any with --Name=Value, or in a file named "
+                    "with --Ice.Config=FILE. `muster registry --list-properties` and `muster node --list-properties` "
+                    "describe them."}},
+      .examples = agent_examples,
+      .exit_status = daemon_exit_status};
+  add_agent_options(verb, line.options);
+  add_daemon_options(verb, line, /*registry_heading=*/"To recover a server");
 }
 
-std::string agent_help(std::string_view program) {
-  agent_options unused;
-  daemon_parser parser{program, agent_description, server_options_heading};
-  add_agent_options(parser.app(), unused);
-  return parser.help(agent_footer);
+result<agent_command_line> parse_agent_command_line(std::string_view program, std::span<const std::string> arguments) {
+  agent_command_line line;
+  verb_parser verb{std::string{program}};
+  declare_agent(verb, line);
+  if (auto status = parse_daemon_arguments(verb, line, arguments); !status) return fail(status.error());
+  if (line.requested != agent_command_line::action::run) return line;
+  return check_combination(line).map([&] { return line; });
 }
+
+std::string agent_help(std::string_view program) { return help_of(program, declare_agent); }
 
 }  // namespace muster::config

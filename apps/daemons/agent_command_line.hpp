@@ -10,6 +10,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// The options of `muster agent`, as they were given. An empty text is an option that was left out.
 struct agent_options {
   bool is_dev{false};
@@ -40,5 +42,8 @@ struct agent_command_line : registry_command_line {
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string agent_help(std::string_view program);
+
+/// Declares `muster agent`. Its options store their values in `line`.
+void declare_agent(verb_parser& verb, agent_command_line& line);
 
 }  // namespace muster::config

@@ -2,34 +2,23 @@
 
 #include <span>
 #include <string>
-#include <string_view>
-
-#include <CLI/CLI.hpp>
 
 #include "apps/daemons/registry_command_line.hpp"
+#include "apps/tree/verb_parser.hpp"
 
+/// The options that a registry, a node and an agent have in common.
 namespace muster::config {
 
-/// Parses the options that a registry and a node have in common.
-class daemon_parser {
- public:
-  /// Some options apply to a node only if it also runs a replica of the registry. The help text lists them under
-  /// `registry_heading`.
-  daemon_parser(std::string_view program, const std::string& summary, const std::string& registry_heading);
+inline constexpr const char* daemon_exit_status =
+    "0 stopped on request; 1 an option or a property is invalid, or the start failed. One line on standard error says "
+    "why.";
 
-  /// The underlying CLI11 parser, to which a program can add its own options.
-  [[nodiscard]] CLI::App& app() { return app_; }
+/// Some options apply to a node only if it also runs a replica of the registry. The help lists them under
+/// `registry_heading`.
+void add_daemon_options(verb_parser& verb, registry_command_line& line, const std::string& registry_heading);
 
-  [[nodiscard]] result<registry_command_line> parse(std::span<const std::string> arguments);
-  [[nodiscard]] std::string help(std::string footer);
-
- private:
-  CLI::App app_;
-  registry_command_line line_;
-  bool shows_help_{};
-  bool shows_version_{};
-  bool lists_properties_{};
-  bool no_security_warnings_{};
-};
+/// Parses all options of `verb`, and completes the `line` that `add_daemon_options` was given.
+[[nodiscard]] result<void> parse_daemon_arguments(verb_parser& verb, registry_command_line& line,
+                                                  std::span<const std::string> arguments);
 
 }  // namespace muster::config

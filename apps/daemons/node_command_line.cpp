@@ -8,33 +8,17 @@ namespace muster::config {
 namespace {
 
 constexpr const char* node_description =
-    "Runs a node, which starts, watches and stops the servers that applications assign to this machine. The node finds "
-    "the replicas of the registry through Ice.Default.Locator (or the plug-in IceLocatorDiscovery).";
+    "It starts, watches and stops the servers that applications assign to this machine. It finds the replicas of the "
+    "registry through Ice.Default.Locator or the plug-in IceLocatorDiscovery.\n"
+    "On SIGINT or SIGTERM it stops its servers and exits. SIGUSR2 replaces it with the installed program, and its "
+    "servers keep running. After a crash, the restarted node adopts the servers that still run.";
 
-constexpr const char* registry_options_heading = "With IceGrid.Node.CollocateRegistry=1";
+constexpr const char* node_examples = R"(# A node of a registry with two replicas:
+{program} --IceGrid.Node.Name=node1 --IceGrid.Node.Data=node1 \
+  --Ice.Default.Locator='MusterGrid/Locator:tcp -h a -p 4061:tcp -h b -p 4061'
 
-constexpr const char* node_footer = R"(
-PROPERTIES
-  Give any Ice or IceGrid.Node property as --Name=Value, or in a file. Name the file with
-  --Ice.Config=FILE or the environment variable ICE_CONFIG. The command line overrides the
-  file. --list-properties prints all properties with their defaults. These are required:
-    IceGrid.Node.Name      the name of this node in descriptors
-    IceGrid.Node.Data      directory of the servers' configuration and data
-    Ice.Default.Locator    endpoints of the replicas; not needed with IceLocatorDiscovery
-                           or IceGrid.Node.CollocateRegistry=1
-
-EXAMPLES
-  A node of a registry with two replicas:
-    {program} --IceGrid.Node.Name=node1 --IceGrid.Node.Data=node1 \
-        --Ice.Default.Locator='MusterGrid/Locator:tcp -h localhost -p 4061:tcp -h localhost -p 4062'
-
-  A node that deploys an application, with the target debug and a variable:
-    {program} --Ice.Config=node.conf --deploy shop.xml debug port=10000
-
-EXIT STATUS
-  0 stopped on request; 1 an option or a property is invalid, or the start failed.
-  One line on standard error says why.
-)";
+# A node that deploys an application, with the target debug and a variable:
+{program} --Ice.Config=node.conf --deploy shop.xml debug port=10000)";
 
 constexpr std::string_view deploy_prefix = "--deploy=";
 
@@ -70,9 +54,41 @@ result<deploy_request> read_deploy(std::span<const std::string> words) {
 
 }  // namespace
 
+void declare_node(verb_parser& verb, node_command_line& line) {
+  verb.description("Run one node, which starts and watches servers.");
+  verb.manual = {
+      .description = node_description,
+      .usage = {"[OPTIONS] [--Name=Value...]"},
+      .sections = {{"Properties",
+                    "Give any property of Ice or IceGrid.Node as --Name=Value, or in a file. Name the file with "
+                    "--Ice.Config=FILE or the environment variable ICE_CONFIG. The command line overrides the file. "
+                    "These are required:",
+                    {{"IceGrid.Node.Name", "The name of this node in descriptors."},
+                     {"IceGrid.Node.Data", "The directory of the servers' configuration and data."},
+                     {"Ice.Default.Locator",
+                      "The endpoints of the replicas. It is not needed with IceLocatorDiscovery or "
+                      "IceGrid.Node.CollocateRegistry=1."}}},
+                   {"Files",
+                    {},
+                    {{"/etc/muster/NAME.conf",
+                      "The configuration of the unit `muster-node@NAME`. The package has an example in "
+                      "/usr/share/doc/muster/examples."},
+                     {"/var/lib/muster-node/NAME/",
+                      "The unit's working directory. The example keeps the servers' files in data/servers."}}}},
+      .examples = node_examples,
+      .exit_status = daemon_exit_status};
+  // This only describes the option. `parse_node_command_line` takes it out before CLI11 sees it.
+  verb.add_option("--deploy")
+      ->description(
+          "Deploy the application in FILE, or update it if it exists. TARGET selects the <target> elements with that "
+          "name, and NAME=VALUE sets a variable.")
+      ->type_name("FILE [TARGET | NAME=VALUE]...");
+  add_daemon_options(verb, line, /*registry_heading=*/"With a collocated registry");
+}
+
 result<node_command_line> parse_node_command_line(std::string_view program, std::span<const std::string> arguments) {
   // --deploy is parsed here and not by CLI11. The values of --deploy end at the next option, which may be a property
-  // (--Name=Value). CLI11 would miss that end, because `daemon_parser` does not pass properties to CLI11.
+  // (--Name=Value). CLI11 would miss that end, because it is not given the properties.
   std::vector<std::string> rest{arguments.begin(), arguments.end()};
   std::optional<deploy_request> deploy;
   if (const auto first = std::ranges::find_if(rest, is_deploy_option); first != rest.end()) {
@@ -87,21 +103,12 @@ result<node_command_line> parse_node_command_line(std::string_view program, std:
     return fail(errc::invalid_argument, "--deploy: this option may be given only once");
   }
 
-  auto common = daemon_parser{program, node_description, registry_options_heading}.parse(rest);
-  if (!common) return fail(common.error());
-  return node_command_line{*std::move(common), std::move(deploy)};
+  node_command_line line{{}, std::move(deploy)};
+  verb_parser verb{std::string{program}};
+  declare_node(verb, line);
+  return parse_daemon_arguments(verb, line, rest).map([&] { return line; });
 }
 
-std::string node_help(std::string_view program) {
-  daemon_parser parser{program, node_description, registry_options_heading};
-  // Add --deploy only so that the help text lists it. `parse_node_command_line` reads this option without CLI11.
-  parser.app()
-      .add_option("--deploy")
-      ->description(
-          "Deploy the application in FILE, or update it if it exists. TARGET selects the <target> elements with that "
-          "name, and NAME=VALUE sets a variable.")
-      ->type_name("FILE [TARGET | NAME=VALUE]...");
-  return parser.help(node_footer);
-}
+std::string node_help(std::string_view program) { return help_of(program, declare_node); }
 
 }  // namespace muster::config

@@ -12,6 +12,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// `--deploy FILE [TARGET | NAME=VALUE]...`
 struct deploy_request {
   std::string file;                  ///< relative to the directory in which the command was started
@@ -32,5 +34,8 @@ struct node_command_line : registry_command_line {
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string node_help(std::string_view program);
+
+/// Declares `muster node`. Its options store their values in `line`.
+void declare_node(verb_parser& verb, node_command_line& line);
 
 }  // namespace muster::config

@@ -11,6 +11,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// The options for running as a daemon. They are the same as those of icegridregistry.
 struct daemon_request {
   bool is_enabled{};              ///< --daemon
@@ -38,5 +40,8 @@ struct registry_command_line {
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string registry_help(std::string_view program);
+
+/// Declares `muster registry`. Its options store their values in `line`.
+void declare_registry(verb_parser& verb, registry_command_line& line);
 
 }  // namespace muster::config

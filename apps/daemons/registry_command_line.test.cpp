@@ -67,7 +67,7 @@ TEST(registry_command_line, help_and_version_take_precedence_over_other_options)
 }
 
 TEST(registry_command_line, refuses_unknown_arguments) {
-  EXPECT_EQ(refusal_of({"--forse"}), "--forse: no such option; muster registry --help lists the options");
+  EXPECT_EQ(refusal_of({"--forse"}), "--forse: no such option; did you mean --force?");
   EXPECT_EQ(refusal_of({"-x"}), "-x: no such option; muster registry --help lists the options");
   EXPECT_THAT(refusal_of({"--Ice.Config", "grid.cfg"}), HasSubstr("grid.cfg: not expected here"));
   EXPECT_THAT(refusal_of({"--nowarn=maybe"}), HasSubstr("muster registry --help shows what is allowed"));
@@ -79,7 +79,7 @@ TEST(registry_command_line, the_help_lists_each_option_and_an_example) {
                              "--daemon", "--pidfile FILE", "--noclose", "--nochdir", "--Ice.Config=FILE"}) {
     EXPECT_THAT(help, HasSubstr(option));
   }
-  EXPECT_THAT(help, HasSubstr("    icegridregistry --IceGrid.Registry.ReplicaName=Replica1"));
+  EXPECT_THAT(help, HasSubstr("\n  icegridregistry --IceGrid.Registry.ReplicaName=Replica1"));
 }
 
 }  // namespace

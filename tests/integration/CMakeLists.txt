@@ -2,7 +2,7 @@
 # and libraries, like a user's client.
 add_custom_target(integration_programs)
 add_dependencies(integration_programs muster muster_power_cut test_server test_service test_member test_filters
-    currency_filter test_arbiter muster_hung_disk)
+    muster_man_pages currency_filter test_arbiter muster_hung_disk)
 file(GLOB clients CONFIGURE_DEPENDS clients/*.cpp)
 
 foreach(file IN LISTS clients)

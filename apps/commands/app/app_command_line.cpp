@@ -4,9 +4,8 @@
 #include <array>
 #include <string_view>
 
-#include <fmt/ranges.h>
-
 #include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 
 namespace muster::config {
 namespace {
@@ -14,91 +13,70 @@ namespace {
 struct app_verb_row {
   app_verb verb;
   std::string_view name;
-  std::string_view operand;  ///< "FILE", "NAME" or empty
+  std::string_view operand;  ///< "FILE", "APP" or empty
   std::string_view summary;
   std::string_view example;
+  std::string_view description{};
 };
 
 constexpr auto app_verbs = std::to_array<app_verb_row>({
     {app_verb::validate, "validate", "FILE", "Check each file separately, without a registry.", "*.xml"},
     {app_verb::show, "show", "FILE", "Show a file with templates and variables expanded.", "shop.xml debug port=9000"},
-    {app_verb::diff, "diff", "FILE", "Show which servers and values sync would change.",
-     "shop.xml --Ice.Config=admin.conf"},
+    {app_verb::diff, "diff", "FILE", "Show which servers and values sync would change.", "shop.xml",
+     "It is the same as `muster app sync --dry-run`, and exits with 0 even if there are differences."},
     {app_verb::add, "add", "FILE", "Deploy a new application.",
-     "shop.xml --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'"},
+     "shop.xml --locator 'MusterGrid/Locator:tcp -h host -p 4061'"},
     {app_verb::sync, "sync", "FILE", "Add the application, or update it if it exists.",
-     "shop.xml billing.xml --Ice.Config=admin.conf"},
+     "shop.xml billing.xml --rolling",
+     "If a file is invalid or clashes with another application, nothing is deployed. Otherwise the files are deployed "
+     "one by one."},
     {app_verb::update, "update", "FILE", "Replace a deployed application.",
      "shop.xml --no-restart --Ice.Config=admin.conf"},
-    {app_verb::remove, "remove", "NAME", "Remove an application; nodes stop its servers and delete their data.",
-     "Shop --dry-run --Ice.Config=admin.conf"},
-    {app_verb::list, "list", "", "List the deployed applications.", "--replica Slave1 --Ice.Config=admin.conf"},
-    {app_verb::describe, "describe", "NAME", "Show a deployed application with templates and variables expanded.",
-     "Shop --json --Ice.Config=admin.conf"},
-    {app_verb::resume, "resume", "NAME", "Go on with an interrupted rollout.", "Shop --Ice.Config=admin.conf"},
-    {app_verb::undo, "undo", "NAME", "Take an unfinished rollout back.", "Shop --Ice.Config=admin.conf"},
+    {app_verb::remove, "remove", "APP", "Remove applications, and delete their servers' data.", "web --dry-run",
+     "The nodes stop the servers first. A program of `muster run` is an application too."},
+    {app_verb::list, "list", "", "List the deployed applications.", "--replica Slave1",
+     "It also shows the progress of a rollout, and what is wrong in a descriptor."},
+    {app_verb::describe, "describe", "APP", "Show a deployed application, expanded.", "Shop --json",
+     "It also shows the revision, and who created and last updated it."},
+    {app_verb::resume, "resume", "APP", "Go on with an interrupted rollout.", "Shop"},
+    {app_verb::undo, "undo", "APP", "Take an unfinished rollout back.", "Shop"},
 });
 
-constexpr std::string_view app_exit_status = R"(
-EXIT STATUS
-  0 success; 1 refused or failed (standard error says why); 2 wrong usage.
-)";
-
-std::string app_overview() {
-  std::string text =
-      "Deploys and inspects applications in IceGrid's XML format.\nUsage: muster app VERB [ARGUMENTS]\n\n";
-  for (const app_verb_row& row : app_verbs) {
-    const auto usage = fmt::format("{} {}{}", row.name, row.operand, row.operand.empty() ? "" : "...");
-    text += fmt::format("  {:<19}{}\n", usage, row.summary);
-  }
-  return fmt::format("{}\nmuster app VERB --help explains a verb, with an example.\n{}", text, app_exit_status);
+void add_file_options(verb_parser& verb, app_command_line& line) {
+  verb.add_operand("FILE", line.files,
+                   "An XML file. More words may follow it. NAME=VALUE sets a variable. A word that ends in `.xml` or "
+                   "contains a slash is another file. Any other word selects the <target> elements with that name. "
+                   "Variables and targets apply to all files.");
+  verb.add_value("--default-templates", "FILE", line.default_templates,
+                 "The templates that import-default-templates=\"true\" imports. Default: the registry's.");
 }
 
-std::string app_verb_footer(const app_verb_row& row) {
-  return fmt::format(
-      "The command also accepts Ice's properties: --Ice.Config=FILE, --IceSSL.CAs=FILE, ...\n\n"
-      "EXAMPLE\n  muster app {} {}\n{}",
-      row.name, row.example, app_exit_status);
-}
-
-void add_verb_options(CLI::App& parser, const app_verb_row& row, app_command_line& line) {
-  if (row.operand == "NAME") parser.add_option("NAME", line.names, "Names of applications.")->type_name("")->required();
-  if (row.operand == "FILE") {
-    parser
-        .add_option("FILE", line.files,
-                    "An XML file. More words may follow it. NAME=VALUE sets a variable.\n"
-                    "A word that ends in .xml or contains a slash is another file.\n"
-                    "Any other word selects the <target> elements with that name.")
-        ->type_name("")
-        ->required();
-    parser
-        .add_option("--default-templates", line.default_templates,
-                    "Take the default templates from FILE, not from the registry.")
-        ->type_name("FILE");
+void add_change_options(verb_parser& verb, app_verb which, app_command_line& line) {
+  const bool is_update = which == app_verb::sync || which == app_verb::update;
+  if (is_update || which == app_verb::add || which == app_verb::remove) {
+    verb.add_flag("--dry-run", line.is_dry_run, "Check and show the change, but do not make it.");
   }
-  const bool is_update = row.verb == app_verb::sync || row.verb == app_verb::update;
-  if (is_update || row.verb == app_verb::add || row.verb == app_verb::remove) {
-    parser.add_flag("--dry-run", line.is_dry_run, "Check and show the change, but do not make it.");
-  }
-  if (is_update || row.verb == app_verb::diff) {
-    auto* refusal = parser.add_flag("--no-restart", line.refuses_restarts, "Refuse a change that would stop a server.");
-    parser.add_flag("--restart", line.restarts, "Also restart a server that was started with other properties.")
+  if (is_update || which == app_verb::diff) {
+    auto* refusal = verb.add_flag("--no-restart", line.refuses_restarts,
+                                  "Refuse a change that would restart a server, or remove one that may be running.");
+    verb.add_flag("--restart", line.restarts,
+                  "Also restart each server that was started with other properties, even if an earlier call has "
+                  "delivered them.")
         ->excludes(refusal);
   }
-  if (is_update || row.verb == app_verb::add) {
-    parser.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their checks.");
+  if (is_update || which == app_verb::add) {
+    verb.add_flag("--wait", line.waits, "Wait until the affected servers are active and pass their checks.");
   }
-  if (is_update) {
-    auto* rolling = parser.add_flag("--rolling", line.rolls, "Restart one server at a time, and go back at a failure.");
-    rolling->excludes("--no-restart", "--restart");
-    parser.add_option("--delay", line.delay, "How long a withdrawn member still runs (default 1s).")
-        ->type_name("TIME")
-        ->check(check_delay)
-        ->needs(rolling);
-    parser.add_flag("--force", line.is_forced, "End a running rollout, and change all servers at once.")
-        ->excludes(rolling);
-  }
-  parser.add_flag("--json", line.writes_json, "Write the result as one JSON object.");
+  if (!is_update) return;
+  auto* rolling = verb.add_flag("--rolling", line.rolls,
+                                "Restart one server at a time, and go back at a failure. It excludes --restart, "
+                                "--no-restart and --force.");
+  rolling->excludes("--no-restart", "--restart");
+  verb.add_value("--delay", "TIME", line.delay,
+                 "With --rolling: how long a withdrawn member still runs, up to 24h. Default: 1s.")
+      ->check(check_delay)
+      ->needs(rolling);
+  verb.add_flag("--force", line.is_forced, "End a running rollout, and change all servers at once.")->excludes(rolling);
 }
 
 /// The parser puts all positional arguments into `line.files`. This function moves targets (`debug`) and variables
@@ -116,34 +94,44 @@ result<void> separate_targets_and_variables(app_command_line& line) {
   return {};
 }
 
-result<app_command_line> parse_app_verb(const app_verb_row& row, std::span<const std::string> arguments) {
-  app_command_line line{
-      .verb = row.verb, .program = fmt::format("muster app {}", row.name), .is_dry_run = row.verb == app_verb::diff};
-  CLI::App parser{std::string{row.summary}, line.program};
-  parser.set_help_flag("-h,--help", "Show this text.");
-  add_verb_options(parser, row, line);
-  add_connection_options(parser, line.properties);
-  if (std::ranges::any_of(arguments, asks_for_help)) {
-    return app_command_line{.help = help_text(parser, line.program, /*column_width=*/30, app_verb_footer(row))};
-  }
-  const auto properties = parse_arguments(parser, line.program, arguments, "this verb takes only options");
-  if (!properties) return fail(properties.error());
-  line.properties.insert(line.properties.begin(), properties->begin(), properties->end());
-  if (const auto status = separate_targets_and_variables(line); !status) return fail(status.error());
-  return line;
+void declare_app_verb(verb_parser& verb, const app_verb_row& row, app_command_line& line) {
+  verb.manual = {.description = std::string{row.description}, .examples = fmt::format("{{program}} {}", row.example)};
+  if (row.operand == "APP") verb.add_operand("APP", line.names, "The names of applications.");
+  if (row.operand == "FILE") add_file_options(verb, line);
+  add_change_options(verb, row.verb, line);
+  add_json_option(verb, line.writes_json, "Write one JSON object, with the arrays applications, warnings and errors.");
+  add_connection_options(verb, line.properties);
+  verb.accept_properties(line.properties);
+  verb.on_parsed([&] {
+    line.verb = row.verb;
+    line.program = verb.full_name();
+    if (row.verb == app_verb::diff) line.is_dry_run = true;
+    return separate_targets_and_variables(line);
+  });
 }
 
 }  // namespace
 
-result<app_command_line> parse_app_command_line(std::span<const std::string> arguments) {
-  if (arguments.empty() || asks_for_help(arguments.front())) return app_command_line{.help = app_overview()};
-  std::vector<std::string_view> verb_names;
-  for (const app_verb_row& row : app_verbs) {
-    if (row.name == arguments.front()) return parse_app_verb(row, arguments.subspan(1));
-    verb_names.push_back(row.name);
+void declare_app(verb_parser& app, app_command_line& line) {
+  app.alias("apps")->alias("application")->alias("applications");
+  app.description("Check, deploy, compare and show applications.");
+  app.manual.description =
+      "An application is described in IceGrid's XML format. The verbs also work with IceGrid's own registry.";
+  for (const auto& row : app_verbs) {
+    declare_app_verb(app.add_verb(std::string{row.name}, std::string{row.summary}), row, line);
   }
-  return fail(errc::invalid_argument, "{}: no such verb; the first word must be one of {}", arguments.front(),
-              fmt::join(verb_names, ", "));
+}
+
+void declare_remove(verb_parser& verb, app_command_line& line) {
+  declare_app_verb(verb, *std::ranges::find(app_verbs, app_verb::remove, &app_verb_row::verb), line);
+  verb.description("Stop and remove a program that `run` has deployed.");
+  verb.manual.description =
+      "It is short for `muster app remove`, so it removes any application. The nodes stop its servers and delete their "
+      "data.";
+}
+
+result<app_command_line> parse_app_command_line(std::span<const std::string> arguments) {
+  return parse_verb("muster app", declare_app, arguments);
 }
 
 }  // namespace muster::config

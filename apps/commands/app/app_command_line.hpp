@@ -9,6 +9,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 enum class app_verb { help, validate, show, diff, add, sync, update, remove, list, describe, resume, undo };
 
 /// The parsed command line of `muster app`.
@@ -36,5 +38,10 @@ struct app_command_line {
 /// Parses the arguments after `app`. On failure, the error is `invalid_argument` and its message describes the first
 /// invalid argument.
 [[nodiscard]] result<app_command_line> parse_app_command_line(std::span<const std::string> arguments);
+
+/// Declares `muster app` and its verbs. Reading one of them fills `line`.
+void declare_app(verb_parser& app, app_command_line& line);
+/// Declares `muster remove`, which is short for `muster app remove`.
+void declare_remove(verb_parser& verb, app_command_line& line);
 
 }  // namespace muster::config

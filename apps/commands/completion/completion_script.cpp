@@ -1,55 +1,63 @@
 #include "apps/commands/completion/completion_script.hpp"
 
-#include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 
 namespace muster::config {
 namespace {
 
-// Verbs and options come from the help texts, and names from the local agent, or from where ICE_CONFIG leads.
-constexpr const char* candidates_function = R"sh(# _muster_candidates WORD PREVIOUS PROGRAM [VERB [VERB]]
-_muster_candidates() {
-  case $2:$1:${4-}:${5-} in
-    --node:* | --on:*) timeout 2 "$3" nodes list --quiet ;;
-    *:-*:*:*) "$3" ${4+"$4"} ${5+"$5"} --help | grep -oE -- '--[a-z][a-z-]+' ;;
-    *:: | *:app: | *:db: | *:servers: | *:nodes: | *:replicas: | *:services: | *:cluster: | *:tls: | *:token: | *:completion:)
-      "$3" ${4+"$4"} --help | sed -nE '/^  muster /d; s/^  ([a-z]+) .*/\1/p' ;;
-    *:servers:* | *:nodes:* | *:replicas:* | *:services:describe | *:services:watch | *:token:remove)
-      timeout 2 "$3" "$4" list --quiet ;;
-  esac 2>/dev/null | sort -u
-}
-)sh";
-
+// The scripts know no command. They ask `muster __complete`, which may ask the grid and so gets a time limit.
 constexpr const char* bash_completion = R"sh(_muster() {
-  local word
+  local line=${COMP_LINE:0:COMP_POINT} kind word
+  local head=${line%"$2"}
   COMPREPLY=()
-  while IFS= read -r word; do
-    [[ $word != "$2"* ]] || COMPREPLY+=("$(printf %q "$word")")
-  done < <(_muster_candidates "$2" "$3" "${COMP_WORDS[@]:0:COMP_CWORD}")
+  {
+    read -r kind
+    while IFS= read -r word; do
+      # After an opening quote, a word needs no backslashes.
+      [[ $head == *[\'\"] ]] || printf -v word %q "$word"
+      COMPREPLY+=("$word")
+    done
+  } < <(timeout 2 "${1/#\~/$HOME}" __complete "$head" "$2" 2>/dev/null)
+  case $kind in
+    files) compopt -o default ;;
+    folders) compopt -o dirnames ;;
+  esac
 }
-complete -o default -F _muster muster
+complete -F _muster muster
 )sh";
 
 constexpr const char* zsh_completion = R"sh(_muster() {
-  compadd -- ${(f)"$(_muster_candidates "$PREFIX" "$words[CURRENT-1]" "${(@)words[1,CURRENT-1]}")"} || _files
+  local head="${(j: :)words[1,CURRENT-1]} "
+  local -a lines
+  lines=(${(f)"$(timeout 2 ${~words[1]} __complete "$head" "$words[CURRENT]" 2>/dev/null)"})
+  case $lines[1] in
+    files) compset -P '-*='; _files ;;
+    folders) compset -P '-*='; _files -/ ;;
+    *) compadd -- $lines[2,-1] ;;
+  esac
 }
 compdef _muster muster
 )sh";
 
-constexpr const char* completion_help =
-    R"sh(Prints the script that completes muster's commands. The package installs it.
-Usage: muster completion SHELL
-
-  bash   source <(muster completion bash)
-  zsh    source <(muster completion zsh)
-)sh";
+void add_shell(verb_parser& completion, const std::string& shell, const char* text, show_text& script) {
+  auto& verb = completion.add_verb(shell, fmt::format("Print the script for {}.", shell));
+  verb.manual = {.usage = {""}, .examples = "source <({program})"};
+  verb.values_for<show_text>(script).text = text;
+}
 
 }  // namespace
 
+void declare_completion(verb_parser& completion, show_text& script) {
+  completion.alias("completions")->description("Print the script that completes these commands in a shell.");
+  completion.manual.description =
+      "The package installs both scripts. They complete verbs, options, and the names of servers, nodes, applications "
+      "and the like. The names come from the grid that the command would ask, if it answers within 2 seconds.";
+  add_shell(completion, "bash", bash_completion, script);
+  add_shell(completion, "zsh", zsh_completion, script);
+}
+
 result<std::string> completion_script(std::span<const std::string> arguments) {
-  if (arguments.empty() || asks_for_help(arguments.back())) return completion_help;
-  if (arguments.size() == 1 && arguments[0] == "bash") return std::string{candidates_function} + bash_completion;
-  if (arguments.size() == 1 && arguments[0] == "zsh") return std::string{candidates_function} + zsh_completion;
-  return fail(errc::invalid_argument, "muster completion takes one word: bash or zsh");
+  return parse_verb("muster completion", declare_completion, arguments).map([](auto out) { return out.text; });
 }
 
 }  // namespace muster::config

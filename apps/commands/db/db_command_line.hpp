@@ -12,18 +12,23 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 struct backup_database {
   std::string database;
   std::string folder;
+  bool writes_json{};
 };
 struct restore_database {
   std::string folder;
   std::string database;
+  bool writes_json{};
 };
 struct export_database {
   std::string database;
   std::string file;         ///< "-" is standard output
   bool is_for_icegriddb{};  ///< write the format of IceGrid's tool icegriddb instead of JSON
+  bool writes_json{};       ///< for the report, not for the file
 };
 struct import_database {
   std::string source;  ///< a file, "-" for standard input, or the locator of a registry
@@ -32,12 +37,15 @@ struct import_database {
   bool replaces{};  ///< --replace: replace the data that is already in the database
   bool skips_invalid{};
   std::vector<std::pair<std::string, std::string>> properties;
+  bool writes_json{};
 };
 struct show_database {
   std::string database;
+  bool writes_json{};
 };
 struct check_database {
   std::string database;
+  bool writes_json{};
 };
 /// `muster db diverged`. `file` holds the changes that a failed master had accepted but did not replicate.
 struct show_diverged_tail {
@@ -45,6 +53,7 @@ struct show_diverged_tail {
   bool should_apply{};              ///< --apply: make the changes again, on the master found via `properties`
   std::vector<std::uint64_t> only;  ///< --only: use only the changes with these numbers; empty for all
   std::vector<std::pair<std::string, std::string>> properties;
+  bool writes_json{};
 };
 
 using db_command = std::variant<show_text, backup_database, restore_database, export_database, import_database,
@@ -52,5 +61,8 @@ using db_command = std::variant<show_text, backup_database, restore_database, ex
 
 /// Parses the arguments after `db`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<db_command> parse_db(std::span<const std::string> arguments);
+
+/// Declares `muster db` and its verbs. Reading one of them sets `parsed`.
+void declare_db(verb_parser& db, db_command& parsed);
 
 }  // namespace muster::config

@@ -4,11 +4,14 @@
 #include <fmt/ranges.h>
 
 #include "apps/commands/registry_login.hpp"
+#include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/catalog/row_cursor.hpp"
 #include "muster/grid/catalog/transfer/text_format.hpp"
 #include "muster/grid/daemon/settings/stock_properties.hpp"
+#include "muster/grid/front_end/api/application_json.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/ice/admin/data_transfer.hpp"
 #include "muster/grid/ice/move/import_notes.hpp"
 #include "muster/grid/registry/database_content.hpp"
@@ -32,12 +35,23 @@ result<Ice::CommunicatorHolder> communicator_for_proxies() {
   return Ice::CommunicatorHolder{*std::move(communicator)};
 }
 
+std::size_t count_dynamic_objects(const catalog::state& state) {
+  std::size_t count = 0;
+  for (const auto& object : state.objects()) count += object.is_deployed() ? 0U : 1U;
+  return count;
+}
+
+boost::json::object state_counts_json(const catalog::state& state) {
+  return {{"applications", state.applications().size()},
+          {"objects", count_dynamic_objects(state)},
+          {"adapters", state.adapters().size()},
+          {"instances", state.services().instances.size()}};
+}
+
 std::string state_counts_text(const catalog::state& state) {
-  std::size_t dynamic_objects = 0;
-  for (const auto& object : state.objects()) dynamic_objects += object.is_deployed() ? 0U : 1U;
   const auto instances = state.services().instances.size();
-  return fmt::format("applications: {}, objects: {}, adapters: {}{}", state.applications().size(), dynamic_objects,
-                     state.adapters().size(),
+  return fmt::format("applications: {}, objects: {}, adapters: {}{}", state.applications().size(),
+                     count_dynamic_objects(state), state.adapters().size(),
                      instances == 0 ? "" : fmt::format(", instances of services: {}", instances));
 }
 
@@ -80,7 +94,8 @@ result<void> export_data(const config::export_database& command) {
                 command.file);
   }
   if (auto saved = os::save_file(file, content); !saved) return saved;
-  fmt::print("exported to {} ({})\n", command.file, state_counts_text(*state));
+  print_result(command.writes_json, {{"file", api::to_json_text(command.file)}, {"counts", state_counts_json(*state)}},
+               fmt::format("exported to {} ({})\n", command.file, state_counts_text(*state)));
   return {};
 }
 
@@ -228,11 +243,17 @@ result<void> import_data(const config::import_database& command) {
   for (const auto& application : imported->state.applications()) {
     for (const auto& warning : application.owned->warnings) print_warning(import_program, warning);
   }
-  fmt::print("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in", command.database,
-             state_counts_text(imported->state));
-  for (const auto& message : imported->skipped) fmt::print("left out: {}\n", message);
-  fmt::print("left out of every import: the registry's own objects, sessions{}\n",
-             notes ? " and allocations" : ", allocations, and which servers are disabled");
+  auto text = fmt::format("{} {} ({})\n", has_changed ? "imported into" : "the same data is already in",
+                          command.database, state_counts_text(imported->state));
+  for (const auto& message : imported->skipped) text += fmt::format("left out: {}\n", message);
+  text += fmt::format("left out of every import: the registry's own objects, sessions{}\n",
+                      notes ? " and allocations" : ", allocations, and which servers are disabled");
+  print_result(command.writes_json,
+               {{"database", api::to_json_text(command.database)},
+                {"outcome", has_changed ? "imported" : "unchanged"},
+                {"counts", state_counts_json(imported->state)},
+                {"skipped", api::texts_json(imported->skipped)}},
+               text);
   return {};
 }
 

@@ -5,20 +5,12 @@
 #include <string_view>
 
 #include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/config/number_text.hpp"
 
 namespace muster::config {
 namespace {
-
-constexpr const char* events_footer = R"(EXAMPLES
-  muster events /var/lib/muster/master/db --since 2h
-  muster events --Ice.Config=/etc/muster/master.conf --follow --json
-  muster events --locator 'MusterGrid/Locator:tcp -h registry -p 4061' --replica Slave1
-
-EXIT STATUS
-  0 success; 1 the log could not be read (standard error says why); 2 wrong usage.
-)";
 
 /// Whether the text is a date, optionally with a time of day to the minute, second or millisecond.
 bool is_utc_time(std::string_view text) {
@@ -51,36 +43,39 @@ result<void> read_since(std::string_view text, events_command_line& line) {
 
 }  // namespace
 
+void declare_events(verb_parser& verb, events_command_line& line) {
+  verb.alias("event")->description("Show who changed what, and when.");
+  verb.manual = {.description =
+                     "Each replica has its own event log. The command reads it from the replica's database "
+                     "directory, or without one asks the running replica.",
+                 .examples = R"({program} --since 2h
+{program} /var/lib/muster/master/db
+{program} --Ice.Config=/etc/muster/master.conf --follow --json
+{program} --locator 'MusterGrid/Locator:tcp -h host -p 4061' -r Slave1)"};
+  auto& since = verb.keep<std::string>();
+  auto& login = verb.keep<verb_parser::property_list>();
+  verb.add_operand("DATABASE", line.database,
+                   "The directory of the replica's database. Default: IceGrid.Registry.LMDB.Path, if that is set.")
+      ->required(false);
+  verb.add_flag("-f,--follow", line.follows, "Keep running, and show new events.");
+  verb.add_value("--since", "WHEN", since,
+                 "Show only newer events. WHEN is an age such as 2h or 7d, or a time in UTC such as 2026-01-31 or "
+                 "2026-01-31T14:30. Default: all events.");
+  add_json_option(verb, line.writes_json, "Write one JSON object per line.");
+  add_connection_options(verb, login);
+  verb.accept_properties(line.properties);
+  verb.on_parsed([&]() -> result<void> {
+    line.is_remote = !login.empty();
+    if (line.is_remote && !line.database.empty()) {
+      return fail(errc::invalid_argument, "give either a database directory or the options for logging in");
+    }
+    line.properties.insert(line.properties.end(), login.begin(), login.end());
+    return verb.count("--since") == 0 ? result<void>{} : read_since(since, line);
+  });
+}
+
 result<events_command_line> parse_events_command_line(std::span<const std::string> arguments) {
-  const std::string program = "muster events";
-  events_command_line line;
-  std::string since;
-  CLI::App parser{
-      "Shows the event log of one replica: who changed what, and when.\n"
-      "It reads the replica's database directory, or without one asks the running replica.",
-      program};
-  parser.set_help_flag("-h,--help", "Show this text.");
-  parser
-      .add_option("DATABASE", line.database,
-                  "Directory of the replica's database (default: IceGrid.Registry.LMDB.Path).")
-      ->type_name("");
-  parser.add_flag("-f,--follow", line.follows, "Keep running, and show new events.");
-  parser.add_option("--since", since, "Show only events since WHEN: 2h, 7d, 2026-01-31 or 2026-01-31T14:30 (UTC).")
-      ->type_name("WHEN");
-  parser.add_flag("--json", line.writes_json, "Write one JSON object per line.");
-  add_connection_options(parser, line.properties);
-  if (std::ranges::any_of(arguments, asks_for_help)) {
-    return events_command_line{.help = help_text(parser, program, /*column_width=*/24, events_footer)};
-  }
-  auto properties = parse_arguments(parser, program, arguments, "this verb takes one directory");
-  if (!properties) return fail(properties.error());
-  line.is_remote = !line.properties.empty();
-  if (line.is_remote && !line.database.empty()) {
-    return fail(errc::invalid_argument, "give either a database directory or the options for logging in");
-  }
-  line.properties.insert(line.properties.begin(), properties->begin(), properties->end());
-  if (parser.count("--since") == 0) return line;
-  return read_since(since, line).map([&] { return line; });
+  return parse_verb("muster events", declare_events, arguments);
 }
 
 }  // namespace muster::config

@@ -11,6 +11,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// The parsed command line of `muster events`.
 struct events_command_line {
   std::string help{};      ///< if not empty, only this text is printed
@@ -28,5 +30,8 @@ struct events_command_line {
 /// Parses the arguments after `events`. Fails with `invalid_argument` and one sentence about the first invalid
 /// argument.
 [[nodiscard]] result<events_command_line> parse_events_command_line(std::span<const std::string> arguments);
+
+/// Declares `muster events`. Reading it fills `line`.
+void declare_events(verb_parser& verb, events_command_line& line);
 
 }  // namespace muster::config

@@ -2,6 +2,8 @@
 
 #include "apps/commands/operate/commands.hpp"
 #include "apps/commands/operate/terminal.hpp"
+#include "apps/common/print_result.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/node/processes/node_directory.hpp"
 
 namespace muster::apps::operate {
@@ -22,8 +24,9 @@ result<int> leave_grid(const command_line& line) {
     if (const auto forgotten = node.and_then(&os::node_directory::forget_grid); !forgotten) {
       return fail(forgotten.error());
     }
-    fmt::print("{}: belongs to no grid, and joins the one that its locator names when it starts\n",
-               printable(line.name));
+    print_result(
+        line.writes_json, {{"folder", api::to_json_text(line.name)}, {"outcome", "left"}},
+        printable(line.name) + ": belongs to no grid, and joins the one that its locator names when it starts\n");
     return 0;
   }
   return fail(errc::not_found, "'{}' is not the data folder of a node or an agent", line.name);

@@ -4,65 +4,83 @@
 #include <array>
 
 #include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 
 namespace muster::config {
 namespace {
 
+struct operate_noun {
+  std::string_view name;
+  std::string_view alias;
+  std::string_view summary;
+  std::string_view description{};
+};
+
+constexpr auto operate_nouns = std::to_array<operate_noun>({
+    {"servers", "server", "List, start, stop and restart servers; read their logs."},
+    {"nodes", "", "List, drain and resume nodes.",
+     "The verbs also work after `muster node`, which without one runs a node."},
+    {"replicas", "replica", "List, promote and forget replicas; pause takeover."},
+    {"services", "service", "List, watch, register and deregister services."},
+    {"cluster", "clusters", "List the members, keys and singletons of the joined cluster."},
+    {"token", "tokens", "Create, list and remove bearer tokens."},
+});
+
 struct operate_row {
   std::string_view noun;
-  std::string_view verb;
+  std::string_view verb;  ///< empty if the noun is the whole command
   std::string_view summary;
   std::string_view example;
+  std::string_view description{};
+  std::string_view alias{};
 };
 
 constexpr auto operate_rows = std::to_array<operate_row>({
-    {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch"},
+    {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch",
+     "It shows the problems first, and then any rollout."},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},
     {"servers", "describe", "Show all that is known about servers.", "shop-1"},
     {"servers", "start", "Start servers, and wait until they are active.", "'shop-*'"},
-    {"servers", "stop", "Stop servers; disable them first to keep them from starting again.", "--app Shop"},
-    {"servers", "restart", "Withdraw, restart and check one server at a time, until one fails.", "--group Tills"},
+    {"servers", "stop", "Stop servers, and wait until they have ended.", "--app Shop",
+     "Disable them first to keep them from starting again."},
+    {"servers", "restart", "Withdraw, restart and check one server at a time.", "--group Tills",
+     "It ends at the first failure."},
     {"servers", "enable", "Let servers start, and let clients find them.", "shop-1"},
     {"servers", "disable", "Keep servers from starting, and hide them from clients.", "shop-1"},
     {"servers", "signal", "Send a signal to servers.", "shop-1 SIGHUP"},
-    {"servers", "logs", "Show the output of servers.", "--group Tills -f"},
+    {"servers", "logs", "Show the output of servers.", "--group Tills -f", "", "log"},
     {"nodes", "list", "List the nodes.", "--json"},
     {"nodes", "describe", "Show all that is known about a node.", "node1"},
-    {"nodes", "drain", "Withdraw a node's adapters, wait, and stop its servers.", "node1 --delay 30s"},
+    {"nodes", "drain", "Withdraw a node's adapters, wait, and stop its servers.", "node1 --delay 30s",
+     "It returns when no server runs. The node carries on if you interrupt the command, and stays drained across "
+     "restarts."},
     {"nodes", "resume", "Let a drained node run its servers again.", "node1"},
     {"nodes", "forget", "Make the grid stop missing an agent that is gone for good.", "web7"},
-    {"nodes", "leave", "Make a stopped node or agent of this machine forget its grid, so that it can join another.",
-     "/var/lib/muster-agent"},
+    {"nodes", "leave", "Make a stopped node or agent of this machine forget its grid.", "/var/lib/muster-agent",
+     "It can then join another grid."},
     {"replicas", "list", "List the replicas with their role, term, lag and version.", "--json"},
-    {"replicas", "promote", "Make a replica the master: a running master hands over, and a dead one is replaced.",
-     "Slave1"},
+    {"replicas", "promote", "Make a replica the master.", "Slave1",
+     "A running master hands over, and a dead one is replaced."},
     {"replicas", "pause", "With an arbiter: let no slave take over by itself.", "--json"},
     {"replicas", "resume", "Let slaves take over again.", "--json"},
     {"replicas", "forget", "Make the master forget a slave that is retired for good.", "Slave2"},
     {"services", "list", "List the services of all sources, with the health of their instances.", "--tag http"},
     {"services", "describe", "Show a service's instances, with their checks and their history.", "web"},
     {"services", "watch", "Show all services, or the instances of one, and then each change.", "web"},
-    {"services", "register", "Register an instance; with --ttl, repeat the command to renew it.",
-     "web --id web-1 --port 8080 --tcp localhost:8080"},
+    {"services", "register", "Register an instance of a service.", "web --id web-1 --port 8080 --tcp localhost:8080",
+     "It may have one check: --ttl, --http or --tcp."},
     {"services", "deregister", "Remove a registered instance.", "web-1"},
     {"services", "maintenance", "Take a registered instance out of service, or put it back.",
      "web-1 --reason 'new disk'"},
-    {"cluster", "members", "List the members of the cluster of actors that the registry has joined.", "--json"},
-    {"cluster", "keys", "List its keys, with the nodes of their actors.", "--json"},
-    {"cluster", "singletons", "List where its singletons run.", "--json"},
+    {"cluster", "members", "List the members of the cluster of actors that the registry has joined.", "--json", "",
+     "member"},
+    {"cluster", "keys", "List the cluster's keys, with the nodes of their actors.", "--json", "", "key"},
+    {"cluster", "singletons", "List where the cluster's singletons run.", "--json", "", "singleton"},
     {"token", "create", "Print a new bearer token, and store its hash in the grid's database.",
-     "deployer --right admin"},
+     "deployer --right admin", "The token is shown only this once. A grid holds up to 1000 tokens."},
     {"token", "list", "List the tokens in the database.", "--json"},
     {"token", "remove", "Revoke a token of the database.", "deployer"},
 });
-
-std::string overview_of(std::string_view noun) {
-  std::string text = fmt::format("Usage: muster {} VERB [ARGUMENTS]\n\n", noun);
-  for (const auto& row : operate_rows) {
-    if (row.noun == noun) text += fmt::format("  {:<13}{}\n", row.verb, row.summary);
-  }
-  return fmt::format("{}\nmuster {} VERB --help explains a verb, with an example.\n", text, noun);
-}
 
 /// Adds an option that becomes the route's parameter with the option's long name.
 CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, const std::string& option,
@@ -73,114 +91,109 @@ CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, co
   return parser.add_option_function<std::string>(option, set, description)->type_name(type_name);
 }
 
-void add_server_options(CLI::App& parser, operate_command_line& line, std::vector<std::string>& words) {
-  parser
-      .add_option("ID", words,
-                  line.verb == "signal" ? "Ids or patterns such as 'shop-*', and last the signal."
-                                        : "Ids, or patterns such as 'shop-*'.")
-      ->type_name("");
-  add_parameter(parser, line.selection, "--node", "NAME", "Only the servers of this node.");
-  add_parameter(parser, line.selection, "--app", "NAME", "Only those of this application.");
-  add_parameter(parser, line.selection, "--group", "ID", "Only the members of this replica group or deployed service.");
-  if (line.verb == "restart") {
-    add_parameter(parser, line.parameters, "--delay", "TIME", "How long a withdrawn member still runs (default 1s).")
-        ->check(check_delay);
-  }
-  if (line.verb != "logs") return;
-  parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
-  add_parameter(parser, line.parameters, "-n,--lines", "N", "Begin with the last N lines (default 100; -1 for all).");
-  add_parameter(parser, line.parameters, "--file", "FILE", "stdout, stderr or a <log> (default: the first two).");
-}
-
 /// Like `add_parameter`, for an option that may be repeated.
 void add_parameters(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* type_name,
                     const char* description) {
   add_parameter(parser, to, option, type_name, description)->trigger_on_parse();
 }
 
-void add_service_options(CLI::App& parser, operate_command_line& line) {
-  auto& to = line.parameters;
-  if (line.verb == "list") {
-    return add_parameters(parser, line.selection, "--tag", "TAG", "Only services with this tag.");
-  }
-  const bool names_instance = line.verb == "deregister" || line.verb == "maintenance";
-  parser
-      .add_option(names_instance ? "ID" : "NAME", line.name,
-                  names_instance ? "The instance's id." : "The service's name.")
-      ->type_name("")
-      ->required(line.verb != "watch");
-  if (line.verb == "maintenance") {
-    add_parameter(parser, to, "--reason", "TEXT", "Why it is out of service.");
-    parser.add_flag_callback(
-        "--end", [&to] { to.emplace_back("end", "true"); }, "End the maintenance.");
-  }
-  if (line.verb != "register") return;
-  add_parameter(parser, to, "--port", "PORT", "Where the instance answers.")->required();
-  add_parameter(parser, to, "--address", "HOST", "Its address (default: that of this machine).");
-  add_parameter(parser, to, "--id", "ID", "Unique in the grid (default: the name).");
-  add_parameters(parser, to, "--tag", "TAG", "A tag; may be repeated.");
-  add_parameters(parser, to, "--meta", "KEY=VALUE", "Metadata; may be repeated.");
-  add_parameter(parser, to, "--ttl", "TIME", "It passes for so long.");
-  add_parameter(parser, to, "--http", "URL", "It passes while this gives a status of 2xx.");
-  add_parameter(parser, to, "--tcp", "HOST:PORT", "It passes while this accepts connections.");
-  add_parameter(parser, to, "--interval", "TIME", "Between the checks of --http or --tcp (default 10s).");
-  add_parameter(parser, to, "--remove-after", "TIME", "Remove it when it has failed for so long.");
+/// Like `add_parameter`, for a flag.
+void add_switch(CLI::App& parser, operate_command_line::pairs& to, const std::string& option, const char* description) {
+  parser.add_flag_callback(
+      option, [&to, key = option.substr(2)] { to.emplace_back(key, "true"); }, description);
 }
 
-void add_operate_options(CLI::App& parser, operate_command_line& line, std::vector<std::string>& words) {
-  parser.set_help_flag("-h,--help", "Show this text.");
-  if (line.verb == "leave") {
-    parser.add_option("DIR", line.name, "IceGrid.Node.Data, or an agent's --data.")->type_name("")->required();
-    return;
-  }
-  if (line.noun == "status") {
-    parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
-  } else if (line.noun == "servers") {
-    add_server_options(parser, line, words);
-  } else if (line.noun == "services") {
-    add_service_options(parser, line);
-  } else if (line.verb == "promote" || line.verb == "forget" ||
-             ((line.noun == "nodes" || line.noun == "token") && line.verb != "list")) {
-    parser.add_option("NAME", line.name, "Its name.")->type_name("")->required();
-  }
-  if (line.verb == "promote") {
-    parser.add_flag_callback(
-        "--force", [&line] { line.parameters.emplace_back("force", "true"); },
-        "Replace a dead master even if another replica has changes that are then lost.");
-  }
-  if (line.verb == "create") {
-    add_parameter(parser, line.parameters, "--right", "RIGHT", "read (default), register or admin.")
-        ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
-  }
-  if (line.verb == "drain") {
-    add_parameter(parser, line.parameters, "--delay", "TIME", "How long clients may still call (default 5s).")
+void add_log_options(verb_parser& parser, operate_command_line& line) {
+  parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
+  add_parameter(parser, line.parameters, "-n,--lines", "N",
+                "Begin with the last N lines, up to 1000000, or with all for -1. Default: 100.");
+  add_parameter(parser, line.parameters, "--file", "LOG",
+                "`stdout`, `stderr`, or the path of a <log> of the server. Default: the first two.");
+}
+
+void add_server_options(verb_parser& parser, const operate_row& row, operate_command_line& line,
+                        std::vector<std::string>& words) {
+  const bool signals = row.verb == "signal";
+  const auto text = fmt::format("Ids, or up to 32 patterns such as `'shop-*'`{}. One that matches nothing is an error.",
+                                signals ? ", and last the signal" : "");
+  parser.add_option("SERVER", words, text)->type_name(signals ? "[SERVER...] SIGNAL" : "");
+  add_parameter(parser, line.selection, "--node", "NODE", "Only the servers of this node.");
+  add_parameter(parser, line.selection, "--app", "APP", "Only those of this application.");
+  add_parameter(parser, line.selection, "--group", "GROUP",
+                "Only the members of this replica group, or else of this deployed service.");
+  if (row.verb == "restart") {
+    add_parameter(parser, line.parameters, "--delay", "TIME",
+                  "How long a withdrawn member still runs, up to 24h. Default: 1s.")
         ->check(check_delay);
-    parser.add_flag_callback(
-        "--force", [&line] { line.parameters.emplace_back("force", "true"); },
-        "Even if a replica group or a deployed service is left without a member.");
   }
-  if (line.verb == "list") parser.add_flag("-q,--quiet", line.writes_names, "Write only the names.");
-  parser.add_flag("--json", line.writes_json, "Write JSON.");
-  add_connection_options(parser, line.properties);
+  if (row.verb == "logs") add_log_options(parser, line);
 }
 
-result<operate_command_line> parse_operate_verb(const operate_row& row, std::span<const std::string> arguments) {
-  operate_command_line line{.noun = std::string{row.noun},
-                            .verb = std::string{row.verb},
-                            .program = fmt::format("muster {}{}{}", row.noun, row.verb.empty() ? "" : " ", row.verb)};
-  CLI::App parser{std::string{row.summary}, line.program};
-  std::vector<std::string> words;
-  add_operate_options(parser, line, words);
-  if (std::ranges::any_of(arguments, asks_for_help)) {
-    const auto footer = fmt::format(
-        "The command also accepts Ice's properties: --Ice.Config=FILE, --IceSSL.CAs=FILE, ...\n\nEXAMPLE\n  {} {}\n\n"
-        "EXIT STATUS\n  0 success; 1 refused or failed (standard error says why); 2 wrong usage{}.\n",
-        line.program, row.example, row.noun == "status" ? "; 3 there is a problem" : "");
-    return operate_command_line{.help = help_text(parser, line.program, /*column_width=*/24, footer)};
+void add_registration_options(verb_parser& parser, operate_command_line::pairs& to) {
+  add_parameter(parser, to, "--port", "PORT", "Where the instance answers, from 0 to 65535.")->required();
+  add_parameter(parser, to, "--address", "HOST", "Its address. Default: that of this machine.");
+  add_parameter(parser, to, "--id", "ID",
+                "At an agent, the id counts only on that machine. At a plain registry it is unique in the grid. "
+                "Default: the service's name.");
+  add_parameters(parser, to, "--tag", "TAG", "A tag. May be repeated.");
+  add_parameters(parser, to, "--meta", "KEY=VALUE", "Metadata. May be repeated.");
+  add_parameter(parser, to, "--ttl", "TIME",
+                "The instance fails unless you repeat the command within this time, from 100ms to 24h.");
+  add_parameter(parser, to, "--http", "URL", "It passes while this URL gives a status of 2xx.");
+  add_parameter(parser, to, "--tcp", "HOST:PORT", "It passes while this port accepts connections.");
+  add_parameter(parser, to, "--interval", "TIME",
+                "The time between the checks of --http or --tcp, from 100ms to 24h. Default: 10s.");
+  add_parameter(parser, to, "--remove-after", "TIME",
+                "Remove the instance when its check has failed for this time, up to 24h. Default: never.");
+}
+
+void add_service_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  if (row.verb == "list") {
+    add_parameters(parser, line.selection, "--tag", "TAG", "Only services with this tag. May be repeated.");
+  } else if (row.verb == "deregister" || row.verb == "maintenance") {
+    parser.add_operand("INSTANCE", line.name, "The instance's id.");
+  } else {
+    parser.add_operand("SERVICE", line.name, "The service's name.")->required(row.verb != "watch");
   }
-  const auto properties = parse_arguments(parser, line.program, arguments, "this verb takes no further word");
-  if (!properties) return fail(properties.error());
-  line.properties.insert(line.properties.begin(), properties->begin(), properties->end());
+  if (row.verb == "register") add_registration_options(parser, line.parameters);
+  if (row.verb == "maintenance") {
+    add_parameter(parser, line.parameters, "--reason", "TEXT", "Why it is out of service.");
+    add_switch(parser, line.parameters, "--end", "End the maintenance.");
+  }
+}
+
+void add_node_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  if (row.verb == "leave") {
+    parser.add_operand("DIR", line.name, "IceGrid.Node.Data, or an agent's --data.");
+  } else if (row.verb != "list") {
+    parser.add_operand("NODE", line.name, "The node's name.");
+  }
+  if (row.verb != "drain") return;
+  add_parameter(parser, line.parameters, "--delay", "TIME",
+                "How long clients may still call, up to 24h. Set it to their Ice.Default.LocatorCacheTimeout if they "
+                "should turn away first. Default: 5s.")
+      ->check(check_delay);
+  add_switch(parser, line.parameters, "--force",
+             "Drain it even if a replica group or a deployed service is left without a member.");
+}
+
+void add_replica_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  if (row.verb == "promote" || row.verb == "forget") parser.add_operand("REPLICA", line.name, "The replica's name.");
+  if (row.verb != "promote") return;
+  add_switch(parser, line.parameters, "--force",
+             "Replace a dead master even if another replica has changes that are then lost.");
+}
+
+void add_token_options(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  if (row.verb == "remove") parser.add_operand("TOKEN", line.name, "The token's name, not its secret.");
+  if (row.verb != "create") return;
+  parser.add_operand("NAME", line.name, "The user that the event log names.");
+  add_parameter(parser, line.parameters, "--right", "RIGHT", "read, register or admin. Default: read.")
+      ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
+}
+
+/// Moves the positional arguments of a verb of `servers` into the line.
+result<void> select_servers(const operate_row& row, std::vector<std::string> words, operate_command_line& line) {
   if (row.verb == "signal") {
     if (words.size() < (line.selection.empty() ? 2 : 1)) {
       return fail(errc::invalid_argument, "name the servers and then the signal, as in: {} {}", line.program,
@@ -190,13 +203,51 @@ result<operate_command_line> parse_operate_verb(const operate_row& row, std::spa
     words.pop_back();
   }
   for (auto& word : words) line.selection.emplace_back("id", std::move(word));
-  if (row.noun == "servers" && row.verb != "list" && line.selection.empty()) {
-    return fail(errc::invalid_argument, "name the servers by id, pattern ('*' for all), --node, --app or --group");
+  if (row.verb == "list" || !line.selection.empty()) return {};
+  return fail(errc::invalid_argument, "name the servers by id, pattern ('*' for all), --node, --app or --group");
+}
+
+void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_command_line& line) {
+  parser.description(std::string{row.summary});
+  if (!row.alias.empty()) parser.alias(std::string{row.alias});
+  parser.manual = {.description = std::string{row.description}, .examples = fmt::format("{{program}} {}", row.example)};
+  auto& words = parser.keep<std::vector<std::string>>();
+  if (row.noun == "status") {
+    parser.manual.exit_status =
+        "0 no problem; 1 failed (standard error says why); 2 wrong usage; 3 the grid has a problem.";
+    parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
   }
-  return line;
+  if (row.noun == "servers") add_server_options(parser, row, line, words);
+  if (row.noun == "services") add_service_options(parser, row, line);
+  if (row.noun == "nodes") add_node_options(parser, row, line);
+  if (row.noun == "replicas") add_replica_options(parser, row, line);
+  if (row.noun == "token") add_token_options(parser, row, line);
+  if (row.verb == "list") parser.add_flag("-q,--quiet", line.writes_names, "Write only the names.");
+  add_json_option(parser, line.writes_json);
+  if (row.verb != "leave") add_connection_options(parser, line.properties);
+  parser.accept_properties(line.properties);
+  parser.on_parsed([&] {
+    line.noun = row.noun;
+    line.verb = row.verb;
+    line.program = parser.full_name();
+    return row.noun == "servers" ? select_servers(row, words, line) : result<void>{};
+  });
 }
 
 }  // namespace
+
+void declare_operate(verb_parser& noun, operate_command_line& line) {
+  for (const auto& row : operate_nouns) {
+    if (row.name != noun.get_name()) continue;
+    noun.description(std::string{row.summary});
+    noun.manual.description = row.description;
+    if (!row.alias.empty()) noun.alias(std::string{row.alias});
+  }
+  for (const auto& row : operate_rows) {
+    if (row.noun != noun.get_name()) continue;
+    declare_operate_verb(row.verb.empty() ? noun : noun.add_verb(std::string{row.verb}), row, line);
+  }
+}
 
 bool is_operate_command(std::string_view noun) {
   return noun != "token" && std::ranges::count(operate_rows, noun, &operate_row::noun) != 0;
@@ -213,13 +264,7 @@ bool is_token_verb(std::span<const std::string> arguments) {
 }
 
 result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments) {
-  const std::string& noun = arguments.front();
-  if (noun == "status") return parse_operate_verb(operate_rows.front(), arguments.subspan(1));
-  if (arguments.size() == 1 || asks_for_help(arguments[1])) return operate_command_line{.help = overview_of(noun)};
-  for (const auto& row : operate_rows) {
-    if (row.noun == noun && row.verb == arguments[1]) return parse_operate_verb(row, arguments.subspan(2));
-  }
-  return fail(errc::invalid_argument, "{}: no such verb; muster {} --help lists the verbs", arguments[1], noun);
+  return parse_verb("muster " + arguments.front(), declare_operate, arguments.subspan(1));
 }
 
 }  // namespace muster::config

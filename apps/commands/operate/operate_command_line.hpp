@@ -10,6 +10,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// The parsed command line of `muster status`, `servers`, `nodes`, `replicas`, `services`, `cluster` or `token`.
 struct operate_command_line {
   using pairs = std::vector<std::pair<std::string, std::string>>;
@@ -33,5 +35,8 @@ struct operate_command_line {
 
 /// `arguments` are such a command. Fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments);
+
+/// Declares the command that has the name of `noun`, with its verbs. Reading one of them fills `line`.
+void declare_operate(verb_parser& noun, operate_command_line& line);
 
 }  // namespace muster::config

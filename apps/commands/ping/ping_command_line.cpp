@@ -2,7 +2,8 @@
 
 #include <string_view>
 
-#include "apps/common/verb_parser.hpp"
+#include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 #include "muster/config/endpoint_text.hpp"
 
 namespace muster::config {
@@ -22,43 +23,39 @@ result<void> check_ping_locator(const std::string& locator) {
 
 }  // namespace
 
+void declare_ping(verb_parser& verb, ping_command& parsed) {
+  verb.description("Ask whether the replicas answer.");
+  verb.manual = {.description =
+                     "It checks for each endpoint of a locator whether a replica answers locate requests there, and "
+                     "shows the replica's name or the reason for the failure. Like other Ice clients, it accepts "
+                     "Ice's properties, such as --Ice.Config=FILE, or --IceSSL.CAs=FILE for ssl.",
+                 .examples = R"({program} --locator 'MusterGrid/Locator:tcp -h localhost -p 4061'
+{program} --Ice.Config=client.conf --timeout 2s
+{program} --locator 'MusterGrid/Locator:ssl -h host -p 4061' \
+    --IceSSL.CAs=ca.pem --IceSSL.CertFile=me.pem --IceSSL.KeyFile=me.key)",
+                 .exit_status =
+                     "0 a replica answered at every endpoint; 1 an endpoint did not answer (its line says \"no "
+                     "answer\"), or a property is invalid; 2 wrong usage."};
+  auto& out = verb.keep<ping_replica>();
+  auto& seconds = verb.keep<double>(5.0);
+  verb.add_value("--locator", "PROXY", out.locator,
+                 "The locator, with its endpoints. Default: Ice.Default.Locator, or what the agent says.");
+  add_agent_option(verb, out.properties);
+  verb.add_value("--timeout", "TIME", seconds,
+                 "How long to wait for an answer, from 1ms to 1h. A bare number means seconds. Default: 5s.")
+      ->transform(time_as_number_of(std::chrono::seconds{1}))
+      ->check(number_from_to(0.001, 3600.0, "expected a time from 1ms to 1h, such as 2s"));
+  add_json_option(verb, out.writes_json);
+  verb.accept_properties(out.properties);
+  verb.on_parsed([&] {
+    out.timeout = std::chrono::round<std::chrono::milliseconds>(std::chrono::duration<double>{seconds});
+    parsed = out;
+    return out.locator.empty() ? result<void>{} : check_ping_locator(out.locator);
+  });
+}
+
 result<ping_command> parse_ping(std::span<const std::string> arguments) {
-  verb_parser<ping_command> parser{
-      "ping",
-      "Checks for each endpoint of a locator whether a replica answers locate requests there, and shows the "
-      "replica's name. Like other Ice clients, it accepts Ice's properties, such as --Ice.Config=FILE, or "
-      "--IceSSL.CAs=FILE for ssl."};
-  auto [properties, rest] = split_properties(arguments);
-  ping_replica out{.locator = {}, .properties = std::move(properties)};
-  double seconds = 5;
-  parser.app()
-      .add_option("--locator", out.locator,
-                  "Proxy of the locator, with its endpoints (default: Ice.Default.Locator, or what the agent says).")
-      ->type_name("PROXY");
-  add_agent_option(parser.app(), out.properties);
-  parser.app()
-      .add_option("--timeout", seconds, "Time limit in seconds (default 5).")
-      ->type_name("SECONDS")
-      ->check(CLI::Range(0.001, 3600.0).description(""));
-  auto parsed = parser.parse(rest, out,
-                             R"(
-EXAMPLES
-  muster ping --locator 'MusterGrid/Locator:tcp -h localhost -p 4061' --timeout 2
-  muster ping --Ice.Config=client.conf
-  muster ping --locator 'MusterGrid/Locator:ssl -h host -p 4061' --IceSSL.CAs=/etc/muster/ca.pem \
-      --IceSSL.CertFile=/etc/muster/me.pem --IceSSL.KeyFile=/etc/muster/me.key
-)",
-                             R"(
-EXIT STATUS
-  0 a replica answered at every endpoint; 1 at least one endpoint did not answer (its line says "no answer"), or
-  a property is invalid; 2 wrong usage.
-)");
-  if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;
-  if (!out.locator.empty()) {
-    if (auto status = check_ping_locator(out.locator); !status) return fail(std::move(status).error());
-  }
-  out.timeout = std::chrono::duration_cast<std::chrono::milliseconds>(std::chrono::duration<double>{seconds});
-  return ping_command{std::move(out)};
+  return parse_verb("muster ping", declare_ping, arguments);
 }
 
 }  // namespace muster::config

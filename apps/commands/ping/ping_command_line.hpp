@@ -12,15 +12,21 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 struct ping_replica {
   std::string locator;  ///< a proxy with endpoints; if empty, Ice.Default.Locator is used
   std::chrono::milliseconds timeout{};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< Ice's properties for the connection
+  bool writes_json{};
 };
 
 using ping_command = std::variant<show_text, ping_replica>;
 
 /// Parses the arguments after `ping`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<ping_command> parse_ping(std::span<const std::string> arguments);
+
+/// Declares `muster ping`. Reading it sets `parsed`.
+void declare_ping(verb_parser& verb, ping_command& parsed);
 
 }  // namespace muster::config

@@ -5,21 +5,37 @@
 
 #include "apps/commands/agent_client.hpp"
 #include "apps/common/configuration.hpp"
+#include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/encrypted_key.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 #include "muster/grid/ice/locate/ping.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::apps {
 namespace {
 
-void print(const ice::ping_answer& answer) {
-  if (answer.is_up) {
+void print_answers(const std::vector<ice::ping_answer>& answers, bool writes_json) {
+  boost::json::array endpoints;
+  std::string text;
+  for (const auto& answer : answers) {
     const auto micros = std::chrono::duration_cast<std::chrono::microseconds>(answer.round_trip).count();
-    fmt::print("{}: up, {} ({} us)\n", answer.endpoint, answer.registry, micros);
-  } else {
-    fmt::print("{}: no answer: {}\n", answer.endpoint, answer.failure);
+    boost::json::object fields{{"endpoint", api::to_json_text(answer.endpoint)},
+                               {"up", answer.is_up},
+                               {"registry", nullptr},
+                               {"round_trip_us", nullptr},
+                               {"failure", nullptr}};
+    if (answer.is_up) {
+      fields["registry"] = api::to_json_text(answer.registry);
+      fields["round_trip_us"] = micros;
+      text += fmt::format("{}: up, {} ({} us)\n", answer.endpoint, answer.registry, micros);
+    } else {
+      fields["failure"] = api::to_json_text(answer.failure);
+      text += fmt::format("{}: no answer: {}\n", answer.endpoint, answer.failure);
+    }
+    endpoints.emplace_back(std::move(fields));
   }
+  print_result(writes_json, {{"endpoints", endpoints}}, text);
 }
 
 }  // namespace
@@ -42,7 +58,7 @@ int run(const config::ping_replica& command) {
   }
   const auto answers = ice::ping_locator(locator, command.timeout, os::now, *properties);
   if (!answers) return fail_command(answers.error());
-  for (const auto& answer : *answers) print(answer);
+  print_answers(*answers, command.writes_json);
   return std::ranges::all_of(*answers, &ice::ping_answer::is_up) ? 0 : 1;
 }
 

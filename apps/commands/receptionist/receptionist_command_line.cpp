@@ -1,101 +1,94 @@
 #include "apps/commands/receptionist/receptionist_command_line.hpp"
 
-#include <CLI/CLI.hpp>
-
 #include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 
 namespace muster::config {
 namespace {
 
 constexpr std::string_view log_level_property = "Muster.Log.Level";
 
-constexpr const char* receptionist_description =
-    "Runs one cluster node with a receptionist, which lists actors by key. Use it by hand or from scripts. It reads "
-    "commands from standard input, and writes events and answers to standard output.";
+constexpr const char* receptionist_examples = R"(# A cluster of two nodes on this machine, in two terminals:
+{program} --name A --listen "tcp -h 127.0.0.1 -p 4070"
+{program} --name B --seed "tcp -h 127.0.0.1 -p 4070"
+# Then type into A:
+register printer laser
+# and into B:
+subscribe printer
+send printer "hello, printers"
 
-constexpr const char* receptionist_footer = R"(
-COMMANDS, one on each line; put words with spaces in double quotes
-  register KEY NAME [--keep]  register the actor NAME under KEY; creates the actor if necessary;
-                              with --keep the registration remains after the actor has stopped
-  deregister KEY NAME         remove the registration; the actor continues to run
-  stop NAME                   stop the actor
-  find KEY                    show the registered actors once
-  subscribe KEY [NAME]        show the registered actors now and after each change; with NAME, that actor subscribes
-  unsubscribe KEY [NAME]      end the subscription
-  send KEY TEXT               send TEXT to all reachable actors under KEY that accept the message type muster.echo
-  watch KEY                   report when any of the currently registered actors stops
-  keys [PREFIX]               show the keys with registered actors
-  members                     show the members of the cluster
-  stats                       show counters
-  leave                       leave the cluster, but continue to answer commands
-  quit                        leave the cluster and exit; the end of the input does the same
-  help                        show this list
+# The same for a script, with one JSON object on each line:
+{program} --name B --seed "tcp -h 127.0.0.1 -p 4070" --json)";
 
-PROPERTIES
-  Give any property of the cluster (docs/actors/configuration.md), of Ice or of IceSSL as --Name=Value, or in a file.
-  Name the file with --config, or with --Ice.Config=FILE if it has Ice's format. The command line overrides both.
-
-EXAMPLES
-  A cluster of two nodes on this machine, in two terminals:
-    {program} --name A --listen "tcp -h 127.0.0.1 -p 4070"
-    {program} --name B --seed "tcp -h 127.0.0.1 -p 4070"
-  then, in A:
-    register printer laser
-  and in B:
-    subscribe printer
-    send printer "hello, printers"
-
-  The same for a script, with one JSON object on each line (docs/actors/guide-receptionist-command.md):
-    {program} --name B --seed "tcp -h 127.0.0.1 -p 4070" --json
-
-EXIT STATUS
-  0 stopped on request; 1 the configuration is invalid, the start failed, the node was forced to leave the cluster,
-  or its output was closed. One line on standard error says why.
-)";
-
-/// The parser for the options, with the variables for their values.
-struct receptionist_parser {
-  explicit receptionist_parser(std::string_view program) : app{receptionist_description, std::string{program}} {
-    app.set_help_flag();  // without arguments, this removes CLI11's own --help
-    app.add_flag("-h,--help", shows_help, "Show this text.");
-    app.add_flag("-v,--version", shows_version, "Show the version.");
-    app.add_option("--name", out.name, "Name of this node, unique in the cluster.")->type_name("NAME");
-    app.add_option("--listen", out.listen,
-                   "Ice endpoints at which other nodes connect to this one, such as 'tcp -h 127.0.0.1 -p 4070' or "
-                   "'ssl -p 4070'. The default is any free port of the loopback address.")
-        ->type_name("ENDPOINTS");
-    app.add_option("--seed", out.seeds,
-                   "The endpoint of a node in the cluster to join; may be given several times. Without a seed, this "
-                   "node starts a new cluster.")
-        ->type_name("ENDPOINT")
-        ->allow_extra_args(false);
-    app.add_option("--config", file, "A configuration file (docs/actors/configuration.md).")->type_name("FILE");
-    app.add_flag("--json", out.writes_json, "Write one JSON object on each line, for scripts.");
-  }
-
-  CLI::App app;
-  receptionist_command_line out;
-  std::optional<std::string> file;
-  bool shows_help{};
-  bool shows_version{};
-};
+page_section console_commands_section() {
+  return {"Commands",
+          "Write one on each line. Put words with spaces in double quotes.",
+          {{"register KEY NAME [--keep]",
+            "Register the actor NAME under KEY, and create it if necessary. With --keep the registration remains after "
+            "the actor has stopped."},
+           {"deregister KEY NAME", "Remove the registration. The actor continues to run."},
+           {"stop NAME", "Stop the actor."},
+           {"find KEY", "Show the registered actors once."},
+           {"subscribe KEY [NAME]",
+            "Show the registered actors now and after each change. With NAME, that actor subscribes."},
+           {"unsubscribe KEY [NAME]", "End the subscription."},
+           {"send KEY TEXT", "Send TEXT to all reachable actors under KEY that accept the message type `muster.echo`."},
+           {"watch KEY", "Report when any of the currently registered actors stops."},
+           {"keys [PREFIX]", "Show the keys with registered actors."},
+           {"members", "Show the members of the cluster."},
+           {"stats", "Show counters."},
+           {"leave", "Leave the cluster, but continue to answer commands."},
+           {"quit", "Leave the cluster and exit. The end of the input, SIGTERM, SIGINT and SIGHUP do the same."},
+           {"help", "Show this list."}}};
+}
 
 }  // namespace
 
+void declare_receptionist(verb_parser& verb, receptionist_command_line& line) {
+  verb.description("Run a cluster node that registers and finds actors.");
+  verb.manual = {
+      .description =
+          "Its receptionist lists actors by key. Use it by hand or from scripts. It reads commands from standard "
+          "input, and writes events and answers to standard output. Its log goes to standard error.",
+      .usage = {"--name NAME [OPTIONS] [--Name=Value...]"},
+      .sections = {console_commands_section(),
+                   {"Properties",
+                    "Give any property of the cluster, of Ice or of IceSSL as --Name=Value, such as "
+                    "--cluster.removal-timeout=10s, or in a file. Name the file with --config, or with "
+                    "--Ice.Config=FILE if it has Ice's format. The command line overrides both. Muster.Log.Level is "
+                    "`warning` by default."}},
+      .examples = receptionist_examples,
+      .exit_status =
+          "0 stopped on request; 1 an option or the configuration is invalid, the start failed, the node was forced to "
+          "leave the cluster, or its output was closed. One line on standard error says why."};
+  verb.add_value("--name", "NAME", line.name,
+                 "This node's name, unique in the cluster. It is required, and sets cluster.node-name.");
+  verb.add_value("--listen", "ENDPOINTS", line.listen,
+                 "The Ice endpoints at which other nodes connect to this one, such as `tcp -h 127.0.0.1 -p 4070` or "
+                 "`ssl -p 4070`. It sets cluster.listen. Default: a free port of the loopback address.");
+  verb.add_value("--seed", "ENDPOINT", line.seeds,
+                 "The endpoint of a node in the cluster to join. May be repeated. It sets cluster.seeds. Without a "
+                 "seed, this node starts a new cluster.");
+  verb.add_value("--config", "FILE", line.file, "A configuration file, in a subset of HOCON or in JSON.");
+  add_json_option(verb, line.writes_json, "Write one JSON object on each line, for scripts.");
+  add_help_and_version_flags(verb);
+}
+
 result<receptionist_command_line> parse_receptionist_command_line(std::string_view program,
                                                                   std::span<const std::string> arguments) {
-  receptionist_parser parser{program};
+  receptionist_command_line line;
+  verb_parser verb{std::string{program}};
+  declare_receptionist(verb, line);
   auto properties = parse_arguments(
-      parser.app, program, arguments,
+      verb, program, arguments,
       "not expected here; commands come on standard input, and a property is given as --Name=Value in one argument");
   if (!properties) return fail(std::move(properties).error());
 
-  auto& out = parser.out;
-  out.properties = *std::move(properties);
+  line.properties = *std::move(properties);
   using action = receptionist_command_line::action;
-  out.requested = parser.shows_help ? action::show_help : parser.shows_version ? action::show_version : action::run;
-  out.file = std::move(parser.file);
-  return std::move(out);
+  if (verb.count("--version") != 0) line.requested = action::show_version;
+  if (verb.count("--help") != 0) line.requested = action::show_help;
+  return line;
 }
 
 result<property_map> merge_receptionist_properties(property_map from_files, const receptionist_command_line& line) {
@@ -133,9 +126,6 @@ result<property_map> merge_receptionist_properties(property_map from_files, cons
   return merged;
 }
 
-std::string receptionist_help(std::string_view program) {
-  receptionist_parser parser{program};
-  return help_text(parser.app, program, /*column_width=*/24, receptionist_footer);
-}
+std::string receptionist_help(std::string_view program) { return help_of(program, declare_receptionist); }
 
 }  // namespace muster::config

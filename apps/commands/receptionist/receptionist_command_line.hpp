@@ -12,6 +12,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// The parsed command line of `muster receptionist`.
 struct receptionist_command_line {
   enum class action { run, show_help, show_version };
@@ -39,5 +41,8 @@ struct receptionist_command_line {
 
 /// The output of --help, which ends with a line feed.
 [[nodiscard]] std::string receptionist_help(std::string_view program);
+
+/// Declares `muster receptionist`. Its options store their values in `line`.
+void declare_receptionist(verb_parser& verb, receptionist_command_line& line);
 
 }  // namespace muster::config

@@ -71,7 +71,7 @@ TEST(receptionist_command_line, takes_one_endpoint_for_each_seed) {
 }
 
 TEST(receptionist_command_line, names_the_invalid_argument) {
-  EXPECT_EQ(refusal_of({"--nme", "A"}), "--nme: no such option; muster receptionist --help lists the options");
+  EXPECT_EQ(refusal_of({"--nme", "A"}), "--nme: no such option; did you mean --name?");
   EXPECT_THAT(refusal_of({"register", "a", "b"}), HasSubstr("commands come on standard input"));
   EXPECT_THAT(refusal_of({"--name"}), HasSubstr("muster receptionist --help shows what is allowed"));
 }

@@ -3,23 +3,29 @@
 #include <algorithm>
 #include <chrono>
 
-#include "apps/common/verb_parser.hpp"
+#include "apps/common/program_arguments.hpp"
+#include "apps/tree/verb_parser.hpp"
 #include "muster/base/ascii.hpp"
 #include "muster/base/duration_text.hpp"
 
 namespace muster::config {
 namespace {
 
-constexpr const char* run_examples = R"(
-The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT.
-No file is copied: the program and the folder must have the same paths on each node.
+constexpr const char* run_help =
+    "The program and its arguments follow `--`. Each copy gets a free port, as {port} in its arguments and as $PORT. "
+    "No file is copied: the program and the folder must have the same paths on each node.\n"
+    "The command waits until all copies pass their check. With other arguments, it replaces one copy after the other, "
+    "and goes back at the first failure. Give all options again.";
 
-EXAMPLES
-  muster run web --copies 3 --check /health -- ./web --port '{port}'
-  muster run web --copies 3 --check /health -- ./web-2 --port '{port}'     replaces one copy after the other
-  muster run reports --on-demand -- ./reports --port '{port}'              starts at the first DNS query
-  muster app remove web
-)";
+constexpr const char* run_examples = R"({program} web --copies 3 --check /health -- ./web --port '{port}'
+
+# Replace one copy after the other:
+{program} web --copies 3 --check /health -- ./web-2 --port '{port}'
+
+# Start at the first DNS query:
+{program} reports --on-demand -- ./reports --port '{port}'
+
+muster remove web)";
 
 std::string check_service_name(const std::string& name) {
   constexpr std::size_t label_bytes_max = 63;
@@ -39,62 +45,73 @@ std::string check_grace(const std::string& text) {
   return is_valid ? "" : "expected a time from 100ms to 1h";
 }
 
-void add_run_options(CLI::App& app, deploy_program& out) {
-  app.add_option("NAME", out.name, "The name of the service, and of its application.")
-      ->type_name("")
-      ->required()
-      ->check(check_service_name);
-  app.add_option("--copies", out.copies, "How many copies to run (default 1).")
-      ->type_name("N")
+void add_placement_options(verb_parser& verb, deploy_program& out) {
+  verb.add_value("--copies", "N", out.copies, "How many copies to run, from 1 to 1000. Default: 1.")
       ->check(CLI::Range(1, 1000).description(""));
-  app.add_option("--port", out.port, "The program's fixed port. Each machine then takes only one copy.")
-      ->type_name("N")
+  verb.add_value("--on", "NODE,...", out.nodes, "Use only these nodes. Default: all that run programs.")
+      ->delimiter(',');
+  verb.add_flag("--on-demand", out.is_on_demand, "Start a copy only when a caller asks for the service.");
+}
+
+void add_program_options(verb_parser& verb, deploy_program& out) {
+  verb.add_value("--port", "N", out.port,
+                 "The program's fixed port, from 1 to 65535. Each node then takes only one copy. Default: a free port "
+                 "from 20000 to 29999.")
       ->check(CLI::Range(1, 65535).description(""));
-  app.add_option(
-         "--check", out.check,
-         "An HTTP path such as /health, tcp, none, or a value of Muster.Check. The default is tcp, but a program "
-         "without {port} is checked only once it has listened.")
-      ->type_name("CHECK");
-  app.add_flag("--restart-failing", out.restarts_failing, "Replace a copy that fails its check.");
-  app.add_option("--grace", out.grace, "How long a copy may take to pass its check (default 30s).")
-      ->type_name("TIME")
+  verb.add_value("--env", "NAME=VALUE", out.environment,
+                 "Set an environment variable. May be repeated. The other variables are the agent's, not those of "
+                 "your shell.")
+      ->check(check_variable);
+  verb.add_value("--dir", "DIR", out.directory, "The program's working folder. Default: the current one.");
+  verb.add_value("--as", "USER", out.user,
+                 "Run it as this user of the node's machine. `root` needs IceGrid.Node.AllowRunningServersAsRoot=1 at "
+                 "the agent. Default: `nobody` if root runs the agent without --dev, else the agent's user.");
+  verb.add_value("--tag", "TAG", out.tags, "Give the service a tag. May be repeated.");
+}
+
+void add_health_options(verb_parser& verb, deploy_program& out) {
+  verb.add_value("--check", "CHECK", out.check,
+                 "An HTTP path such as /health, `tcp`, `none`, or a value of Muster.Check. Default: `tcp`, but a "
+                 "program without {port} is checked only once it has listened.");
+  verb.add_flag("--restart-failing", out.restarts_failing, "Replace a copy that fails its check three times in a row.");
+  verb.add_value("--grace", "TIME", out.grace,
+                 "How long a copy may take to pass its check, from 100ms to 1h. Default: 30s.")
       ->check(check_grace);
-  app.add_option("--delay", out.delay, "How long a copy is out of DNS before an update stops it (default 1s).")
-      ->type_name("TIME")
+  verb.add_value("--delay", "TIME", out.delay,
+                 "How long a copy is out of DNS before an update stops it, up to 24h. Default: 1s.")
       ->check(check_delay);
-  app.add_option("--env", out.environment, "Set an environment variable; may be repeated.")
-      ->type_name("NAME=VALUE")
-      ->check(check_variable)
-      ->allow_extra_args(false);
-  app.add_option("--dir", out.directory, "The program's working folder (default: this one).")->type_name("DIR");
-  app.add_option("--as", out.user, "Run it as this user of the node's machine.")->type_name("USER");
-  app.add_option("--tag", out.tags, "Give the service a tag; may be repeated.")
-      ->type_name("TAG")
-      ->allow_extra_args(false);
-  app.add_option("--on", out.nodes, "Use only these nodes (default: all that run programs).")
-      ->type_name("NODE,...")
-      ->delimiter(',')
-      ->allow_extra_args(false);
-  app.add_flag("--on-demand", out.is_on_demand, "Start a copy only when somebody asks for the service.");
-  app.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.");
-  add_connection_options(app, out.properties);
 }
 
 }  // namespace
 
+void declare_run(verb_parser& verb, run_command& parsed) {
+  verb.description("Run copies of any program as a service, or update them.");
+  verb.manual = {
+      .description = run_help, .usage = {"NAME [OPTIONS] -- PROGRAM [ARGUMENT...]"}, .examples = run_examples};
+  auto& out = verb.values_for<deploy_program>(parsed);
+  verb.add_operand("NAME", out.name,
+                   "The name of the service, and of its application: up to 63 letters, digits, hyphens and "
+                   "underscores. The copies are the servers NAME-1, NAME-2 and so on.")
+      ->check(check_service_name);
+  add_placement_options(verb, out);
+  add_program_options(verb, out);
+  add_health_options(verb, out);
+  verb.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.");
+  add_connection_options(verb, out.properties);
+  verb.accept_properties(out.properties);
+}
+
 result<run_command> parse_run(std::span<const std::string> arguments) {
-  verb_parser<run_command> parser{"run", "Runs copies of any program as a service, or updates them."};
-  deploy_program out;
-  add_run_options(parser.app(), out);
   const auto separator = std::ranges::find(arguments, "--");
   const std::span own{arguments.begin(), separator};
   if (std::ranges::none_of(own, asks_for_help) && (arguments.end() - separator < 2 || separator[1].empty())) {
     return fail(errc::invalid_argument, "muster run: the program must follow `--`, as in: muster run web -- ./web");
   }
-  if (separator != arguments.end()) out.command.assign(separator + 1, arguments.end());
-  auto [properties, options] = split_properties(own);
-  out.properties = std::move(properties);
-  return parser.parse(options, out, run_examples);
+  auto parsed = parse_verb("muster run", declare_run, own);
+  if (auto* out = parsed ? std::get_if<deploy_program>(&*parsed) : nullptr) {
+    out->command.assign(separator + 1, arguments.end());
+  }
+  return parsed;
 }
 
 }  // namespace muster::config

@@ -11,6 +11,8 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 /// `muster run NAME … -- PROGRAM …`
 struct deploy_program {
   std::string name{};
@@ -35,5 +37,8 @@ using run_command = std::variant<show_text, deploy_program>;
 
 /// Parses the arguments after `run`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<run_command> parse_run(std::span<const std::string> arguments);
+
+/// Declares `muster run`. Reading the words before `--` sets `parsed`, without its program.
+void declare_run(verb_parser& verb, run_command& parsed);
 
 }  // namespace muster::config

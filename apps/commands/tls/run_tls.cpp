@@ -1,7 +1,10 @@
 #include <fmt/ranges.h>
+#include <boost/json/value_from.hpp>
 
+#include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/certificates.hpp"
+#include "muster/grid/front_end/api/json_text.hpp"
 
 namespace muster::apps {
 
@@ -11,10 +14,11 @@ int run(const config::make_authority& command) {
     print_error("muster tls authority", made.error().message);
     return 1;
   }
-  fmt::print(
+  const auto text = fmt::format(
       "Made an authority in '{0}'. Keep {1} secret; no machine of the grid needs it.\n"
       "Next, for each machine: muster tls certificate NAME --ca {0} [--server] --host ADDRESS\n",
       folder.string(), os::authority_key_file);
+  print_result(command.writes_json, {{"folder", api::to_json_text(command.folder)}, {"days", command.days}}, text);
   return 0;
 }
 
@@ -30,8 +34,16 @@ int run(const config::make_certificate& command) {
     print_error("muster tls certificate", issued.error().message);
     return 1;
   }
-  fmt::print("Made the folder '{}' for the {} '{}', valid until {} for {}.\n", order.folder.string(),
-             to_string(order.identity.role), command.name, issued->last_day, fmt::join(issued->hosts, ", "));
+  const auto text =
+      fmt::format("Made the folder '{}' for the {} '{}', valid until {} for {}.\n", order.folder.string(),
+                  to_string(order.identity.role), command.name, issued->last_day, fmt::join(issued->hosts, ", "));
+  print_result(command.writes_json,
+               {{"folder", api::to_json_text(order.folder.string())},
+                {"name", api::to_json_text(command.name)},
+                {"role", to_string(order.identity.role)},
+                {"valid_until", issued->last_day},
+                {"hosts", boost::json::value_from(issued->hosts)}},
+               text);
   return 0;
 }
 

@@ -10,9 +10,12 @@
 
 namespace muster::config {
 
+class verb_parser;
+
 struct make_authority {
   std::string folder;
   int days{7300};
+  bool writes_json{};
 };
 
 struct make_certificate {
@@ -22,11 +25,15 @@ struct make_certificate {
   std::string authority_folder;
   std::string folder;  ///< if empty, the name
   int days{1825};
+  bool writes_json{};
 };
 
 using tls_command = std::variant<show_text, make_authority, make_certificate>;
 
 /// Parses the arguments after `tls`. Wrong usage fails with `invalid_argument` and one sentence.
 [[nodiscard]] result<tls_command> parse_tls(std::span<const std::string> arguments);
+
+/// Declares `muster tls` and its verbs. Reading one of them sets `parsed`.
+void declare_tls(verb_parser& tls, tls_command& parsed);
 
 }  // namespace muster::config

@@ -1,19 +1,43 @@
+#include <unistd.h>
+
+#include "apps/common/print_result.hpp"
 #include "apps/subcommands.hpp"
 #include "muster/grid/daemon/http/bearer_token.hpp"
 #include "muster/grid/front_end/token_file.hpp"
 
 namespace muster::apps {
+namespace {
+
+/// Any typo of a verb ends up here, so the command says what it has done. Each line is a comment for the file of
+/// tokens, because a script may append standard error to that file.
+void explain_new_token(const config::make_token& command) {
+  fmt::print(stderr, "# Made a new token named '{}', with the right '{}'. {}\n", command.name, command.right,
+             command.file.empty() ? "No grid knows it yet." : "Its hash is now in the file.");
+  if (!command.suggestion.empty()) {
+    fmt::print(stderr, "# '{}' is no verb; {}\n", command.name, command.suggestion);
+  } else if (command.file.empty()) {
+    fmt::print(stderr, "# For a token in the grid's database, use `muster token create {}`.\n", command.name);
+  }
+}
+
+}  // namespace
 
 int run(const config::make_token& command) {
   const auto token = os::make_bearer_token();
-  const auto line = fmt::format("{} {} {}\n", command.name, command.right, os::hash_of_token(token));
+  const auto hash = os::hash_of_token(token);
+  const auto line = fmt::format("{} {} {}\n", command.name, command.right, hash);
   if (command.file.empty()) {
+    explain_new_token(command);
     fmt::print(stderr, "# Add this to the file that Muster.Registry.Http.Tokens names:\n{}", line);
   } else if (const auto appended = front_end::append_token_line(command.file, line); !appended) {
     print_error("muster token", appended.error().message);
     return 1;
+  } else if (::isatty(STDERR_FILENO) == 1) {
+    // A script that names a file may take both streams for the token.
+    explain_new_token(command);
   }
-  fmt::print("{}\n", token);
+  print_result(command.writes_json,
+               {{"name", command.name}, {"right", command.right}, {"hash", hash}, {"token", token}}, token + '\n');
   return 0;
 }
 

@@ -1,42 +1,40 @@
 #include "apps/commands/token/token_command_line.hpp"
 
-#include <algorithm>
-#include <cctype>
-#include <string_view>
-
-#include "apps/common/verb_parser.hpp"
+#include "apps/commands/operate/operate_command_line.hpp"
+#include "apps/common/program_arguments.hpp"
+#include "apps/tree/suggestion.hpp"
+#include "apps/tree/verb_parser.hpp"
+#include "muster/base/ascii.hpp"
 
 namespace muster::config {
 
-result<token_command> parse_token(std::span<const std::string> arguments) {
-  verb_parser<token_command> parser{
-      "token", "Prints a new bearer token for a replica's file of tokens. Only its hash is stored."};
-  make_token out;
-  parser.add_positional("NAME", out.name, "The user that the event log names: up to 64 letters, digits and -_.@");
-  parser.app()
-      .add_option("--right", out.right, "read (default), register or admin.")
-      ->type_name("RIGHT")
+void declare_token(verb_parser& verb, token_command& parsed) {
+  declare_operate(verb, verb.keep<operate_command_line>());
+  verb.manual = {.description =
+                     "The verbs keep tokens in the grid's database, where all replicas and agents know them.\n"
+                     "With a NAME in place of a verb, the command calls no grid. It prints a new token for the file "
+                     "that a replica's Muster.Registry.Http.Tokens names. Only the token's hash is stored there.",
+                 .examples = R"({program} create deployer --right admin
+{program} deployer --right admin --file /etc/muster/tokens)"};
+  auto& out = verb.keep<make_token>();
+  verb.add_operand("NAME", out.name, "The user that the event log names: up to 64 letters, digits and `-_.@`.");
+  verb.add_value("--right", "RIGHT", out.right, "read, register or admin. Default: read.")
       ->check(CLI::IsMember({"read", "register", "admin"}).description(""));
-  parser.app()
-      .add_option("--file", out.file, "Add the hash to this file, which Muster.Registry.Http.Tokens names.")
-      ->type_name("FILE");
-  auto parsed = parser.parse(arguments, out, R"(
-These verbs keep tokens in the grid's database instead, where all replicas and agents know them:
-  create NAME   Print a new token, and store its hash.
-  list          List the tokens.
-  remove NAME   Revoke a token.
+  verb.add_value("--file", "FILE", out.file, "Add the hash to this file. Default: print its line on standard error.");
+  add_json_option(verb, out.writes_json);
+  verb.on_parsed([&]() -> result<void> {
+    constexpr std::size_t name_bytes_max = 64;
+    if (out.name.empty() || out.name.size() > name_bytes_max || !is_word_with("-_.@", out.name)) {
+      return fail(errc::invalid_argument, "muster token: a name has 1 to 64 letters, digits and -_.@");
+    }
+    if (const auto meant = verb.verbs_like(out.name); !meant.empty()) out.suggestion = did_you_mean(meant);
+    parsed = out;
+    return {};
+  });
+}
 
-EXAMPLES
-  muster token create deployer --right admin
-  muster token deployer --right admin --file /etc/muster/tokens
-)");
-  if (!parsed || std::holds_alternative<show_text>(*parsed)) return parsed;
-  const auto is_plain = [](char c) {
-    return std::isalnum(static_cast<unsigned char>(c)) != 0 ||
-           std::string_view{"-_.@"}.find(c) != std::string_view::npos;
-  };
-  if (!out.name.empty() && out.name.size() <= 64 && std::ranges::all_of(out.name, is_plain)) return token_command{out};
-  return fail(errc::invalid_argument, "muster token: a name has 1 to 64 letters, digits and -_.@");
+result<token_command> parse_token(std::span<const std::string> arguments) {
+  return parse_verb("muster token", declare_token, arguments);
 }
 
 }  // namespace muster::config

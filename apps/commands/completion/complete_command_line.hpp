@@ -1,0 +1,38 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+namespace muster::config {
+
+class verb_parser;
+
+/// What a shell can offer that the tree of commands does not know: paths, and the names in a grid.
+enum class completion_kind { file, folder, application, group, instance, node, replica, server, service, tag, token };
+
+/// `muster __complete HEAD WORD`, which the scripts of `muster completion` call. Together the two arguments are the
+/// command line up to the cursor, as it was typed. The shell replaces WORD.
+///
+/// The first line of the output is `files`, `folders` or `words`. Each further line is a replacement for WORD.
+struct complete_word {
+  std::vector<std::string> words{};      ///< the candidates that the tree knows
+  std::vector<completion_kind> kinds{};  ///< the kinds of further candidates
+  std::string typed{};                   ///< the unfinished argument, without quotes
+  std::string lead{};                    ///< its part before the candidate, such as "--on=a,"
+  std::size_t kept_bytes{};              ///< how much of it is in HEAD; bash begins a new WORD after `=` and `:`
+  std::vector<std::pair<std::string, std::string>> properties{};  ///< those of the line, which lead to the grid
+};
+
+/// Splits a line as a shell does, but expands nothing. The last word is the unfinished one, and may be empty.
+[[nodiscard]] std::vector<std::string> shell_words(std::string_view line);
+
+/// Finds out what may stand at the cursor. `muster` is the tree of commands.
+[[nodiscard]] complete_word plan_completion(const verb_parser& muster, const std::string& head,
+                                            const std::string& word);
+
+/// The replacements for WORD, sorted: those of `plan.words` and of `names` that begin with what was typed.
+[[nodiscard]] std::vector<std::string> replacements(const complete_word& plan, std::vector<std::string> names);
+
+}  // namespace muster::config

@@ -1,0 +1,16 @@
+#pragma once
+
+#include <string>
+#include <string_view>
+#include <vector>
+
+namespace muster::config {
+
+/// The names that the user may have meant by `word`, in their given order. These are the name itself, or else its
+/// synonyms (`list` for `ls`), or else the nearest names by spelling. The result is empty if none is near.
+[[nodiscard]] std::vector<std::string> names_like(std::string_view word, const std::vector<std::string>& names);
+
+/// Such as "did you mean a, b or c?". `choices` is not empty.
+[[nodiscard]] std::string did_you_mean(std::vector<std::string> choices);
+
+}  // namespace muster::config
