@@ -17,7 +17,7 @@ install(FILES packaging/prometheus/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADI
 install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
 install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
-install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/grid/openapi.yaml
+install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/reference/openapi.yaml
         DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
 install(FILES packaging/muster-agent.service packaging/muster-registry@.service packaging/muster-node@.service
         DESTINATION lib/systemd/system COMPONENT runtime)

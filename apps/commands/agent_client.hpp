@@ -23,7 +23,7 @@ class agent_client {
     bool takes_changes{false};  ///< the replica and its master have the route `/api/v1/changes`
   };
 
-  /// Finds the address and the credentials (docs/grid/guide-commands.md), and asks who answers there.
+  /// Finds the address and the credentials (docs/reference/command-line.md), and asks who answers there.
   [[nodiscard]] static result<agent_client> connect(const config::property_map& properties);
 
   /// Blocks, within a timeout. A change that waits for servers has none worth the name, so another thread should

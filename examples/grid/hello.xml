@@ -1,4 +1,4 @@
-<!-- docs/grid/guide-first-application.md explains this file. Deploy it with the variables folder=THIS_FOLDER user=YOU. -->
+<!-- docs/guide/replication.md explains this file. Deploy it with the variables folder=THIS_FOLDER user=YOU. -->
 <icegrid>
   <application name="Hello">
     <variable name="greeting" value="Hello"/>

@@ -30,7 +30,7 @@ inline constexpr std::size_t service_name_bytes_max = 255;
 /// Fails with `invalid_argument` unless `text` is one line of UTF-8 within the limit. `subject` begins the message.
 [[nodiscard]] result<void> check_line(std::string_view subject, std::string_view text, std::size_t bytes_max);
 
-/// Checks the limits of docs/grid/guide-services.md. The id and the address may be empty.
+/// Checks the limits of docs/reference/grid-guarantees.md. The id and the address may be empty.
 [[nodiscard]] result<void> check_limits(const service_instance& instance);
 
 }  // namespace muster

@@ -1,4 +1,4 @@
-# Three replicas of a registry, with the Lease "muster" as their arbiter: docs/grid/guide-kubernetes.md.
+# Three replicas of a registry, with the Lease "muster" as their arbiter: docs/guide/kubernetes.md.
 apiVersion: v1
 kind: ServiceAccount
 metadata: {name: muster}

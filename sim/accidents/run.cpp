@@ -148,7 +148,7 @@ class accident_run {
     copied_name_ = victim;
     grid_.nodes()[bad].disk.live_copy = disk_after(kind, earlier, victim);
     start_first(bad, has_power_cut, /*force=*/defect_ == sabotage::forces_copies && kind == accident::restored_beside);
-    // A node cannot tell a snapshot that has caught up in number; see docs/grid/guide-lost-disk.md.
+    // A node cannot tell a snapshot that has caught up in number; see docs/reference/grid-guarantees.md.
     const bool has_same_term = kind == accident::rolled_back || kind == accident::cloned_beside;
     const auto own = deploy(bad, kind == accident::damaged ? 0 : random_.below(has_same_term ? later.size() : 8));
     wait(milliseconds{random_.below(15'000)});

@@ -44,7 +44,7 @@ class fault_injector {
   void empty_disk();
   void disturb_arbiter();
   void lose_record();
-  /// Returns only to a snapshot that the record can expose; see the limits in docs/grid/guide-master.md.
+  /// Returns only to a snapshot that the record can expose; see the limits in docs/reference/grid-guarantees.md.
   void take_or_restore_snapshot();
   /// Overwrites another replica's disk with the master's, isolates that replica, and restarts it as a second master.
   void clone_master();

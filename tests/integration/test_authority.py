@@ -1,4 +1,4 @@
-"""The authority of a running grid is replaced with the steps in docs/grid/trust.md."""
+"""The authority of a running grid is replaced with the steps in docs/guide/agents.md."""
 
 import os
 import shutil

@@ -13,7 +13,7 @@ from support.node_test import IS_SANITIZED
 from support.nodes import NodeGrid
 from test_app import DEFAULTS, EVERYTHING_XML, to_comparable
 
-PAGE = Path(__file__).resolve().parents[2] / "docs/grid/recovery.md"
+PAGE = Path(__file__).resolve().parents[2] / "docs/reference/formats.md"
 EXAMPLE = PAGE.read_text(encoding="utf-8").split("```json\n")[1].split("```")[0]
 
 

@@ -1,10 +1,8 @@
 """Runs each command that icegridadmin's help lists, against Muster and against stock IceGrid, and compares the answers.
 
-docs/grid/compatibility.md must list the differences in its table of commands. MUSTER_REWRITE_EXPECTED=1 rewrites
-that table.
+docs/reference/icegrid.md must name exactly the commands whose answers differ.
 """
 
-import os
 import re
 import unittest
 from pathlib import Path
@@ -14,8 +12,10 @@ from support.nodes import NodeGrid
 from support.terminal import Terminal
 
 HERE = Path(__file__).resolve().parent
-PAGE = HERE.parent.parent / "docs/grid/compatibility.md"
-TABLE_HEAD = "| command | cases | answers, compared with stock |\n| --- | --- | --- |\n"
+PAGE = HERE.parent.parent / "docs/reference/icegrid.md"
+# The two ways in which an answer may differ, in the words of `PAGE`.
+OTHER_LOG = "The log has Muster's events"
+OTHER_REASON = "An error may give its reason in other words"
 PROMPT = ">>> "
 
 # The commands, in the order in which they run. A command that begins with `!` must fail. Nothing is named `zz`.
@@ -85,10 +85,10 @@ class IceGridAdminTest(unittest.TestCase):
             # The beginning of an error message depends on the exception's type, and must be the same in both answers.
             # The rest gives the reason, and may differ.
             self.assertEqual(*(re.split(r"\n| [`']zz", answer.partition("error:")[2])[0] for answer in (ours, stock)))
-            return "; an error gives its reason in other words"
+            return OTHER_REASON
         if re.fullmatch(r"(node|registry) show \w+ log", step):
             self.assertIn("event=serving", ours)
-            return "; `log` has Muster's events"
+            return OTHER_LOG
         self.assertEqual(ours, stock)
         return ""
 
@@ -108,22 +108,13 @@ class IceGridAdminTest(unittest.TestCase):
             terminal.process.wait(PATIENCE_S)
             self.assertEqual((grid.nodes[0].wait_end(), grid.replicas[1].wait_end()), (0, 0))
         self.assertEqual([command for command, notes in cases.items() if not notes], [])
-        self.check_table(cases)
+        self.check_page(cases)
 
-    def check_table(self, cases: dict[str, list[str]]) -> None:
-        by_note: dict[str, list[str]] = {}
-        for command, notes in cases.items():
-            by_note.setdefault("".join(sorted(set(notes))), []).append(command)
-        rows = ""
-        for note, commands in by_note.items():
-            names = ", ".join(f"`{command}`" for command in commands)
-            rows += f"| {names} | {sum(len(cases[command]) for command in commands)} | the same{note} |\n"
-        before, _, rest = PAGE.read_text().partition(TABLE_HEAD)
-        documented = re.match(r"(\|.*\n)*", rest)[0]
-        if os.environ.get("MUSTER_REWRITE_EXPECTED"):
-            PAGE.write_text(before + TABLE_HEAD + rows + rest.removeprefix(documented))
-        else:
-            self.assertEqual(documented, rows)
+    def check_page(self, cases: dict[str, list[str]]) -> None:
+        for difference in OTHER_LOG, OTHER_REASON:
+            [item] = re.findall(rf"(?m)^- {difference}:(.*(?:\n  .*)*)", PAGE.read_text("utf-8"))
+            self.assertCountEqual(re.findall(r"`(.*?)`", item),
+                                  [command for command, notes in cases.items() if difference in notes], difference)
 
     def test_logs_and_files_are_followed_until_control_c(self) -> None:
         grid, terminal = self.open_terminal(is_stock=False)

@@ -2,7 +2,7 @@
 without nodes, then with a running node on each side.
 
 The calls use only a few names, so that they often concern the same objects. The comparison ignores the order of lists
-and the intended differences in docs/grid/compatibility.md.
+and the intended differences in docs/reference/icegrid.md.
 """
 
 import contextlib

@@ -1,4 +1,4 @@
-"""Moving from Debian's IceGrid to Muster one machine at a time, as docs/grid/coming-from-icegrid.md describes it."""
+"""Moving from Debian's IceGrid to Muster one machine at a time, as docs/guide/from-icegrid.md describes it."""
 
 import contextlib
 import re

@@ -21,7 +21,7 @@ from support.grid import PATIENCE_S, wait_until
 from support.ports import free_port
 from support.program import Program
 
-MANUAL = Path(__file__).parents[2] / "docs/grid/console.md"
+MANUAL = Path(__file__).parents[2] / "docs/reference/http.md"
 [BLOCK] = re.findall(r"^```nginx\n(.*?)^```", MANUAL.read_text(), re.DOTALL | re.MULTILINE)
 NAME = "grid.example.com"  # It appears only in headers.
 BLOCKING_QUERY_MINUTES_MAX = 10

@@ -1,4 +1,4 @@
-"""Random requests go to Muster and to a real Consul. They may differ only as docs/grid/consul.md says."""
+"""Random requests go to Muster and to a real Consul. They may differ only as docs/reference/consul.md says."""
 
 import contextlib
 import json

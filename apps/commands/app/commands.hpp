@@ -4,7 +4,7 @@
 #include "apps/commands/app/grid_connection.hpp"
 #include "apps/commands/app/report.hpp"
 
-/// The subcommands of `muster app` (docs/grid/guide-app-command.md).
+/// The subcommands of `muster app` (docs/reference/commands.md).
 namespace muster::apps::app {
 
 void validate_files(const config::app_command_line& line, report& out);

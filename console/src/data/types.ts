@@ -1,4 +1,4 @@
-// The parts of docs/grid/openapi.yaml that the console reads.
+// The parts of docs/reference/openapi.yaml that the console reads.
 
 export type Right = "read" | "register" | "admin";
 export interface Caller {

@@ -1,4 +1,4 @@
-// A registry plug-in with a replica group filter (docs/grid/guide-filters.md). A client that sets `currency` in the
+// A registry plug-in with a replica group filter (docs/reference/ice.md). A client that sets `currency` in the
 // context of its locator gets only the members whose property `Currencies` lists that currency.
 
 #include <memory>

@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/descriptor/health_check.hpp"
 #include "muster/grid/catalog/registration.hpp"
 
-/// What a registration may contain (docs/grid/guide-services.md).
+/// What a registration may contain (docs/reference/grid-guarantees.md).
 namespace muster::catalog {
 
 inline constexpr std::size_t check_output_bytes_max = 4096;

@@ -9,7 +9,7 @@
 
 #include "muster/base/result.hpp"
 
-/// A grid's authority, and the certificates of its machines (docs/grid/trust.md).
+/// A grid's authority, and the certificates of its machines (docs/reference/access.md).
 namespace muster::os {
 
 /// The files in a machine's folder. An authority's folder has the first, and `authority_key_file`.

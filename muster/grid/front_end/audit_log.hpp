@@ -16,8 +16,8 @@ namespace muster::audit {
 /// See `api::backend::read_events`.
 [[nodiscard]] result<api::event_page> read_event_page(const std::filesystem::path& directory, std::string_view cursor);
 
-/// Writes a replica's event log, one JSON object per line (docs/grid/events.md). If records cannot be written, they are
-/// counted and dropped, and the replica continues. Only the replica's strand uses this object.
+/// Writes a replica's event log, one JSON object per line (docs/reference/formats.md). If records cannot be written,
+/// they are counted and dropped, and the replica continues. Only the replica's strand uses this object.
 class audit_log {
  public:
   /// The records go to `files`. Despite the name of its type, `log` is the daemon's ordinary log. It gets an error when

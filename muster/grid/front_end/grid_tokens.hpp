@@ -7,7 +7,7 @@
 #include "muster/grid/catalog/tokens.hpp"
 #include "muster/grid/front_end/api/routes.hpp"
 
-/// The tokens in the replicated database (docs/grid/trust.md).
+/// The tokens in the replicated database (docs/reference/access.md).
 namespace muster::front_end {
 
 [[nodiscard]] api::principal principal_of(const catalog::access_token& token);

@@ -14,7 +14,7 @@
 namespace muster::local_locator {
 
 /// A node's locator for the programs on its machine: `Locator`, `LocatorRegistry`, `Query` and `Ice/LocatorFinder`, on
-/// loopback and without TLS. It has two threads of its own. See docs/grid/local-locator.md.
+/// loopback and without TLS. It has two threads of its own. See docs/reference/ice.md.
 class server {
  public:
   struct options {

@@ -14,8 +14,8 @@
 
 namespace muster::registry {
 
-/// One entry of the log of who changed what (docs/grid/events.md). Not to be confused with a line of the diagnostic
-/// log, `event_log`.
+/// One entry of the log of who changed what (docs/reference/formats.md). Not to be confused with a line of the
+/// diagnostic log, `event_log`.
 struct audit_record {
   requester caller{};
   std::string_view action{};     ///< a literal, such as "add_object"

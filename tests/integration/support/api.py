@@ -11,7 +11,7 @@ import yaml
 
 from support.grid import PATIENCE_S
 
-SPECIFICATION = yaml.safe_load((Path(__file__).parents[3] / "docs/grid/openapi.yaml").read_text())
+SPECIFICATION = yaml.safe_load((Path(__file__).parents[3] / "docs/reference/openapi.yaml").read_text())
 OPERATIONS = {(method.upper(), path): operation for path, item in SPECIFICATION["paths"].items()
               for method, operation in item.items() if method != "parameters"}
 # Clients must accept new fields, but the file must name all that there are today.

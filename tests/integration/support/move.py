@@ -1,4 +1,4 @@
-"""A grid that moves from Debian's IceGrid to Muster as docs/grid/coming-from-icegrid.md says, and its clients."""
+"""A grid that moves from Debian's IceGrid to Muster as docs/guide/from-icegrid.md says, and its clients."""
 
 import dataclasses
 import shutil

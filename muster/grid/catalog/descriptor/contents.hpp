@@ -60,7 +60,7 @@ struct adapter_entry {
 };
 
 /// The entries that an application adds to the registry, with templates and variables expanded
-/// (docs/grid/descriptors.md).
+/// (docs/reference/descriptors.md).
 struct contents {
   std::vector<replica_group_entry> replica_groups;
   std::vector<server_entry> servers;

@@ -15,7 +15,7 @@ namespace muster::descriptor {
 
 enum class check_protocol : std::uint8_t { ice, tcp, http, https, grpc, grpcs };
 
-/// How a node finds out that a server hangs: the server's properties `Muster.Check*` (docs/grid/guide-checks.md).
+/// How a node finds out that a server hangs: the server's properties `Muster.Check*` (docs/reference/checks.md).
 struct health_check {
   check_protocol protocol{check_protocol::ice};
   std::string host{};

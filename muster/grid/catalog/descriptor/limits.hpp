@@ -4,7 +4,7 @@
 #include <cstddef>
 
 /// The limits for expanding an application's descriptor, that is, for instantiating its templates and substituting its
-/// variables. docs/grid/descriptors.md states them for users.
+/// variables. docs/reference/grid-guarantees.md states them for users.
 namespace muster::descriptor {
 
 constexpr std::size_t nesting_max = 30;      ///< the longest chain of references among variables or property sets

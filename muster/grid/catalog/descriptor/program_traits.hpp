@@ -15,7 +15,7 @@ namespace muster::descriptor {
 /// Returns a server's property, or an empty text if it is not set.
 using property_source = std::function<std::string_view(const std::string& name)>;
 
-/// What a server's properties say about how its program is run (docs/grid/run.md).
+/// What a server's properties say about how its program is run (docs/reference/programs.md).
 struct program_traits {
   bool uses_ice{true};          ///< false with `Muster.Ice=0`
   bool has_chosen_port{false};  ///< `Muster.Service.Port=auto`

@@ -7,7 +7,7 @@
 
 namespace muster::transfer {
 
-/// Writes the data in the format that docs/grid/recovery.md describes.
+/// Writes the data in the format that docs/reference/formats.md describes.
 [[nodiscard]] std::string to_text(const registry_data& data);
 
 /// Parses the output of `to_text`. Checks only the syntax and structure; `validate` checks the content. The error

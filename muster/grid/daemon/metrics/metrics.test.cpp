@@ -99,7 +99,7 @@ TEST(registry_metrics, show_1_only_for_the_current_role) {
 }
 
 TEST(metrics_reference, equals_the_page_in_docs) {
-  const std::string path = MUSTER_DOCS "/grid/metrics.md";
+  const std::string path = MUSTER_DOCS "/reference/metrics.md";
   if (std::getenv("MUSTER_REWRITE_EXPECTED") != nullptr) std::ofstream{path} << metrics_reference();
   std::stringstream text;
   text << std::ifstream{path}.rdbuf();

@@ -65,8 +65,8 @@ std::string metrics_reference() {
 
 The JSON object has the fields `status`, `replica`, `role`, `phase`, `master`, `term`, `serial` and `trouble`. Normally
 `trouble` is null. If an operator has to act, it holds one sentence, for example when the master refuses this replica or
-the replica cannot store new data. The field `problems` counts the [problems](problems.md) of the whole grid; they do
-not change the status.
+the replica cannot store new data. The field `problems` counts the [problems](monitoring.md#problems) of the whole grid;
+they do not change the status.
 
 Counters start at 0 when the process starts. A test compares this table with the program's metrics.
 
@@ -79,7 +79,7 @@ Counters start at 0 when the process starts. A test compares this table with the
   out += R"(
 ## Agents
 
-Each [agent](agent.md) has these at `/metrics` on its HTTP port. A server has those of its replica too.
+Each [agent](agents.md) has these at `/metrics` on its HTTP port. A server has those of its replica too.
 
 )";
   out += table_of(collect(agent_figures{}));
@@ -90,8 +90,8 @@ Add `/usr/share/muster/alerts.yml` ([source](../../packaging/prometheus/alerts.y
 each grid a job of its own. The rules report lasting problems, replicas that are down or serve no clients, two masters,
 slaves that keep dropping out, changes that are refused for lack of space, and agents that are stale or short of disk.
 
-See [how to free space](recovery.md#the-disk-or-the-map-is-full), and
-[what to do about a refused replica](guide-master.md#a-replica-is-refused).
+See [how to free space](../guide/recovery.md#the-disk-or-the-map-is-full), and
+[what to do about a refused replica](../guide/recovery.md#a-replica-is-refused).
 )";
   return out;
 }

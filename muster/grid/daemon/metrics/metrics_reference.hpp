@@ -4,7 +4,7 @@
 
 namespace muster::metrics {
 
-/// The content of docs/grid/metrics.md: a table of all metrics, in Markdown.
+/// The content of docs/reference/metrics.md: a table of all metrics, in Markdown.
 [[nodiscard]] std::string metrics_reference();
 
 }  // namespace muster::metrics

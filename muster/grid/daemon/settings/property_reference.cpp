@@ -8,15 +8,6 @@
 namespace muster::config {
 namespace {
 
-std::string_view support_text(support support_level) {
-  switch (support_level) {
-    case support::supported: return "yes";
-    case support::passed_to_ice: return "passed to Ice";
-    case support::ignored: return "no (a warning is logged)";
-  }
-  return {};
-}
-
 std::string_view unit_text(value_kind kind) {
   switch (kind) {
     case value_kind::boolean: return "0 or 1";
@@ -65,15 +56,22 @@ std::string value_text(const property_spec& spec) {
   return fmt::format("{}{}", unit_text(spec.kind), shows_allowed_range(spec) ? range_suffix(spec) : "");
 }
 
+/// Properties that only Ice's manual explains are listed below the table.
 void append_table(std::string& out, std::span<const property_spec> specs) {
-  out += "| property | value | default | supported | meaning |\n| --- | --- | --- | --- | --- |\n";
+  std::string passed_on;
+  out += "| property | value | default | meaning |\n| --- | --- | --- | --- |\n";
   for (const property_spec& spec : specs) {
+    if (spec.support_level == support::passed_to_ice && spec.description.empty()) {
+      passed_on += fmt::format("- `{}`\n", spec.name);
+      continue;
+    }
     std::string description = escape_markup(spec.description);
-    if (!spec.alternative.empty()) description += fmt::format(" *{}*", spec.alternative);
-    out += fmt::format("| `{}` | {} | {} | {} | {} |\n", spec.name, value_text(spec),
-                       spec.default_value.empty() ? std::string{} : fmt::format("`{}`", spec.default_value),
-                       support_text(spec.support_level), description);
+    if (spec.support_level == support::ignored) description += fmt::format(" *No effect. {}*", spec.alternative);
+    out +=
+        fmt::format("| `{}` | {} | {} | {} |\n", spec.name, value_text(spec),
+                    spec.default_value.empty() ? std::string{} : fmt::format("`{}`", spec.default_value), description);
   }
+  if (!passed_on.empty()) out += "\nThese are passed to Ice, whose manual explains them:\n\n" + passed_on;
 }
 
 void append_names(std::string& out, std::span<const std::string_view> names) {
@@ -100,7 +98,7 @@ and what is allowed.
 | property | what happens at the start |
 | --- | --- |
 | an unknown name below `IceGrid.` or `Muster.` | refused as a probable typo; the message suggests the most similar known name |
-| a property of Ice 3.7 that is not supported yet | a warning |
+| a property that is marked *No effect* below | a warning |
 | `IceGrid.Node.…` | a warning, because these properties are only [for nodes](node-properties.md) |
 | `Ice.…`, `IceSSL.…`, `IceMX.…` | passed on to Ice; a warning if Ice does not know the name |
 | the plug-in `Glacier2CryptPermissionsVerifier` | not loaded, because the registry checks password files itself |
@@ -164,7 +162,7 @@ A node finds the replicas in one of three ways, and configures its servers to fi
       "effect, because the node does not listen.\n",
       node_adapter);
   out += fmt::format("`{}` is configured like [other proxies](properties.md#proxies).\n", node_proxy);
-  out += "\n## The agent\n\n[`muster agent`](agent.md) sets these properties from its options.\n\n";
+  out += "\n## The agent\n\n[`muster agent`](agents.md) sets these properties from its options.\n\n";
   append_table(out, agent_properties());
   return out;
 }

@@ -4,11 +4,11 @@
 
 namespace muster::config {
 
-/// Returns the text of docs/grid/properties.md, which describes the registry's properties. `--list-properties` prints
-/// it.
+/// Returns the text of docs/reference/properties.md, which describes the registry's properties.
+/// `--list-properties` prints it.
 [[nodiscard]] std::string property_reference();
 
-/// Returns the text of docs/grid/node-properties.md, which describes a node's properties.
+/// Returns the text of docs/reference/node-properties.md, which describes a node's properties.
 [[nodiscard]] std::string node_property_reference();
 
 }  // namespace muster::config

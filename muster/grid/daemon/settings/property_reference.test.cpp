@@ -21,8 +21,8 @@ void expect_file_equals(const std::string& path, const std::string& generated) {
 }
 
 TEST(property_reference, equals_the_pages_in_docs) {
-  expect_file_equals(MUSTER_DOCS "/grid/properties.md", property_reference());
-  expect_file_equals(MUSTER_DOCS "/grid/node-properties.md", node_property_reference());
+  expect_file_equals(MUSTER_DOCS "/reference/properties.md", property_reference());
+  expect_file_equals(MUSTER_DOCS "/reference/node-properties.md", node_property_reference());
 }
 
 TEST(property_reference, has_one_row_for_each_name) {

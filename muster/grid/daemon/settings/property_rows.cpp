@@ -35,7 +35,7 @@ constexpr auto registry_rows = std::to_array<property_spec>({
     {"Muster.Registry.Deployments", boolean, "1", 0, int_max, supported,
      "With 0 the master refuses to add or change applications. Set it on all replicas.", ""},
     {"Muster.Registry.IceGrid.Locator", text, "", 0, 0, supported,
-     "IceGrid's locator during a [move](coming-from-icegrid.md). Set it on all replicas.", ""},
+     "IceGrid's locator during a [move](../guide/from-icegrid.md). Set it on all replicas.", ""},
     {"Muster.Registry.IceGrid.Username", text, "", 0, 0, supported,
      "The administrator as whom the master reads IceGrid's registrations during a move.", ""},
     {"Muster.Registry.IceGrid.Password", text, "", 0, 0, supported, "That administrator's password.", ""},
@@ -371,8 +371,8 @@ constexpr auto node_rows = std::to_array<property_spec>({
     {"Muster.Node.RunsPrograms", boolean, "1", 0, int_max, supported,
      "With 0 the node installs and starts no server, whatever the replicas assign to it.", ""},
     {"Muster.Node.Locator.Endpoint", text, "none", 0, 0, supported,
-     "An address on loopback, such as 127.0.0.1:4060, at which the node is the [locator](local-locator.md) of its "
-     "machine. `muster agent` sets it.",
+     "An address on loopback, such as 127.0.0.1:4060, at which the node is the [locator](ice.md#the-local-locator) "
+     "of its machine. `muster agent` sets it.",
      ""},
     {"Muster.Node.StartsWithoutReplica", boolean, "0", 0, int_max, supported,
      "With 1 the node stores the plans of the servers that always run, and starts these if it reaches no replica "
@@ -474,41 +474,38 @@ constexpr auto agent_rows = std::to_array<property_spec>({
 
 // Suffixes that may follow the name of an object adapter, as in IceGrid.Registry.Client.Endpoints.
 constexpr auto adapter_rows = std::to_array<property_spec>({
-    {"Endpoints", endpoints, "", 0, 0, passed_to_ice,
-     "Endpoints on which the adapter listens. See the row <adapter>.Endpoints above.", ""},
-    {"PublishedEndpoints", endpoints, "", 0, 0, passed_to_ice,
-     "Endpoints in the proxies of this adapter, if they differ from the endpoints on which it listens.", ""},
-    {"ProxyOptions", proxy_options, "", 0, 0, passed_to_ice, "Options of the proxies of this adapter.", ""},
+    {"Endpoints", endpoints, "", 0, 0, passed_to_ice, "", ""},
+    {"PublishedEndpoints", endpoints, "", 0, 0, passed_to_ice, "", ""},
+    {"ProxyOptions", proxy_options, "", 0, 0, passed_to_ice, "", ""},
     {"AdapterId", text, "", 0, 0, ignored, "Id under which an adapter registers.", "Muster's own adapters have no id."},
     {"ReplicaGroupId", text, "", 0, 0, ignored, "Replica group of an adapter.",
      "Muster's own adapters belong to no replica group."},
-    {"Locator", proxy, "", 0, 0, passed_to_ice, "Locator of this adapter.", ""},
-    {"Router", proxy, "", 0, 0, passed_to_ice, "Router of this adapter.", ""},
+    {"Locator", proxy, "", 0, 0, passed_to_ice, "", ""},
+    {"Router", proxy, "", 0, 0, passed_to_ice, "", ""},
     {"MessageSizeMax", integer, "", -int_max, int_max, passed_to_ice,
      "Largest message in KB; 0 or less means no limit. The default is Ice.MessageSizeMax, but at least 65536 for the "
      "adapter Internal.",
      ""},
-    {"ACM", integer, "", 0, int_max, passed_to_ice, "The older name of ACM.Timeout.", ""},
+    {"ACM", integer, "", 0, int_max, passed_to_ice, "", ""},
     {"ACM.Timeout", integer, "", 0, int_max, passed_to_ice,
      "Seconds without traffic after which a connection is idle. The default is SessionTimeout for the adapter Client, "
      "30 for Server, and ReplicaSessionTimeout for Internal.",
      ""},
-    {"ACM.Heartbeat", integer, "", 0, 3, passed_to_ice, "Selects when heartbeats are sent; see Ice's manual.", ""},
-    {"ACM.Close", integer, "", 0, 4, passed_to_ice, "Selects when an idle connection is closed; see Ice's manual.", ""},
+    {"ACM.Heartbeat", integer, "", 0, 3, passed_to_ice, "", ""},
+    {"ACM.Close", integer, "", 0, 4, passed_to_ice, "", ""},
     {"ThreadPool.Size", integer, "", 0, 10'000, passed_to_ice,
      "Number of threads that dispatch requests. Default: 1 for each adapter.", ""},
     {"ThreadPool.SizeMax", integer, "", -1, 10'000, passed_to_ice,
      "Maximum number of threads; -1 means one for each processor. No request blocks a thread in Muster, so a few are "
      "enough.",
      ""},
-    {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_to_ice, "Warn at this number of busy threads.", ""},
-    {"ThreadPool.StackSize", integer, "", 0, int_max, passed_to_ice, "Bytes of stack for each thread.", ""},
+    {"ThreadPool.SizeWarn", integer, "", 0, 10'000, passed_to_ice, "", ""},
+    {"ThreadPool.StackSize", integer, "", 0, int_max, passed_to_ice, "", ""},
     {"ThreadPool.Serialize", boolean, "", 0, int_max, passed_to_ice,
      "Dispatch the requests of a connection one after another. This is always on for the adapters Server and Internal.",
      ""},
-    {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_to_ice, "Seconds after which an idle thread ends.",
-     ""},
-    {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "Priority of the threads.", ""},
+    {"ThreadPool.ThreadIdleTime", integer, "", 0, int_max, passed_to_ice, "", ""},
+    {"ThreadPool.ThreadPriority", integer, "", -int_max, int_max, passed_to_ice, "", ""},
     {"PublishedHost", text, "", 0, 0, ignored, "Host in the proxies of this adapter (Ice 3.8).",
      "Set PublishedEndpoints."},
     {"MaxConnections", text, "", 0, 0, ignored, "Largest number of connections (Ice 3.8).",
@@ -530,21 +527,20 @@ constexpr auto adapter_rows = std::to_array<property_spec>({
 
 // Suffixes that may follow the name of a property that holds a proxy.
 constexpr auto proxy_rows = std::to_array<property_spec>({
-    {"EndpointSelection", text, "", 0, 0, passed_to_ice, "Order in which endpoints are tried: Random or Ordered.", ""},
-    {"ConnectionCached", boolean, "", 0, int_max, passed_to_ice, "The proxy keeps its connection.", ""},
-    {"PreferSecure", boolean, "", 0, int_max, passed_to_ice, "Try secure endpoints first.", ""},
-    {"LocatorCacheTimeout", integer, "", -1, int_max, passed_to_ice, "Seconds for which a location is cached.", ""},
+    {"EndpointSelection", text, "", 0, 0, passed_to_ice, "", ""},
+    {"ConnectionCached", boolean, "", 0, int_max, passed_to_ice, "", ""},
+    {"PreferSecure", boolean, "", 0, int_max, passed_to_ice, "", ""},
+    {"LocatorCacheTimeout", integer, "", -1, int_max, passed_to_ice, "", ""},
     {"InvocationTimeout", integer, "", -2, int_max, passed_to_ice,
      "Milliseconds that a request may take. For a permissions verifier the default is Muster.Registry.VerifierTimeout.",
      ""},
-    {"CollocationOptimized", boolean, "", 0, int_max, passed_to_ice,
-     "Call objects of this process without a connection.", ""},
+    {"CollocationOptimized", boolean, "", 0, int_max, passed_to_ice, "", ""},
     {"Locator", proxy, "", 0, 0, passed_to_ice,
      "Locator of this proxy. It has no effect on a permissions verifier, which is always located through this "
      "registry.",
      ""},
-    {"Router", proxy, "", 0, 0, passed_to_ice, "Router of this proxy.", ""},
-    {"Context.*", text, "", 0, 0, passed_to_ice, "Entries of the request context.", ""},
+    {"Router", proxy, "", 0, 0, passed_to_ice, "", ""},
+    {"Context.*", text, "", 0, 0, passed_to_ice, "", ""},
 });
 
 constexpr auto adapters = std::to_array<std::string_view>({

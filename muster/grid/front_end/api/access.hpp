@@ -10,7 +10,7 @@
 
 #include "muster/base/result.hpp"
 
-/// Rights, tokens, and the headers that decide who gets in (docs/grid/guide-http.md).
+/// Rights, tokens, and the headers that decide who gets in (docs/reference/access.md).
 namespace muster::api {
 
 /// Each includes those before it.

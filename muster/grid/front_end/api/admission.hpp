@@ -9,7 +9,7 @@
 #include "muster/grid/front_end/api/access.hpp"
 #include "muster/grid/front_end/api/messages.hpp"
 
-/// The one policy by which replicas and agents admit an HTTP request (docs/grid/guide-http.md). A door calls `screen`
+/// The one policy by which replicas and agents admit an HTTP request (docs/reference/access.md). A door calls `screen`
 /// when the header has arrived, and `judge` once it knows which right the request needs. Any thread may call both.
 namespace muster::api {
 

@@ -29,7 +29,7 @@ constexpr std::string_view place_parameter = "at";
 void list_routes(const call& asked);
 void refuse_stream(const call& asked) { asked.refuse({errc::invalid_argument, "only HTTP carries the stream"}); }
 
-/// docs/grid/openapi.yaml describes them.
+/// docs/reference/openapi.yaml describes them.
 constexpr auto routes = std::to_array<route>({
     {"GET", "/api/v1", for_readers, list_routes},
     {"GET", "/api/v1/caller", for_readers, get_caller},

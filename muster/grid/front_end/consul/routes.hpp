@@ -8,7 +8,7 @@
 #include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/front_end/consul/query.hpp"
 
-/// The part of Consul's HTTP interface that is service discovery (docs/grid/consul.md).
+/// The part of Consul's HTTP interface that is service discovery (docs/reference/consul.md).
 namespace muster::consul {
 
 inline constexpr std::string_view path_prefix = "/v1/";

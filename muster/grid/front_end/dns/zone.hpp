@@ -7,7 +7,7 @@
 #include "muster/grid/daemon/settings/service_settings.hpp"
 #include "muster/grid/services/view.hpp"
 
-/// What the names of Muster's zones mean (docs/grid/dns.md).
+/// What the names of Muster's zones mean (docs/reference/dns.md).
 namespace muster::dns {
 
 struct zone_name {

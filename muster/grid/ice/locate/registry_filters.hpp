@@ -76,7 +76,7 @@ class filter_executor {
   virtual void close() = 0;
 };
 
-/// The filters that plug-ins have added (docs/grid/guide-filters.md). Any thread may call it. Each `done` callback runs
+/// The filters that plug-ins have added (docs/reference/ice.md). Any thread may call it. Each `done` callback runs
 /// once, on any thread. Its error says which filter has failed, and why.
 class registry_filters {
  public:

@@ -10,7 +10,7 @@
 
 namespace muster::problems {
 
-/// Causes come before their consequences. docs/grid/problems.md explains each kind.
+/// Causes come before their consequences. docs/reference/monitoring.md explains each kind.
 enum class kind : std::uint8_t {
   no_master,
   replica_in_trouble,

@@ -2,7 +2,7 @@
 
 #include <cstddef>
 
-/// The bounds that keep time and memory small for any input. docs/grid/guide-app-command.md lists them.
+/// The bounds that keep time and memory small for any input. docs/reference/grid-guarantees.md lists them.
 namespace muster::descriptor::xml {
 
 inline constexpr std::size_t mebibyte = std::size_t{1} << 20U;
