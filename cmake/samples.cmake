@@ -1,7 +1,7 @@
-# Builds each whole program in the README and in the first guide as bin/sample-<page>-<number>.
+# Builds each whole program in the README and in the first two guides as bin/sample-<page>-<number>.
 # samples.py and test_tutorial.py in tests/integration run them.
 add_custom_target(muster_samples)
-foreach(page README docs/actors/guide-start)
+foreach(page README docs/guide/receptionist docs/guide/actors)
   set(path ${PROJECT_SOURCE_DIR}/${page}.md)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${path})
   file(READ ${path} text)
@@ -10,6 +10,9 @@ foreach(page README docs/actors/guide-start)
   while(text MATCHES "```cpp\n([^`]*)```(.*)")
     set(source "${CMAKE_MATCH_1}")
     set(text "${CMAKE_MATCH_2}")
+    if(NOT source MATCHES "int main\\(")
+      continue()
+    endif()
     math(EXPR number "${number} + 1")
     if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND CMAKE_CXX_COMPILER_VERSION VERSION_LESS 13)
       # This is the form that the guide gives for g++ 12.

@@ -1,7 +1,7 @@
 // leader: one node of the cluster leads, and never two, however the cluster grows, shrinks or splits. An arbiter (etcd
 // or Kubernetes) decides which side of a partition goes on. SIGTERM hands the lead over and ends the program.
 //
-//   example-leader [--config=FILE] [--cluster.NAME=VALUE]...      see docs/actors/configuration.md
+//   example-leader [--config=FILE] [--cluster.NAME=VALUE]...      see docs/reference/actor-properties.md
 //   example-leader --cluster.arbiter.kind=etcd --cluster.arbiter.endpoints=http://127.0.0.1:2379
 #include "examples/print_line.hpp"
 #include "muster/muster.hpp"

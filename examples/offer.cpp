@@ -1,5 +1,5 @@
 // offer: a tiny web server that offers its port as a service, and prints where another service can be reached. It
-// wakes that service if it sleeps. A replica of the registry must be in the cluster; see docs/actors/guide-services.md.
+// wakes that service if it sleeps. A replica of the registry must be in the cluster; see docs/guide/clusters.md.
 //
 //   example-offer OFFERED FOLLOWED --name anna --seed ...     a line of input stops the server; Ctrl-D ends the program
 #include <array>

@@ -1,7 +1,7 @@
 #pragma once
 
 /// Includes everything that a program needs to run actors, join a cluster and use its receptionist. See
-/// docs/actors/guide-start.md.
+/// docs/guide/receptionist.md.
 
 // Programs may rely on each header that a release brought in, even indirectly. So this list never shrinks.
 #include <algorithm>

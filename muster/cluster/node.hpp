@@ -48,7 +48,7 @@ class node {
   /// stops. `metrics` calls `figures`, unless that is empty.
   void add_tenant(actor_ref<tenant_news> tenant, std::function<tenant_figures()> figures = {}) const;
 
-  /// This node's figures in Prometheus' text format; see docs/actors/metrics.md. It does not wait for the node's actor.
+  /// This node's figures in Prometheus' text format (docs/reference/actor-metrics.md). It waits for no actor.
   [[nodiscard]] std::string metrics() const;
 
   /// Leaves gracefully. The node hands over its singletons and entities, withdraws its registrations and keeps handling

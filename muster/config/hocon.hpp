@@ -15,7 +15,7 @@ struct hocon_bounds {
   std::size_t values_max{10'000};
 };
 
-/// Reads a configuration in a subset of HOCON (docs/actors/configuration.md). JSON syntax works too. Returns the values
+/// Reads a configuration in a subset of HOCON (docs/reference/actor-properties.md), or in JSON. Returns the values
 /// by their full names: `cluster { name = shop }` gives `cluster.name` the value `shop`. If a name is given twice, the
 /// later value wins, unless both values are objects, which are merged. A list becomes one string, with commas between
 /// the elements. `null` becomes an empty string.

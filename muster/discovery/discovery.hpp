@@ -9,7 +9,7 @@
 #include "muster/receptionist/receptionist.hpp"
 
 /// Offers ports to the grid's services, and follows any of them, through the replicas that have joined this cluster.
-/// See docs/actors/guide-services.md.
+/// See docs/guide/clusters.md.
 namespace muster::discovery {
 
 /// The passing instances of a service, of all sources, sorted by id.

@@ -39,7 +39,7 @@ struct member_that_cannot_be_sent {
   static_assert(
       !std::is_same_v<Type, Type>,
       "this member cannot be sent to another node (such as a pointer): give its type a muster::codec, or leave "
-      "it out; docs/actors/guide-messages.md says what can be sent");
+      "it out; docs/reference/messages.md says what can be sent");
 };
 
 template <typename T>

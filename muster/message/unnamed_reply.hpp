@@ -19,7 +19,7 @@ reply_without_a_name() noexcept {}
 template <typename Reply>
 [[deprecated(
     "this request's reply cannot be sent to another node (such as a pointer): see "
-    "docs/actors/guide-messages.md")]] constexpr void
+    "docs/reference/messages.md")]] constexpr void
 reply_cannot_be_sent() noexcept {}
 
 template <typename Request, typename Reply>

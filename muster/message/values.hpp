@@ -294,7 +294,7 @@ void put(writer& into, const T& value) {
   constexpr kind value_kind = kind_of<T>();
   static_assert(value_kind != kind::none,
                 "this type cannot be written: give it a muster::codec, or make it an aggregate of serialisable types "
-                "(docs/actors/guide-messages.md lists them; no pointers, views, steady times or C arrays)");
+                "(docs/reference/messages.md lists them; no pointers, views, steady times or C arrays)");
   if constexpr (value_kind == kind::custom_codec) {
     static_assert(valid_codec<T>, "codec<T> must have `write(const T&, writer&)` and `T read(reader&)`");
     const writer::block scope{into};
@@ -367,7 +367,7 @@ void put(writer& into, const T& value) {
 template <encoding Encoding, typename T>
 void read_into(reader& from, T& value) {
   constexpr kind value_kind = kind_of<T>();
-  static_assert(value_kind != kind::none, "this type cannot be read: see docs/actors/guide-messages.md");
+  static_assert(value_kind != kind::none, "this type cannot be read: see docs/reference/messages.md");
   if constexpr (value_kind == kind::custom_codec) {
     value = read_value<Encoding, T>(from);
   } else if constexpr (value_kind == kind::boolean) {

@@ -7,7 +7,7 @@
 
 namespace muster::os {
 
-/// Reads a configuration file (docs/actors/configuration.md) into properties with dotted names, such as `cluster.name`.
+/// Reads a file (docs/reference/actor-properties.md) into properties with dotted names, such as `cluster.name`.
 /// Fails with `not_found` or `io_error` if the file cannot be read, `limit_exceeded` if it is too large, or
 /// `invalid_argument` for a syntax error. Each error message names the file; a syntax error also has line and column.
 [[nodiscard]] result<config::property_map> read_configuration(std::string_view file);

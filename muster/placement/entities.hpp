@@ -21,7 +21,7 @@ namespace muster {
 ///     carts.tell("4711", add_item{"tea"});
 ///
 /// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop any actor. See
-/// docs/actors/guide-singleton.md.
+/// docs/guide/singletons.md.
 template <typename T>
 class entities {
  public:

@@ -20,7 +20,7 @@ namespace muster::cluster {
 ///     tickets.tell(ticket_request{reply_to});
 ///
 /// This is a small handle: copy it, and use it on any thread. Destroying the handle does not stop the actor. See
-/// docs/actors/guide-singleton.md.
+/// docs/guide/singletons.md.
 template <typename T>
 class singleton {
  public:

@@ -1,5 +1,5 @@
-// Runs the examples of docs/actors/guide-receptionist.md. Some types and variables have other names here. Where the
-// guide shows only a part of an actor, this file adds the rest.
+// Runs the uses of the receptionist that docs/guide/receptionist.md and docs/reference/actor-api.md describe. Types and
+// variables have other names here.
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-// Compares docs/actors/configuration.md with the code.
+// Compares docs/reference/actor-properties.md with the code.
 
 #include <gtest/gtest.h>
 
@@ -29,7 +29,7 @@ struct row {
 
 /// Returns the rows of the table, by the name of the setting.
 std::map<std::string, row> documented_rows() {
-  std::ifstream file{MUSTER_DOCS "/actors/configuration.md"};
+  std::ifstream file{MUSTER_DOCS "/reference/actor-properties.md"};
   std::map<std::string, row> out;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with("| `cluster.")) continue;

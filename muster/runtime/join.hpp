@@ -21,8 +21,8 @@ namespace muster::cluster {
 ///     auto cluster = muster::cluster::join(system, {.seeds = {"10.0.0.1:4070"}});
 ///
 /// Most options can also be set through `properties`. If both are set, the option wins. The comments below omit the
-/// prefix of a property's name: `node-name` stands for `cluster.node-name`. docs/actors/configuration.md lists all
-/// properties.
+/// prefix of a property's name: `node-name` stands for `cluster.node-name`. docs/reference/actor-properties.md lists
+/// all properties.
 struct join_options {
   /// This node's name, unique in the cluster (`node-name`). The default is the actor system's node name, if set, or
   /// else the host name with a random suffix. TLS requires an explicit name.

@@ -2,7 +2,7 @@ muster_folder(TOGETHER BUSY DEPENDS placement routing)
 
 # The example of the guide is one of the tests.
 if(TARGET testing_test)
-  set(guide ${PROJECT_SOURCE_DIR}/docs/actors/guide-testing.md)
+  set(guide ${PROJECT_SOURCE_DIR}/docs/guide/actors.md)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${guide})
   file(READ ${guide} page)
   if(NOT page MATCHES "```cpp\n([^`]*TEST[^`]*)```")

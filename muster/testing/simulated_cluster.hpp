@@ -37,7 +37,7 @@ struct simulation_options {
 
 /// Real actor systems and nodes on the caller's thread, in virtual time and on a network in memory. Actors run only
 /// inside `advance`, `run_until`, `ask` and the destructor. A name that no node has throws `refused`. See
-/// docs/actors/guide-testing.md.
+/// docs/guide/actors.md.
 class simulated_cluster {
  public:
   /// Does what the program's `main` does after `cluster::join`. It is called at each start of a node.

@@ -8,7 +8,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
-/// The bound of docs/actors/guide-cluster.md, with the default timing of probes.
+/// The bound of docs/reference/actor-guarantees.md, with the default timing of probes.
 constexpr duration recovery_bound = 10s + fleet::removal_timeout + 3 * fleet::majority_delay;
 constexpr duration rejoin_delay_max = 30s;
 /// A node that is left alone must find each of the others unreachable by itself.

@@ -1,4 +1,4 @@
-"""The programs in the first guide print what the page says, and behave as a `muster::node` should.
+"""The programs in the first two guides print what the pages say, and behave as a `muster::node` should.
 
 cmake/samples.cmake builds them. This file imports nothing of the grid, because a build of the library runs it too.
 """
@@ -8,6 +8,7 @@ import re
 import signal
 import subprocess
 import tempfile
+import time
 import unittest
 from pathlib import Path
 
@@ -15,12 +16,22 @@ SOURCES = Path(__file__).resolve().parents[2]
 PATIENCE_S = 60
 
 
-def sample(page="guide-start", number=1):
+def sample(page="receptionist", number=1):
     return os.path.join(os.environ["MUSTER_CLIENTS"], f"sample-{page}-{number}")
 
 
 def run(*command):
     return subprocess.run(command, capture_output=True, text=True, timeout=PATIENCE_S, check=False)
+
+
+def wait_until_it_handles(process, number):
+    """A node handles signals only inside `run`, and its actors may print before that."""
+    deadline = time.monotonic() + PATIENCE_S
+    status = Path(f"/proc/{process.pid}/status")
+    while not int(re.search(r"SigCgt:\s*(\w+)", status.read_text())[1], 16) & (1 << (number - 1)):
+        if time.monotonic() > deadline:
+            raise TimeoutError(f"{process.args} does not handle {number.name}")
+        time.sleep(0.01)
 
 
 class SamplesTest(unittest.TestCase):
@@ -37,17 +48,20 @@ class SamplesTest(unittest.TestCase):
         self.assertEqual(process.stdout.readline(), "Hello, world\n")
         return process, address
 
-    def test_each_program_of_the_first_guide_prints_the_text_below_it(self):
-        page = (SOURCES / "docs/actors/guide-start.md").read_text("utf-8")
-        programs = re.findall(r"```cpp\n([^`]*)```\n\n```text\n([^`]*)```", page)
-        self.assertEqual(len(programs), page.count("```cpp"))
-        for number, (source, output) in enumerate(programs, 1):
-            with self.subTest(number=number):
-                process = self.start(sample("guide-start", number))
-                self.assertEqual("".join(process.stdout.readline() for _ in output.splitlines()), output)
-                if "node.run()" in source:
-                    process.terminate()
-                self.assertEqual(process.wait(PATIENCE_S), 0)
+    def test_each_program_of_the_guides_prints_the_text_below_it(self):
+        for name in ("receptionist", "actors"):
+            page = (SOURCES / f"docs/guide/{name}.md").read_text("utf-8")
+            programs = re.findall(r"```cpp\n([^`]*)```\n\n```text\n([^`]*)```", page)
+            self.assertTrue(programs)
+            self.assertEqual(len(programs), page.count("int main("))
+            for number, (source, output) in enumerate(programs, 1):
+                with self.subTest(page=name, number=number):
+                    process = self.start(sample(name, number))
+                    self.assertEqual("".join(process.stdout.readline() for _ in output.splitlines()), output)
+                    if "node.run()" in source:
+                        wait_until_it_handles(process, signal.SIGTERM)
+                        process.terminate()
+                    self.assertEqual(process.wait(PATIENCE_S), 0)
 
     def test_the_first_program_runs_without_arguments_until_sigint_or_sigterm(self):
         for number in (signal.SIGINT, signal.SIGTERM):
@@ -59,7 +73,7 @@ class SamplesTest(unittest.TestCase):
     def test_help_names_the_options(self):
         result = run(sample(), "--name", "anna", "--help")
         self.assertEqual(result.returncode, 0)
-        self.assertRegex(result.stdout, r"(?s)^Usage: sample-guide-start-1 .*--name.*--listen.*--seed")
+        self.assertRegex(result.stdout, r"(?s)^Usage: sample-receptionist-1 .*--name.*--listen.*--seed")
 
     def test_wrong_usage_gets_one_line(self):
         for words, status, complaint in ((["--sead", "a:1"], 2, "--sead: no such option"),
@@ -70,7 +84,7 @@ class SamplesTest(unittest.TestCase):
             with self.subTest(words=words):
                 result = run(sample(), *words)
                 self.assertEqual((result.returncode, result.stdout), (status, ""))
-                self.assertRegex(result.stderr, f"^sample-guide-start-1: error: .*{complaint}.*\n$")
+                self.assertRegex(result.stderr, f"^sample-receptionist-1: error: .*{complaint}.*\n$")
 
     def test_a_port_in_use_gets_one_line(self):
         _, address = self.start_greeter()

@@ -1,5 +1,5 @@
-"""`cmake --install` installs the headers that the guides name. The names in docs/actors/reference.md and the examples
-in the headers' comments compile against the installed files."""
+"""`cmake --install` installs the headers that the manual names. The names in library_names.txt and the examples in
+the headers' comments compile against the installed files."""
 
 import glob
 import os
@@ -93,15 +93,10 @@ def read(*path):
         return file.read()
 
 
-def reference_rows():
-    """Yields the qualified names and the headers of each table row in docs/actors/reference.md."""
-    for row in re.findall(r"^\| *`.*", read(SOURCES, "docs/actors/reference.md"), re.MULTILINE):
-        names, headers = (re.findall(r"`([^`]+)`", cell) for cell in row.split("|")[1:3])
-        # An unqualified name is in the namespace of the row's first name. If the first name is unqualified too, the row
-        # lists messages of the receptionist.
-        namespace = names[0].rpartition("::")[0] or "muster::receptionist"
-        yield [f"muster::{name.removeprefix('muster::')}" if "::" in name else f"{namespace}::{name}"
-               for name in names], headers
+def public_names():
+    """Yields the qualified names and the headers of each line in library_names.txt."""
+    for headers, names in re.findall(r"^([^#\n]+): (.*)", read(SOURCES, "tests/integration/library_names.txt"), re.M):
+        yield names.split(), headers.split()
 
 
 class InstallTest(unittest.TestCase):
@@ -119,8 +114,9 @@ class InstallTest(unittest.TestCase):
         self.assertEqual(result.returncode, 0, text + result.stderr[:4000])
 
     def test_headers_that_the_guides_name_are_installed_and_internal_test_headers_are_not(self):
-        named_headers = {header for guide in glob.glob(os.path.join(SOURCES, "docs/*/guide-*.md"))
-                         for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(guide))}
+        named_headers = {header for folder in ("guide", "reference")
+                         for page in glob.glob(os.path.join(SOURCES, "docs", folder, "*.md"))
+                         for header in re.findall(r"muster/([a-z_/]+\.hpp)", read(page))}
         self.assertIn("actor/test_system.hpp", named_headers)
         for header in named_headers:
             self.assertTrue(os.path.exists(os.path.join(self.headers, header)), header)
@@ -135,14 +131,13 @@ class InstallTest(unittest.TestCase):
 
     def test_names_in_the_reference_compile_against_the_installed_headers(self):
         text = ""
-        # For each table row of the reference, include the row's headers and then use its names. Include muster.hpp
-        # only afterwards: it declares nearly all names, so the test would pass even if a row named the wrong header.
-        for names, headers in reference_rows():
+        # For each line of the list, include its headers and then use its names. Include muster.hpp only afterwards:
+        # it declares nearly all names, so the test would pass even if a line named the wrong header.
+        for names, headers in public_names():
             text += "".join(f"#include <muster/{header}>\n" for header in headers)
             text += "".join(f"namespace uses_{name.replace('::', '_')} {{ using {name}; }}\n" for name in names)
         self.assertIn("using muster::cluster::try_join;", text)
-        named_headers = re.findall(r"(?:muster/)?([a-z_/]+\.hpp)", read(SOURCES, "docs/actors/reference.md"))
-        text += "".join(f"#include <muster/{header}>\n" for header in sorted({*named_headers, *RELEASED_HEADERS}))
+        text += "".join(f"#include <muster/{header}>\n" for header in RELEASED_HEADERS)
         self.compile(text)
 
     def test_the_setting_of_an_arbiter_works_only_if_the_program_links_the_arbiter(self):
@@ -164,7 +159,7 @@ class InstallTest(unittest.TestCase):
             self.assertIn("the arbiter etcd needs endpoints", run(program))
 
     def test_each_pkg_config_module_links_with_the_command_of_the_manual(self):
-        [command] = re.findall(r"`(g\+\+ .*pkg-config.*)`", read(SOURCES, "docs/actors/guide-start.md"))
+        [command] = re.findall(r"`(g\+\+ .*pkg-config.*)`", read(SOURCES, "docs/guide/receptionist.md"))
         [modules] = glob.glob(os.path.join(self.prefix, "**/pkgconfig"), recursive=True)
         folder = self.enterContext(tempfile.TemporaryDirectory(prefix="muster-pkg-config-"))
         with open(os.path.join(folder, "greeter.cpp"), "w", encoding="utf-8") as file:

@@ -64,7 +64,7 @@ class WithoutIceTest(unittest.TestCase):
     def build_programs(self, option):
         (self.folder / "CMakeLists.txt").write_text(PROJECT)
         shutil.copy(SOURCES / "tests/released/0.2.0/chat.cpp", self.folder)
-        guide = (SOURCES / "docs/actors/guide-testing.md").read_text("utf-8")
+        guide = (SOURCES / "docs/guide/actors.md").read_text("utf-8").split("## Test a cluster")[1]
         (self.folder / "failover.cpp").write_text(guide.split("```cpp\n")[1].split("```")[0])
         launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
         run("cmake", "-S", self.folder, "-B", self.folder / "build", "-G", "Ninja", option, *launcher,

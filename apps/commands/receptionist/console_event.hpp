@@ -14,7 +14,7 @@
 namespace muster::apps {
 
 /// An event that the console (`muster receptionist`) prints: a name and ordered fields. Names and fields are a stable
-/// interface, which docs/actors/guide-receptionist-command.md describes.
+/// interface, which docs/reference/actor-command.md describes.
 struct console_event {
   std::string_view name;  ///< must point to a string literal
   boost::json::object fields;
