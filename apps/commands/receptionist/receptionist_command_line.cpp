@@ -32,7 +32,7 @@ COMMANDS, one on each line; put words with spaces in double quotes
   help                        show this list
 
 PROPERTIES
-  Give any property of the cluster (docs/actors/configuration.md), of Ice or of IceSSL as --Name=Value, or in a file.
+  Give any property of the cluster (docs/reference/actor-properties.md), of Ice or of IceSSL as --Name=Value, or in a file.
   Name the file with --config, or with --Ice.Config=FILE if it has Ice's format. The command line overrides both.
 
 EXAMPLES
@@ -45,7 +45,7 @@ EXAMPLES
     subscribe printer
     send printer "hello, printers"
 
-  The same for a script, with one JSON object on each line (docs/actors/guide-receptionist-command.md):
+  The same for a script, with one JSON object on each line (docs/reference/actor-command.md):
     {program} --name B --seed "tcp -h 127.0.0.1 -p 4070" --json
 
 EXIT STATUS
@@ -69,7 +69,7 @@ struct receptionist_parser {
                    "node starts a new cluster.")
         ->type_name("ENDPOINT")
         ->allow_extra_args(false);
-    app.add_option("--config", file, "A configuration file (docs/actors/configuration.md).")->type_name("FILE");
+    app.add_option("--config", file, "A configuration file (docs/reference/actor-properties.md).")->type_name("FILE");
     app.add_flag("--json", out.writes_json, "Write one JSON object on each line, for scripts.");
   }
 
