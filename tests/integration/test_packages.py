@@ -74,6 +74,12 @@ class PackagesTest(unittest.TestCase):
         with open(self.root + path, encoding="utf-8") as file:
             return file.read()
 
+    def test_muster_has_a_manual_page_for_each_command(self):
+        pages = {os.path.basename(path).partition(".")[0] for path in self.files("muster") if "/man1/" in path}
+        built = os.listdir(os.path.join(BUILD, "man"))
+        self.assertEqual(pages, {name.removesuffix(".1") for name in built})
+        self.assertIn("muster-servers-logs", pages)
+
     def test_there_are_two_packages_of_one_version(self):
         architecture = run("dpkg", "--print-architecture").strip()
         self.assertEqual({name: os.path.basename(package) for name, package in self.packages.items()},
@@ -102,6 +108,7 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/muster/alerts.yml": "-rw-r--r--",
             "/usr/share/bash-completion/completions/muster": "-rw-r--r--",
             "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
+            **{path: "-rw-r--r--" for path in self.files("muster") if "/man1/muster-" in path},
         })
         self.assertIn("muster 0.4.0", run(self.root + "/usr/bin/muster", "--version"))
 

@@ -1,12 +1,14 @@
 """Promoting a slave to replace a lost master, and what happens when the old master returns."""
 
 import glob
+import json
 import os
 import signal
 import subprocess
 import unittest
 
 import Ice
+from support.commands import muster
 from support.grid import INSTANCE, MUSTER, Grid, wait_until
 from support.ice_client import IceGrid, admin_session, communicator, locator_of
 from support.objects import administration, wait_active_slaves
@@ -130,6 +132,20 @@ class PromotionTest(unittest.TestCase):
                         f"--Ice.Default.Locator={self.grid.locator_of(self.new)}"], check=True, timeout=60)
         self.assertEqual(object_names(self.new), ["acknowledged", "after", "tail"])
         wait_until(lambda: object_names(self.old) == ["acknowledged", "after", "tail"], "the slave has the change")
+
+    def test_a_tail_is_listed_and_applied_with_a_report_in_json(self):
+        self.lose_a_tail_and_promote()
+        self.old.replica_name = "slave9"
+        locator = self.grid.locator_of(self.new)
+        self.old.start(**{"Ice.Default.Locator": locator})
+        tail, = glob.glob(os.path.join(self.old.database, "diverged-*"))
+        for options in ([], ["--apply", f"--Ice.Default.Locator={locator}"]):
+            report = json.loads(muster("db", "diverged", tail, "--json", *options))
+            self.assertEqual((report["replica"], report["master_term"], report["total"]), ("slave9", 2, 1))
+            change, = report["changes"]
+            self.assertIn("tail", change["change"])
+            self.assertEqual((change["applied"], change["error"]), (bool(options), None))
+        self.assertEqual(object_names(self.new), ["acknowledged", "tail"])
 
     def test_a_tail_with_changes_of_every_kind_can_be_applied_again(self):
         self.check_tail_of_every_kind(f"--Ice.Default.Locator={self.grid.locator_of(self.new)}")

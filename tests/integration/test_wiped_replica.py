@@ -1,5 +1,6 @@
 """A replica of `muster registry` loses its disk. The nodes stay with the replicas that have the data."""
 
+import json
 import shutil
 import unittest
 
@@ -74,6 +75,7 @@ class WipedMasterTest(OperatorTest):
         self.assertIn("not the data folder", muster("nodes", "leave", self.grid.directory, status=1))
         self.node.stop()
         muster("nodes", "leave", self.node.data)
+        self.assertEqual(json.loads(muster("nodes", "leave", self.node.data, "--json"))["outcome"], "left")
         self.node.start()
         self.wait_problems()
 
