@@ -37,8 +37,8 @@ std::string operands_of(const verb_parser& verb) {
 }
 
 std::vector<std::string> usage_of(const verb_parser& verb) {
-  std::vector<std::string> lines;
-  for (const auto& words : verb.manual.usage) lines.push_back(verb.full_name() + (words.empty() ? "" : " ") + words);
+  auto lines = verb.manual.usage;
+  for (auto& line : lines) line.insert(0, verb.full_name() + (line.empty() ? "" : " "));
   if (!lines.empty()) return lines;
   if (!verb.verbs().empty()) lines.push_back(verb.full_name() + " VERB [ARGUMENTS]");
   if (!verb.needs_verb()) lines.push_back(verb.full_name() + operands_of(verb) + " [OPTIONS]");
