@@ -8,6 +8,7 @@
 #include <fmt/format.h>
 
 #include "apps/subcommands.hpp"
+#include "muster/grid/node/processes/output_copier.hpp"
 
 namespace muster::apps {
 
@@ -31,6 +32,7 @@ static int run_program(const std::string& program, const std::vector<std::string
   // When started through a symlink with one of these names, `muster` acts as IceGrid's program of that name.
   if (program == "icegridregistry") return run_registry(program, arguments);
   if (program == "icegridnode") return run_node(program, arguments);
+  if (program == os::output_copier_name) return os::copy_output();
   const auto command = config::parse_command_line(arguments);
   if (!command) {
     print_error("muster", command.error().message);

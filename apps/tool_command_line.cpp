@@ -14,6 +14,7 @@ Usage: muster VERB [ARGUMENTS]
 
   agent           run this machine's agent, with or without a replica
   run             run copies of any program as a service, or update them
+  logs            show or follow the output of all copies of a program
   registry        run one replica of the registry, as master or as slave
   node            run one node, which starts and watches the servers of applications
   status          show the grid's problems, replicas, nodes and servers
@@ -87,8 +88,8 @@ result<command> parse_command_line(std::span<const std::string> arguments) {
   if (verb_name == "ping") return as_command(parse_ping(rest));
   return fail(
       errc::invalid_argument,
-      "muster {}: no such verb; the verbs are agent, run, registry, node, status, servers, nodes, replicas, services, "
-      "cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help",
+      "muster {}: no such verb; the verbs are agent, run, logs, registry, node, status, servers, nodes, replicas, "
+      "services, cluster, app, events, token, tls, receptionist, db, ping and completion; see muster --help",
       verb_name);
 }
 

@@ -56,6 +56,7 @@ void add_agent_options(CLI::App& app, agent_options& to) {
   app.add_flag("--require-token", to.requires_token, "HTTP callers on this machine need a token too.");
   app.add_flag("--run-programs", to.runs_programs, "Run the programs that applications deploy on this machine.");
   add_text("--services", "DIR", to.services, "A folder of JSON or HCL files that define services and checks.");
+  app.add_flag("--script-checks", to.runs_scripts, "Let those files define checks that run a script.");
   add_text("--meta", "KEY=VALUE", to.meta, "Metadata of this machine. May be repeated.");
   app.add_flag("--print-config", to.prints_config, "Show the properties, and start nothing.");
 }

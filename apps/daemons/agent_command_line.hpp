@@ -17,6 +17,7 @@ struct agent_options {
   bool is_insecure{false};
   bool requires_token{false};
   bool runs_programs{false};
+  bool runs_scripts{false};
   bool prints_config{false};
   std::string name{};
   std::string bind{};

@@ -278,6 +278,7 @@ config::property_map properties_of(const agent_plan& plan, const config::propert
   }
   if (options.requires_token) out["Muster.Agent.Http.RequireToken"] = "1";
   if (!options.services.empty()) out["Muster.Agent.Services.Directory"] = options.services;
+  if (options.runs_scripts) out["Muster.Agent.Services.ScriptChecks"] = "1";
   for (const auto& pair : options.meta) {
     out["Muster.Agent.Meta." + pair.substr(0, pair.find('='))] = pair.substr(pair.find('=') + 1);
   }

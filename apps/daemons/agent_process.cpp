@@ -14,9 +14,12 @@ namespace {
 constexpr std::chrono::seconds open_request_wait_max{3};
 
 agent_runtime::agent_driver::options driver_options_of(const config::node_settings& node) {
-  return {node.name, node.registry.has_value(), *node.agent,
+  return {node.name,
+          node.registry.has_value(),
+          *node.agent,
           std::filesystem::path{node.data_directory} / "muster" / "services",
-          node.registry ? arbiter::endpoints_of(node.registry->arbiter) : std::vector<std::string>{}};
+          node.registry ? arbiter::endpoints_of(node.registry->arbiter) : std::vector<std::string>{},
+          node.default_user};
 }
 
 agent_runtime::agent_door::replica_door door_of(registry_process* collocated) {
@@ -42,7 +45,8 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                [this] {
                  door_.wake();
                  resolver_.wake();
-               }}},
+               },
+               node.process_tools()}},
       door_{driver_, name_, settings_, door_of(collocated), std::bind_front(&agent_process::metrics_page, this)},
       resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 
@@ -73,6 +77,13 @@ result<void> agent_process::open(const config::property_map& properties, const I
   }
   inherited_ = {};
   return {};
+}
+
+void agent_process::read_definitions() {
+  driver_.reload([&log = log_](const result<void>& outcome) {
+    log.write(outcome ? event{severity::info, "definitions_read"}
+                      : event{severity::error, "definitions_refused"}.with("message", outcome.error().message));
+  });
 }
 
 os::passed_sockets agent_process::hand_over() {

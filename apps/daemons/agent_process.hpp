@@ -26,6 +26,8 @@ class agent_process {
   /// The node must have locked its directory. See `machine_watch` for `on_address_lost`.
   [[nodiscard]] result<void> open(const config::property_map& properties, const Ice::CommunicatorPtr& communicator,
                                   std::function<void()> on_address_lost, os::passed_sockets inherited);
+  /// After `open`: reads the folder of definitions again, and logs the outcome. Any thread may call it.
+  void read_definitions();
   /// Before a reload, while the node still has its sessions: answers the open requests, and returns the sockets.
   [[nodiscard]] os::passed_sockets hand_over();
 

@@ -78,12 +78,12 @@ int serve(const daemon_description& description, const os::own_program& program,
           os::passed_sockets inherited) {
   lifetime process_lifetime;
   const configuration& loaded = description.loaded_configuration;
-  const bool ignores_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
+  const bool survives_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
   std::atomic<successor> next_program{};
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
-    if (signal == SIGHUP && ignores_hangup) return;
+    if (signal == SIGHUP && survives_hangup) return process_lifetime.hang_up();
     if (signal == SIGUSR2) {
       const auto found = examine_successor(description, program);
       if (!found) return log.write(event{severity::error, "reload_refused"}.with("message", found.error().message));
@@ -147,6 +147,18 @@ void lifetime::end(std::string reason) {
 void lifetime::reach(milestone& awaited) {
   const std::lock_guard lock{mutex_};
   if (!std::exchange(awaited.is_reached, true)) changed_.notify_all();
+}
+
+void lifetime::on_hangup(std::function<void()> handler) {
+  const std::lock_guard lock{mutex_};
+  on_hangup_ = std::move(handler);
+  if (on_hangup_ && std::exchange(has_missed_hangup_, false)) on_hangup_();
+}
+
+void lifetime::hang_up() {
+  const std::lock_guard lock{mutex_};
+  has_missed_hangup_ = !on_hangup_;
+  if (on_hangup_) on_hangup_();
 }
 
 std::string lifetime::wait() {

@@ -29,6 +29,9 @@ class lifetime {
   /// Asks the daemon to end. Only the reason of the first call is kept. An empty reason means a clean stop.
   void end(std::string reason);
   void reach(milestone& awaited);
+  /// Sets what SIGHUP does; `handler` must not block. A signal that has come without a handler is passed to it at once.
+  void on_hangup(std::function<void()> handler);
+  void hang_up();
 
   /// Blocks until `end` is called, and returns the reason.
   [[nodiscard]] std::string wait();
@@ -41,6 +44,8 @@ class lifetime {
   std::mutex mutex_;
   std::condition_variable changed_;
   std::optional<std::string> end_reason_;
+  std::function<void()> on_hangup_;
+  bool has_missed_hangup_{false};
 };
 
 /// The daemon that `run_daemon` runs: a registry replica or a node. Only the main thread calls its functions.

@@ -7,6 +7,7 @@
 #include "muster/config/endpoint_text.hpp"
 #include "muster/grid/node/processes/machine.hpp"
 #include "muster/grid/node/protocol/message_codec.hpp"
+#include "muster/grid/registry/probes/check_warnings.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/os/entropy.hpp"
 
@@ -54,13 +55,13 @@ result<void> node_driver::open() {
   const auto on_output_lost = [this](const error& cause) {
     log_.write(event{severity::warning, "output_not_kept"}.with("message", cause.message));
   };
-  auto host = os::server_host::open(
-      {settings_.data_directory, settings_.output_directory, settings_.allows_root, settings_.output_bytes_max},
-      {.done = input_callback(&grid_node::node::handle_action_done),
-       .ended = input_callback(&grid_node::node::handle_process_ended),
-       .replaced = input_callback(&grid_node::node::handle_process_replaced),
-       .trash_failed = on_trash_failed,
-       .output_lost = on_output_lost});
+  auto host = os::server_host::open({settings_.data_directory, settings_.output_directory, settings_.allows_root,
+                                     settings_.output_bytes_max, /*copier_program=*/"/proc/self/exe"},
+                                    {.done = input_callback(&grid_node::node::handle_action_done),
+                                     .ended = input_callback(&grid_node::node::handle_process_ended),
+                                     .replaced = input_callback(&grid_node::node::handle_process_replaced),
+                                     .trash_failed = on_trash_failed,
+                                     .output_lost = on_output_lost});
   if (!host) return fail(std::move(host).error());
   host_ = *std::move(host);
   return load_grid();
@@ -247,7 +248,12 @@ void node_driver::perform(const grid_node::remote_call& call) {
 }
 
 void node_driver::perform(const grid_node::check_port& call, const call_answer& finish) {
-  checks_.run(call.check, [finish](const result<void>& outcome) { finish(outcome.map([] { return std::string{}; })); });
+  checks_.run(call.check, [this, call, finish](const result<void>& outcome) {
+    if (!outcome || !call.wants_warning) return finish(outcome.map([] { return std::string{}; }));
+    auto address = call.listed_address.value_or("");
+    if (call.listed_address && address.empty() && settings_.agent) address = settings_.agent->address;
+    probes::find_check_warning(checks_, call.check, {address, call.must_listen_there}, finish);
+  });
 }
 
 void node_driver::perform(const grid_node::read_error_output& call, const call_answer& finish) {

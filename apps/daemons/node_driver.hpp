@@ -48,6 +48,8 @@ class node_driver {
   /// As `open` has found them.
   [[nodiscard]] bool was_drained() const { return host_->files().is_drained(); }
   [[nodiscard]] bool knows_grid() const noexcept { return grid_.has_value(); }
+  /// After `open`.
+  [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }
   /// These act on a session that the agent has heard of. Any thread may call them.
   void send_for_agent(node_protocol::link_id link, const bytes& content);
   void close_for_agent(node_protocol::link_id link);

@@ -40,6 +40,7 @@ node_process::node_process(config::node_settings settings, config::property_map 
       driver_{settings_, inspector_, process_lifetime} {}
 
 node_process::~node_process() {
+  lifetime_.on_hangup(nullptr);
   if (agent_) agent_->driver().say_farewell();
   driver_.stop();
   os::passed_sockets unused;
@@ -126,6 +127,7 @@ result<void> node_process::open_agent(os::passed_sockets inherited) {
     agent_.reset();
     return opened;
   }
+  lifetime_.on_hangup([&agent = *agent_] { agent.read_definitions(); });
   using agent_runtime::agent_driver;
   driver_.share_with_agent({std::bind_front(&agent_driver::handle_session, &agent_->driver()),
                             std::bind_front(&agent_driver::handle_drained, &agent_->driver()),

@@ -758,6 +758,7 @@ components:
         restarts: {type: [integer, "null"]}
         last_failure: {oneOf: [{$ref: "#/components/schemas/Failure"}, {type: "null"}]}
         check_failure: {type: [string, "null"]}
+        warning: {type: [string, "null"], description: Why the passed check may mislead.}
         uptime_s: {type: [integer, "null"]}
         activation: {type: string}
         exe: {type: string}
@@ -949,7 +950,7 @@ components:
       required: [id, kind, target, interval, remove_after, health, notes, output]
       properties:
         id: {type: string}
-        kind: {enum: [ttl, http, tcp, maintenance, grpc, external]}
+        kind: {enum: [ttl, http, tcp, maintenance, grpc, external, script]}
         target: {type: [string, "null"]}
         interval: {type: [string, "null"]}
         remove_after: {type: [string, "null"]}

@@ -330,7 +330,8 @@ class CommandsTest(GridTest):
 
     def test_a_foreign_host_name_needs_a_token(self):
         for agent in self.both:
-            for host, status in (("consul:8500", 200), ("consul.service.consul", 200), ("evil.example", 403)):
+            for host, status in (("consul:8500", 200), ("consul.service.consul", 200), ("evil.example", 403),
+                                 ("host.docker.internal:8500", 200)):
                 self.assertEqual(agent.request("GET", "/v1/catalog/services", Host=host)[0], status, host)
             self.assertEqual(agent.request("GET", "/api/v1/nodes", Host="evil.example")[0], 403)
             for target in ("/v1/catalog/services", "/api/v1/nodes"):

@@ -429,6 +429,29 @@ class DefinitionFilesTest(unittest.TestCase):
             self.assertIn("8080", json.dumps(self.consul.get(path)), path)
         self.assertEqual([one["ID"] for one in self.consul.get("catalog/node-services/a")["Services"]], ["web"])
 
+    def test_a_check_of_an_address_that_the_machine_has_lost_fails_alone(self):
+        self.agent.properties["Muster.Agent.Services.CheckNetworks"] = "127.0.0.0/8"
+        self.write("db.hcl", {"service": {"name": "db", "check": {"tcp": "192.0.2.1:1", "interval": "1s"}}})
+        (self.folder / "old.json").mkdir()
+        self.agent.start().wait_health({"a/web": "passing"})
+        wait_until(lambda: "may not call 192.0.2.1" in self.consul.output("db"), "the check says why it fails")
+
+    def test_a_machine_with_20_checks_does_not_stop_the_agent(self):
+        self.write("jobs.json", {"checks": [{"name": f"job{number}", **ttl()} for number in range(20)]})
+        self.agent.start().consul.put("check/fail/job19")
+        wait_equal(lambda: len(self.grid.agents[0].consul.get("health/node/a")), 22)
+        self.grid.agents[0].wait_health({"a/web": "critical"})
+
+    def test_sighup_reads_the_folder_again_and_keeps_all_if_a_file_is_invalid(self):
+        self.agent.start()
+        self.write("db.json", {"service": {"name": "db", "port": 1}})
+        self.agent.signal(signal.SIGHUP)
+        wait_equal(self.ports, {"web": 8080, "db": 1})
+        self.write("db.json", b"{")
+        self.agent.signal(signal.SIGHUP)
+        self.agent.wait_log("definitions_refused")
+        self.assertEqual(self.ports(), {"web": 8080, "db": 1})
+
     def test_lua_can_print_the_index(self):
         index = self.agent.start().request("GET", "/v1/catalog/services")[1]["X-Consul-Index"]
         self.assertEqual(f"{float(index):.14g}", index)

@@ -108,7 +108,7 @@ class ConsulTest(ServiceTest):
                 ({"Port": 65536}, "65535"), ({"Port": "80"}, "number"), ({"Tags": ["t"] * 129}, "128"),
                 ({"Tags": "t"}, "list"), ({"Meta": {"a b": "c"}}, "letters"), ({"Address": "h:80"}, "port"),
                 ({"Prot": 80}, "'Prot'"), ({"Check": {"Args": ["true"], "Interval": "1s"}}, "script"),
-                ({"Check": {"TTL": "10"}}, "10s"), ({"Check": {"TTL": "1ms"}}, "100ms"),
+                ({"Check": {"TTL": "10"}}, "10s"), ({"Check": {"TTL": "-1s"}}, "10s"),
                 ({"Check": {"TTL": "2000000h"}}, "years"), ({"Checks": [ttl()] * 17}, "16"),
                 ({"Check": {"HTTP": "http://localhost/"}}, "Interval"),
                 ({"Check": {"HTTP": "ftp://localhost/", "Interval": "1s"}}, "URL")):

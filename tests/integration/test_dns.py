@@ -39,6 +39,17 @@ class DnsTest(ServiceTest):
         self.agent.put("check/pass/service:c")
         self.assertEqual(len({self.dig("+short", "web.service.consul") for _ in range(30)}), 2)
 
+    def test_a_reverse_lookup_gives_the_node_or_else_the_services(self):
+        self.start_replicas()
+        self.agent.register("a", Address="192.0.2.1")
+        self.agent.register("b", Name="db", Address="2001:db8::1")
+        self.assertEqual(self.short("-x", "192.0.2.1"), ["web.service.dc1.consul."])
+        self.assertEqual(self.short("-x", "2001:db8::1"), ["db.service.dc1.consul."])
+        self.agent.call("PUT", "catalog/register", {"Node": "box", "Address": "192.0.2.1"})
+        self.assertEqual(self.short("-x", "192.0.2.1"), ["box.node.dc1.consul."])
+        for words in ("-x 192.0.2.9", "2.0.192.in-addr.arpa PTR", "1.2.0.192.in-addr.arpa A", "in-addr.arpa PTR"):
+            self.assertIn("REFUSED", self.dig(*words.split()))
+
     def fill(self, name, count):
         for number in range(count):
             self.agent.register(f"{name}-{number}", Name=name, Address=f"127.1.{number // 250}.{number % 250 + 1}")

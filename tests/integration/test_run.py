@@ -131,7 +131,11 @@ class RefusalTest(RunTest):
                 (["w" * 64, *WEB], "up to 63"),
                 (["Consul", *WEB], "built in"),
                 (["web", "--port", "80000", *WEB], "--port"),
-                (["web", "--copies", "0", *WEB], "--copies"),
+                (["web", "--copies", "-1", *WEB], "--copies"),
+                (["web", "--copies", "2", "--tag", "blue"], "only --copies"),
+                (["web", "--start-first", "--port", "8080", *WEB], "exclude each other"),
+                (["web", "--stop-signal", "STOP", *WEB], "--stop-signal"),
+                (["web", "--stop-timeout", "0s", *WEB], "from 1s to 1h"),
                 (["web", "--copies", "many", *WEB], "--copies"),
                 (["web", "--env", "COLOUR", *WEB], "NAME=VALUE"),
                 (["web", "--env", "=red", *WEB], "NAME=VALUE"),
@@ -262,6 +266,19 @@ class PlacementTest(RunTest):
         self.assertEqual(self.servers("pid"), {"web-1": first["web-1"]})
         wait_equal(lambda: list(filter(is_alive, self.starts())), [first["web-1"]])
 
+    def test_a_change_of_the_copies_alone_keeps_to_the_chosen_nodes(self):
+        self.run_copies(1, "--on", "b")
+        for count in (0, 2):
+            self.muster("run", "web", "--copies", count, "--delay", 0)
+        self.assertEqual(list(self.servers("node").values()), ["b", "b"])
+
+    def test_copies_return_to_the_nodes_that_have_their_files_after_zero_copies(self):
+        self.assertEqual(self.run_copies(2), ["a", "b"])
+        self.assertIn("muster run web --copies 2", self.muster("run", "web", "--copies", 0, "--delay", 0))
+        self.muster("run", "other", "--on", "a", *WEB)
+        self.muster("run", "web", "--copies", 1)
+        self.assertEqual(self.servers("node")["web-1"], "a")
+
     def test_on_chooses_the_nodes_and_moves_a_copy_off_a_node_that_is_down(self):
         self.assertEqual(self.run_copies(2, "--on", "b"), ["b", "b"])
         self.second.stop()
@@ -317,6 +334,8 @@ class OutputTest(RunTest):
         """Returns when the lines are written, and the file is within its limit again."""
         ask(self.port, f"/write/{first}/{last}")
         ask(self.port)
+        wait_until(lambda: any(file.read_text().endswith(f".{last}\n") for file in self.file.parent.glob("web-1.out*")),
+                   "the last line has arrived")
         wait_until(lambda: self.file.stat().st_size <= MIB, "the file is small again")
 
     def test_a_flood_of_output_leaves_its_newest_lines_in_two_small_files(self):

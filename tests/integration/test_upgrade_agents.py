@@ -81,6 +81,17 @@ class EachDirection:
         self.server.consul.put("maintenance?enable=true")
         self.wait_health({"a/db": "critical"}, "db")
 
+    def test_a_machine_with_many_checks_and_a_script_stays_listed(self):
+        folder = Path(self.grid.directory, "services")
+        folder.mkdir()
+        checks = [{"name": f"job{number:02}", **ttl()} for number in range(20)]
+        script = {"args": ["true"], "interval": "1s"}
+        (folder / "a.json").write_text(json.dumps({"checks": checks, "service": {"name": "db", "check": script}}))
+        current = self.add("m", MUSTER, self.server, "--services", folder, "--script-checks").start()
+        self.wait_health({"m/db": "passing"}, "db")
+        current.consul.put("check/fail/job19")
+        self.wait_health({"m/db": "critical"}, "db")
+
     def test_the_instances_of_the_plain_agent_go_when_it_stops_and_are_critical_when_it_is_killed(self):
         self.agent.consul.register("w")
         self.server.wait_health({"n/w": "passing"})

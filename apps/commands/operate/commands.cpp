@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <future>
+#include <tuple>
 
 #include <boost/json/serialize.hpp>
 
@@ -54,6 +55,15 @@ json::array in_restart_order(const command_line& line, const json::array& server
   return out;
 }
 
+void warn_of_next_start(const command_line& line, const json::value& server) {
+  const auto activation = field(server, "activation");
+  if (field(server, "enabled") != "true" || (activation != "always" && activation != "on-demand")) return;
+  std::ignore = std::fflush(stdout);
+  print_warning(line.program,
+                fmt::format("{0} will start again {1}; to keep it stopped, first run: muster servers disable {0}",
+                            printable(field(server, "id")), activation == "always" ? "at once" : "on demand"));
+}
+
 /// Returns the answers of the servers for which the verb has succeeded.
 json::array apply_to_servers(const command_line& line, const api_client& registry, const json::array& servers) {
   const bool describes = line.verb == "describe";
@@ -82,6 +92,7 @@ json::array apply_to_servers(const command_line& line, const api_client& registr
     }
     if (!line.writes_json && describes) fmt::print("{}{}", i == 0 ? "" : "\n", detail_view(*answer));
     if (!line.writes_json && !describes) fmt::print("{}: {}\n", id, printable(state_text(*answer)));
+    if (line.verb == "stop") warn_of_next_start(line, *answer);
     answers.push_back(*std::move(answer));
   }
   return answers;

@@ -24,5 +24,6 @@ using command_line = config::operate_command_line;
 [[nodiscard]] result<int> command_token(const command_line& line, const api_client& registry);
 /// Defined in logs.cpp.
 [[nodiscard]] result<int> show_logs(const command_line& line, const api_client& registry, const json::array& servers);
+[[nodiscard]] result<int> show_logs_by_name(command_line line, const api_client& registry);
 
 }  // namespace muster::apps::operate

@@ -17,6 +17,7 @@ struct operate_row {
 
 constexpr auto operate_rows = std::to_array<operate_row>({
     {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch"},
+    {"logs", "", "Show the output of all copies of a program.", "web -f"},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},
     {"servers", "describe", "Show all that is known about servers.", "shop-1"},
     {"servers", "start", "Start servers, and wait until they are active.", "'shop-*'"},
@@ -73,6 +74,12 @@ CLI::Option* add_parameter(CLI::App& parser, operate_command_line::pairs& to, co
   return parser.add_option_function<std::string>(option, set, description)->type_name(type_name);
 }
 
+void add_log_options(CLI::App& parser, operate_command_line& line) {
+  parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
+  add_parameter(parser, line.parameters, "-n,--lines", "N", "Begin with the last N lines (default 100; -1 for all).");
+  add_parameter(parser, line.parameters, "--file", "FILE", "stdout, stderr or a <log> (default: the first two).");
+}
+
 void add_server_options(CLI::App& parser, operate_command_line& line, std::vector<std::string>& words) {
   parser
       .add_option("ID", words,
@@ -86,10 +93,7 @@ void add_server_options(CLI::App& parser, operate_command_line& line, std::vecto
     add_parameter(parser, line.parameters, "--delay", "TIME", "How long a withdrawn member still runs (default 1s).")
         ->check(check_delay);
   }
-  if (line.verb != "logs") return;
-  parser.add_flag("-f,--follow", line.follows, "Keep running, and show new lines.");
-  add_parameter(parser, line.parameters, "-n,--lines", "N", "Begin with the last N lines (default 100; -1 for all).");
-  add_parameter(parser, line.parameters, "--file", "FILE", "stdout, stderr or a <log> (default: the first two).");
+  if (line.verb == "logs") add_log_options(parser, line);
 }
 
 /// Like `add_parameter`, for an option that may be repeated.
@@ -135,6 +139,11 @@ void add_operate_options(CLI::App& parser, operate_command_line& line, std::vect
   }
   if (line.noun == "status") {
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
+  } else if (line.noun == "logs") {
+    parser.add_option("NAME", line.name, "An application, a deployed service, a replica group or a server.")
+        ->type_name("")
+        ->required();
+    add_log_options(parser, line);
   } else if (line.noun == "servers") {
     add_server_options(parser, line, words);
   } else if (line.noun == "services") {
@@ -214,7 +223,9 @@ bool is_token_verb(std::span<const std::string> arguments) {
 
 result<operate_command_line> parse_operate_command_line(std::span<const std::string> arguments) {
   const std::string& noun = arguments.front();
-  if (noun == "status") return parse_operate_verb(operate_rows.front(), arguments.subspan(1));
+  if (const auto* row = std::ranges::find(operate_rows, noun, &operate_row::noun); row->verb.empty()) {
+    return parse_operate_verb(*row, arguments.subspan(1));
+  }
   if (arguments.size() == 1 || asks_for_help(arguments[1])) return operate_command_line{.help = overview_of(noun)};
   for (const auto& row : operate_rows) {
     if (row.noun == noun && row.verb == arguments[1]) return parse_operate_verb(row, arguments.subspan(2));

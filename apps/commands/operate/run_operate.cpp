@@ -11,6 +11,7 @@ result<int> run_operate_verb(const operate::command_line& line) {
   if (line.verb == "watch") return operate::watch_services(line);
   if (line.verb == "leave") return operate::leave_grid(line);
   const operate::api_client registry{line.properties};
+  if (line.noun == "logs") return operate::show_logs_by_name(line, registry);
   if (line.verb == "list") return operate::list_items(line, registry);
   if (line.noun == "services") return operate::command_service(line, registry);
   if (line.noun == "token") return operate::command_token(line, registry);

@@ -1,8 +1,11 @@
 // `muster run`: finds the grid, deploys the program as an application, and reports how its copies are doing.
 
+#include <algorithm>
 #include <chrono>
+#include <functional>
 #include <memory>
 #include <thread>
+#include <tuple>
 
 #include "apps/commands/app/commands.hpp"
 #include "apps/commands/operate/api_client.hpp"
@@ -27,11 +30,11 @@ void pause_between_polls() {
   std::this_thread::sleep_for(std::chrono::milliseconds{20});  // tidy: allow, because it polls another process
 }
 
-/// What the grid has before the change.
+/// What the grid has before the change, and what it should have afterwards.
 struct starting_point {
   std::unique_ptr<operate::api_client> grid;
-  bool is_deployed{false};
-  std::vector<std::string> nodes{};  ///< of each copy
+  std::optional<program_application> deployed{};
+  program_application wanted{};
 };
 
 std::string obstacle_of(const boost::json::value& node) {
@@ -41,9 +44,7 @@ std::string obstacle_of(const boost::json::value& node) {
   return runs_programs == "true" ? "" : "runs no programs; start its agent with --run-programs";
 }
 
-/// Returns nothing if there is no such application.
-result<std::optional<std::map<std::string, std::string>>> read_placement(const operate::api_client& grid,
-                                                                         const std::string& name) {
+result<bool> is_deployed(const operate::api_client& grid, const std::string& name) {
   const auto applications = grid.call("GET", {"applications"});
   if (!applications) return fail(applications.error());
   std::string namesake;
@@ -51,50 +52,71 @@ result<std::optional<std::map<std::string, std::string>>> read_placement(const o
     const auto other = field(application, "name");
     if (namesake != name && in_lower_case(other) == in_lower_case(name)) namesake = other;
   }
-  if (namesake.empty()) return std::nullopt;
-  if (namesake != name) {
-    return fail(errc::already_exists, "there is an application '{}', and DNS ignores upper and lower case", namesake);
-  }
-  const auto servers = grid.call("GET", {"servers"}, {{"app", name}});
-  if (!servers) return fail(servers.error());
-  std::map<std::string, std::string> placed;
-  for (const auto& server : servers->as_array()) placed[field(server, "id")] = field(server, "node");
-  return placed;
+  if (namesake.empty() || namesake == name) return !namesake.empty();
+  return fail(errc::already_exists, "there is an application '{}', and DNS ignores upper and lower case", namesake);
 }
 
-result<void> check_may_replace(const operate::api_client& grid, const std::string& name) {
+/// Returns nothing if there is no such application.
+result<std::optional<program_application>> read_deployed(const operate::api_client& grid, const std::string& name) {
+  const auto exists = is_deployed(grid, name);
+  if (!exists || !*exists) return exists.map([](bool) { return std::optional<program_application>{}; });
   const auto application = grid.call("GET", {"applications", name});
   if (!application) return fail(application.error());
   const auto* descriptor = application->as_object().if_contains("descriptor");
-  if (descriptor != nullptr && field(*descriptor, "description") == run_description) return {};
+  if (auto made = descriptor != nullptr ? read_program_application(name, *descriptor) : std::nullopt) return made;
   return fail(errc::already_exists,
               "application '{}' was not made by `muster run`; choose another name, or change it with `muster app`",
               name);
 }
 
-result<void> survey(const config::deploy_program& wanted, starting_point& found) {
-  const auto listed = found.grid->call("GET", {"nodes"});
-  const auto placed = listed ? read_placement(*found.grid, wanted.name) : fail(listed.error());
+/// `program` is empty if the command changes only the number of copies.
+result<program_application> plan_application(config::deploy_program command, const program_template& program,
+                                             const std::optional<program_application>& deployed,
+                                             const std::vector<known_node>& nodes) {
+  const auto before = deployed.value_or(program_application{command.name});
+  auto out = before;
+  if (!program.exe.empty()) out.program = program;
+  if (out.program.exe.empty()) {
+    return fail(errc::invalid_argument, "there is no service '{}' yet, so the program must follow `--`", command.name);
+  }
+  if (program.exe.empty() && command.nodes.empty()) command.nodes = before.allowed_nodes;
+  out.allowed_nodes = command.nodes;
+  const auto& last_nodes = before.nodes.empty() ? before.former_nodes : before.nodes;
+  out.former_nodes = command.copies == 0 ? last_nodes : std::vector<std::string>{};
+  auto placed = place_copies(command, out.program.has_fixed_port(), nodes, last_nodes);
   if (!placed) return fail(placed.error());
+  out.nodes = *std::move(placed);
+  const auto [old_node, new_node] = std::ranges::mismatch(before.nodes, out.nodes);
+  const bool moves_copy = old_node != before.nodes.end() && new_node != out.nodes.end();
+  const bool replaces_copies = !before.nodes.empty() && (out.program != before.program || moves_copy);
+  // A rollout starts the servers that it adds, and only then withdraws and stops those that it removes.
+  if (command.starts_first && replaces_copies) out.has_second_ids = !before.has_second_ids;
+  return out;
+}
+
+result<void> survey(const config::deploy_program& command, const program_template& program, starting_point& found) {
+  const auto listed = found.grid->call("GET", {"nodes"});
+  const auto deployed = listed ? read_deployed(*found.grid, command.name) : fail(listed.error());
+  if (!deployed) return fail(deployed.error());
   std::vector<known_node> nodes;
   for (const auto& node : listed->as_array()) {
     nodes.push_back({field(node, "name"), obstacle_of(node), node.at("servers").to_number<std::uint64_t>()});
   }
-  found.is_deployed = placed->has_value();
-  return place_copies(wanted, nodes, placed->value_or(std::map<std::string, std::string>{})).map([&](auto chosen) {
-    found.nodes = std::move(chosen);
+  found.deployed = *deployed;
+  return plan_application(command, program, found.deployed, nodes).map([&](auto planned) {
+    found.wanted = std::move(planned);
   });
 }
 
 /// Tries again while the agent may be starting.
-result<starting_point> await_grid(const config::deploy_program& wanted) {
+result<starting_point> await_grid(const config::deploy_program& command, const program_template& program) {
   auto deadline = os::now() + agent_start_timeout;
   for (;; pause_between_polls()) {
     starting_point found{
-        std::make_unique<operate::api_client>(wanted.properties, ice::admin_client::purpose::for_writing)};
+        std::make_unique<operate::api_client>(command.properties, ice::admin_client::purpose::for_writing)};
     const auto caller = found.grid->call("GET", {"caller"});
     if (caller) deadline = std::min(deadline, os::now() + agent_settle_timeout);
-    auto outcome = caller ? survey(wanted, found) : fail(caller.error());
+    auto outcome = caller ? survey(command, program, found) : fail(caller.error());
     if (caller && field(*caller, "right") != "admin") {
       outcome = fail(errc::unavailable,
                      "this needs an administrator: set MUSTER_TOKEN to the grid's first token, or to one "
@@ -109,16 +131,17 @@ result<starting_point> await_grid(const config::deploy_program& wanted) {
 }
 
 /// Needs no grid: without one, the copies go to the nodes of `--on`, or to this machine.
-result<void> print_descriptor(const config::deploy_program& wanted) {
-  starting_point found{std::make_unique<operate::api_client>(wanted.properties)};
-  if (!survey(wanted, found)) {
+result<void> print_descriptor(const config::deploy_program& command, const program_template& program) {
+  starting_point found{std::make_unique<operate::api_client>(command.properties)};
+  if (auto surveyed = survey(command, program, found); !surveyed) {
+    if (program.exe.empty()) return surveyed;
     std::vector<known_node> nodes{{os::host_name()}};
-    for (const auto& name : wanted.nodes) nodes.push_back({name});
-    auto placed = place_copies(wanted, nodes, /*placed=*/{});
-    if (!placed) return fail(placed.error());
-    found.nodes = *std::move(placed);
+    for (const auto& name : command.nodes) nodes.push_back({name});
+    auto planned = plan_application(command, program, /*deployed=*/std::nullopt, nodes);
+    if (!planned) return fail(planned.error());
+    found.wanted = *std::move(planned);
   }
-  fmt::print("{}", descriptor_text(wanted, found.nodes));
+  fmt::print("{}", descriptor_text(found.wanted));
   return {};
 }
 
@@ -128,12 +151,12 @@ struct copies_tally {
   std::string trouble{};  ///< of the first copy that is neither
 };
 
-result<copies_tally> count_copies(const operate::api_client& grid, const config::deploy_program& wanted) {
+result<copies_tally> count_copies(const operate::api_client& grid, const program_application& wanted) {
   const auto service = grid.call("GET", {"services", wanted.name});
   if (!service) return fail(service.error());
   copies_tally tally;
-  for (std::size_t number = 1; std::cmp_less_equal(number, wanted.copies); ++number) {
-    const auto id = server_of_copy(wanted.name, number);
+  for (std::size_t copy = 0; copy < wanted.nodes.size(); ++copy) {
+    const auto id = wanted.server_of(copy);
     const auto& instances = service->at("instances").as_array();
     const auto* one = std::ranges::find(instances, id, [](const auto& entry) { return field(entry, "server"); });
     if (one != instances.end() && field(*one, "health") == "passing") {
@@ -148,7 +171,23 @@ result<copies_tally> count_copies(const operate::api_client& grid, const config:
   return tally;
 }
 
-result<void> report_copies(const operate::api_client& grid, const config::deploy_program& wanted) {
+/// Copies often share a cause, so only the first warning is printed.
+void print_check_warning(const operate::api_client& grid, const std::string& name) {
+  const auto servers = grid.call("GET", {"servers"}, {{"app", name}}).value_or(boost::json::array{});
+  for (const auto& server : servers.as_array()) {
+    const auto warning = field(server, "warning");
+    if (warning.empty()) continue;
+    std::ignore = std::fflush(stdout);
+    return print_warning("muster run", operate::printable(fmt::format("'{}': {}", field(server, "id"), warning)));
+  }
+}
+
+result<void> report_copies(const operate::api_client& grid, const program_application& wanted) {
+  if (wanted.nodes.empty()) {
+    fmt::print("{0}: 0 of 0 passing\nTo start it again: muster run {0} --copies {1}\n", wanted.name,
+               std::max<std::size_t>(wanted.former_nodes.size(), 1));
+    return {};
+  }
   const auto deadline = os::now() + agent_settle_timeout;
   auto tally = count_copies(grid, wanted);
   while ((!tally || !tally->trouble.empty()) && os::now() < deadline) {
@@ -156,44 +195,50 @@ result<void> report_copies(const operate::api_client& grid, const config::deploy
     tally = count_copies(grid, wanted);
   }
   if (!tally) return fail(tally.error());
-  fmt::print("{}: {} of {} passing{}\n", wanted.name, tally->passing, wanted.copies,
+  fmt::print("{}: {} of {} passing{}\n", wanted.name, tally->passing, wanted.nodes.size(),
              tally->asleep != 0 ? fmt::format(", {} asleep until somebody asks for the service", tally->asleep) : "");
+  print_check_warning(grid, wanted.name);
   return tally->trouble.empty() ? result<void>{} : fail(errc::conflict, "{}", tally->trouble);
 }
 
-result<void> deploy(const config::deploy_program& wanted) {
-  const auto start = await_grid(wanted);
+result<void> deploy(const config::deploy_program& command, const program_template& program) {
+  const auto start = await_grid(command, program);
   if (!start) return fail(start.error());
   const auto& grid = *start->grid;
-  if (auto allowed = start->is_deployed ? check_may_replace(grid, wanted.name) : result<void>{}; !allowed) {
-    return allowed;
-  }
-  operate::pairs policy{{start->is_deployed ? "rolling" : "wait", "true"}};
-  if (start->is_deployed && !wanted.delay.empty()) policy.emplace_back("delay", wanted.delay);
+  const auto& wanted = start->wanted;
+  operate::pairs policy{{start->deployed ? "rolling" : "wait", "true"}};
+  if (start->deployed && !command.delay.empty()) policy.emplace_back("delay", command.delay);
   bool is_unchanged = false;
   const auto deployed = app::with_progress(
       [&] { return grid.call("GET", {"applications"}); }, wanted.name,
       [&] {
-        return grid.call("POST", {"applications", "sync"}, policy, descriptor_text(wanted, start->nodes))
+        return grid.call("POST", {"applications", "sync"}, policy, descriptor_text(wanted))
             .map([&](const auto& change) { is_unchanged = field(change, "outcome") == "unchanged"; });
       });
   auto outcome = deployed.and_then([&] { return report_copies(grid, wanted); });
-  if (is_unchanged) fmt::print("Nothing has changed. To restart it: muster servers restart --app {}\n", wanted.name);
-  if (read_placement(grid, wanted.name).value_or(std::nullopt)) {
-    fmt::print("To remove it: muster app remove {}\n", wanted.name);
+  if (deployed && start->deployed && start->deployed->nodes.size() != wanted.nodes.size()) {
+    fmt::print("The number of copies has changed from {} to {}.\n", start->deployed->nodes.size(), wanted.nodes.size());
   }
+  if (is_unchanged && !wanted.nodes.empty()) {
+    fmt::print("Nothing has changed. To restart it: muster servers restart --app {}\n", wanted.name);
+  }
+  if (is_deployed(grid, wanted.name).value_or(false)) fmt::print("To remove it: muster app remove {}\n", wanted.name);
   return outcome;
 }
 
 }  // namespace
 
 int run(const config::deploy_program& command) {
-  const auto wanted = resolve_program(command);
-  const auto outcome = wanted.and_then(command.prints ? print_descriptor : deploy);
+  const auto program = command.command.empty() ? check_only_scales(command).map([] { return program_template{}; })
+                                               : template_of(command);
+  const auto outcome =
+      program.and_then(std::bind_front(command.prints ? print_descriptor : deploy, std::cref(command)));
   if (outcome) return 0;
   std::fflush(stdout);
-  print_error("muster run", operate::printable(outcome.error().message));
-  return wanted ? 1 : 2;
+  auto message = outcome.error().message;
+  std::ranges::replace(message, '\n', ' ');  // the master gives each node that has failed a line
+  print_error("muster run", operate::printable(message));
+  return program ? 1 : 2;
 }
 
 }  // namespace muster::apps

@@ -1,6 +1,7 @@
 #include "apps/commands/run/placement.hpp"
 
 #include <algorithm>
+#include <map>
 #include <tuple>
 
 namespace muster::apps {
@@ -27,30 +28,25 @@ result<std::vector<known_node>> candidates_for(const config::deploy_program& wan
 
 }  // namespace
 
-std::string server_of_copy(const std::string& service, std::size_t number) {
-  return fmt::format("{}-{}", service, number);
-}
-
-result<std::vector<std::string>> place_copies(const config::deploy_program& wanted,
+result<std::vector<std::string>> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
                                               const std::vector<known_node>& nodes,
-                                              const std::map<std::string, std::string>& placed) {
+                                              const std::vector<std::string>& placed) {
+  std::vector<std::string> out(static_cast<std::size_t>(wanted.copies));
+  if (out.empty()) return out;
   const auto candidates = candidates_for(wanted, nodes);
   if (!candidates) return fail(candidates.error());
-  std::vector<std::string> out(static_cast<std::size_t>(wanted.copies));
   std::map<std::string, int> copies_on;
-  for (std::size_t i = 0; i < out.size(); ++i) {
-    const auto found = placed.find(server_of_copy(wanted.name, i + 1));
-    if (found == placed.end()) continue;
-    if (!wanted.nodes.empty() && std::ranges::count(wanted.nodes, found->second) == 0) continue;
-    if (wanted.port != 0 && copies_on[found->second] != 0) continue;
-    out[i] = found->second;
+  for (std::size_t i = 0; i < std::min(out.size(), placed.size()); ++i) {
+    if (!wanted.nodes.empty() && std::ranges::count(wanted.nodes, placed[i]) == 0) continue;
+    if (has_fixed_port && copies_on[placed[i]] != 0) continue;
+    out[i] = placed[i];
     ++copies_on[out[i]];
   }
   const auto load_of = [&](const known_node& one) { return std::tuple{copies_on[one.name], one.servers, one.name}; };
   for (auto& node : out) {
     if (!node.empty()) continue;
     node = std::ranges::min_element(*candidates, {}, load_of)->name;
-    if (++copies_on[node] > 1 && wanted.port != 0) {
+    if (++copies_on[node] > 1 && has_fixed_port) {
       return fail(errc::invalid_argument, "with --port each copy needs a node of its own, and there are too few for {}",
                   wanted.copies);
     }

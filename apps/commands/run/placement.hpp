@@ -1,7 +1,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <string>
 #include <vector>
 
@@ -15,13 +14,10 @@ struct known_node {
   std::uint64_t servers{0};
 };
 
-/// The id of a copy's server. The first copy is number 1.
-[[nodiscard]] std::string server_of_copy(const std::string& service, std::size_t number);
-
-/// Returns the node of each copy. `placed` has the nodes of the servers that are deployed already, by their ids. Such a
-/// copy stays, unless `--on` leaves out its node. Each other copy goes to the node that has the fewest.
-[[nodiscard]] result<std::vector<std::string>> place_copies(const config::deploy_program& wanted,
+/// Returns the node of each copy. `placed` has the nodes of the copies that are deployed already. Such a copy stays,
+/// unless `--on` leaves out its node. Each other copy goes to the node that has the fewest.
+[[nodiscard]] result<std::vector<std::string>> place_copies(const config::deploy_program& wanted, bool has_fixed_port,
                                                             const std::vector<known_node>& nodes,
-                                                            const std::map<std::string, std::string>& placed);
+                                                            const std::vector<std::string>& placed);
 
 }  // namespace muster::apps

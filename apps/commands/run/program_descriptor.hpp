@@ -1,22 +1,36 @@
 #pragma once
 
+#include <optional>
 #include <string>
-#include <string_view>
 #include <vector>
 
-#include "apps/commands/run/run_command_line.hpp"
+#include <boost/json/value.hpp>
+
+#include "apps/commands/run/program_template.hpp"
 
 namespace muster::apps {
 
-/// `muster run` replaces only applications that have this description.
-inline constexpr std::string_view run_description =
-    "Made by muster run. Without this description, that leaves it alone.";
+/// The application of one service of `muster run`.
+struct program_application {
+  std::string name{};
+  program_template program{};
+  std::vector<std::string> nodes{};          ///< of each copy
+  std::vector<std::string> allowed_nodes{};  ///< of `--on`; they are stored for a later change of `--copies` alone
+  std::vector<std::string> former_nodes{};   ///< after `--copies 0`: where the copies were, and may have their files
+  /// With `--start-first` the old and the new copies run side by side, so their ids change between `web-1` and
+  /// `web-1b`.
+  bool has_second_ids{false};
 
-/// Makes the paths of the program and of its folder absolute, and `check` a value of `Muster.Check` or empty. Fails
-/// with `invalid_argument` for what a descriptor cannot say.
-[[nodiscard]] result<config::deploy_program> resolve_program(config::deploy_program wanted);
+  /// What follows the name in the id of a copy's server. The first copy has the index 0.
+  [[nodiscard]] std::string label_of(std::size_t copy) const;
+  [[nodiscard]] std::string server_of(std::size_t copy) const { return name + '-' + label_of(copy); }
+};
 
-/// The XML of an application with one copy on each of `nodes`, which may repeat. `wanted` has been resolved.
-[[nodiscard]] std::string descriptor_text(const config::deploy_program& wanted, const std::vector<std::string>& nodes);
+[[nodiscard]] std::string descriptor_text(const program_application& application);
+
+/// Reads the JSON of a descriptor. Returns nothing unless it has the description of `muster run`. If it was edited
+/// beyond what that command writes, the result may have fewer copies, or no program.
+[[nodiscard]] std::optional<program_application> read_program_application(const std::string& name,
+                                                                          const boost::json::value& descriptor);
 
 }  // namespace muster::apps

@@ -18,6 +18,7 @@ EXAMPLES
   muster run web --copies 3 --check /health -- ./web --port '{port}'
   muster run web --copies 3 --check /health -- ./web-2 --port '{port}'     replaces one copy after the other
   muster run reports --on-demand -- ./reports --port '{port}'              starts at the first DNS query
+  muster run web --copies 0                                                stops all copies, and keeps the service
   muster app remove web
 )";
 
@@ -39,14 +40,22 @@ std::string check_grace(const std::string& text) {
   return is_valid ? "" : "expected a time from 100ms to 1h";
 }
 
+std::string check_stop_timeout(const std::string& text) {
+  const auto timeout = check_delay(text).empty() ? parse_duration(text) : std::nullopt;
+  const bool is_valid = timeout && *timeout >= std::chrono::seconds{1} && *timeout <= std::chrono::hours{1};
+  return is_valid ? "" : "expected a time from 1s to 1h";
+}
+
 void add_run_options(CLI::App& app, deploy_program& out) {
   app.add_option("NAME", out.name, "The name of the service, and of its application.")
       ->type_name("")
       ->required()
       ->check(check_service_name);
-  app.add_option("--copies", out.copies, "How many copies to run (default 1).")
+  app.add_option("--copies", out.copies,
+                 "How many copies to run, up to 1,000 (default 1). 0 stops the service and keeps it. Without a "
+                 "program, only this number changes.")
       ->type_name("N")
-      ->check(CLI::Range(1, 1000).description(""));
+      ->check(CLI::Range(0, 1000).description(""));
   app.add_option("--port", out.port, "The program's fixed port. Each machine then takes only one copy.")
       ->type_name("N")
       ->check(CLI::Range(1, 65535).description(""));
@@ -62,6 +71,14 @@ void add_run_options(CLI::App& app, deploy_program& out) {
   app.add_option("--delay", out.delay, "How long a copy is out of DNS before an update stops it (default 1s).")
       ->type_name("TIME")
       ->check(check_delay);
+  app.add_flag("--start-first", out.starts_first, "In an update, start the new copies before the old ones stop.");
+  app.add_option("--stop-signal", out.stop_signal,
+                 "The signal that asks a copy to end: TERM (default), INT, QUIT, HUP, USR1, USR2, WINCH or KILL.")
+      ->type_name("SIGNAL");
+  app.add_option("--stop-timeout", out.stop_timeout,
+                 "How long a copy may take to end before it is killed, from 1s to 1h (default 60s).")
+      ->type_name("TIME")
+      ->check(check_stop_timeout);
   app.add_option("--env", out.environment, "Set an environment variable; may be repeated.")
       ->type_name("NAME=VALUE")
       ->check(check_variable)
@@ -88,7 +105,10 @@ result<run_command> parse_run(std::span<const std::string> arguments) {
   add_run_options(parser.app(), out);
   const auto separator = std::ranges::find(arguments, "--");
   const std::span own{arguments.begin(), separator};
-  if (std::ranges::none_of(own, asks_for_help) && (arguments.end() - separator < 2 || separator[1].empty())) {
+  const bool only_scales = separator == arguments.end() &&
+                           std::ranges::any_of(own, [](const auto& word) { return word.starts_with("--copies"); });
+  const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
+  if (std::ranges::none_of(own, asks_for_help) && !has_program && !only_scales) {
     return fail(errc::invalid_argument, "muster run: the program must follow `--`, as in: muster run web -- ./web");
   }
   if (separator != arguments.end()) out.command.assign(separator + 1, arguments.end());

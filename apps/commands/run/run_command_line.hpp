@@ -14,7 +14,7 @@ namespace muster::config {
 /// `muster run NAME … -- PROGRAM …`
 struct deploy_program {
   std::string name{};
-  std::vector<std::string> command{};  ///< the program and its arguments; never empty
+  std::vector<std::string> command{};  ///< the program and its arguments; empty to change only `copies`
   int copies{1};
   int port{0};          ///< 0: each node chooses
   std::string check{};  ///< a path, `tcp`, `none`, or a value of `Muster.Check`
@@ -25,7 +25,10 @@ struct deploy_program {
   std::string user{};
   std::vector<std::string> tags{};
   std::vector<std::string> nodes{};
+  std::string stop_signal{};
+  std::string stop_timeout{};
   bool restarts_failing{false};
+  bool starts_first{false};
   bool is_on_demand{false};
   bool prints{false};
   std::vector<std::pair<std::string, std::string>> properties{};  ///< they lead to the grid

@@ -42,7 +42,7 @@ agent_door::agent_door(agent_driver& agent, const std::string& name, const confi
       collocated_{std::move(collocated)},
       metrics_{std::move(metrics)},
       backend_{agent, settings},
-      consul_{backend_, {name, settings.services.datacenter, settings.address, settings.http.port}, strand_} {
+      consul_{backend_, {name, settings.services.datacenter, settings.address}, strand_} {
   strand_.at_turn_end([this] {
     is_awake_ = false;
     strand_.wake_at(consul_.turn());

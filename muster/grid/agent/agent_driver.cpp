@@ -174,6 +174,26 @@ void agent_driver::take_notes(const agents::grid_facts& facts) {
   });
 }
 
+void agent_driver::start_probe(const services::probe& wanted) {
+  const auto done = [this, wanted](services::probe_outcome outcome) {
+    strand_.post([this, wanted, outcome = std::move(outcome)] { finish_probe(wanted, outcome); });
+  };
+  if (wanted.check.kind != catalog::check_kind::script) {
+    return checks_.run(wanted, current_guard().guard_for(wanted.check.origin), done);
+  }
+  // The disk may have a script from an earlier start, if the files could not replace it.
+  options_.settings.runs_scripts ? scripts_.run(wanted.check, done) : done({.output = "this agent runs no scripts"});
+}
+
+void agent_driver::finish_probe(const services::probe& wanted, const services::probe_outcome& outcome) {
+  const auto now = strand_.now();
+  if (outcome.is_own_failure && now >= next_own_failure_event_at_) {
+    next_own_failure_event_at_ = now + std::chrono::minutes{1};
+    ports_.log.write(event{severity::warning, "check_not_run"}.with("message", outcome.output));
+  }
+  core_->handle_probe(wanted, outcome, now);
+}
+
 void agent_driver::apply_effects() {
   core_->handle_machine(machine_);
   auto effects = core_->poll_ready(os::wall_clock_ms(), strand_.now());
@@ -191,13 +211,7 @@ void agent_driver::apply_effects() {
       strand_.post([this, outcome = store_->store(changes)] { core_->handle_stored(outcome, strand_.now()); });
     });
   }
-  for (const auto& wanted : effects.probes) {
-    checks_.run(
-        wanted, current_guard().guard_for(wanted.check.origin), [this, wanted](services::probe_outcome outcome) {
-          strand_.post(
-              [this, wanted, outcome = std::move(outcome)] { core_->handle_probe(wanted, outcome, strand_.now()); });
-        });
-  }
+  for (const auto& wanted : effects.probes) start_probe(wanted);
   for (const auto& [caller, outcome] : effects.answers) edits_.extract(caller).mapped()(outcome);
   for (auto& [id, answer] : effects.http_answers) {
     const auto found = calls_.find(id);

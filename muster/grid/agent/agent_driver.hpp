@@ -14,6 +14,7 @@
 #include "muster/grid/agent/check_guard.hpp"
 #include "muster/grid/agent/grid_notes.hpp"
 #include "muster/grid/agent/knowledge_file.hpp"
+#include "muster/grid/agent/script_checks.hpp"
 #include "muster/grid/agent/service_store.hpp"
 #include "muster/grid/daemon/settings/agent_settings.hpp"
 #include "muster/grid/registry/probes/check_runner.hpp"
@@ -37,12 +38,14 @@ class agent_driver {
     config::agent_settings settings{};
     std::filesystem::path directory{};
     std::vector<std::string> arbiter_endpoints{};  ///< as far as this process knows them without a replica
+    std::string script_user{};                     ///< as in a server's descriptor
   };
   struct ports {
     event_log& log;
     std::function<void(agents::link_id, const bytes&)> send;
     std::function<void(agents::link_id)> close;
     std::function<void()> on_knowledge;  ///< `current` has changed
+    os::process_tools processes;
   };
 
   agent_driver(options settings, ports dependencies);
@@ -89,6 +92,8 @@ class agent_driver {
   void keep_marking_alive();
   void take_notes(const agents::grid_facts& facts);
   void apply_effects();
+  void start_probe(const services::probe& wanted);
+  void finish_probe(const services::probe& wanted, const services::probe_outcome& outcome);
 
   const options options_;
   const ports ports_;
@@ -108,11 +113,13 @@ class agent_driver {
   std::uint64_t last_number_{0};
   grid_notes notes_{found_notes_};
   agents::machine_state machine_;
+  instant next_own_failure_event_at_{};
 
   std::optional<service_store> store_;  ///< belongs to `disk_`
   os::strand strand_{{.name = "agent"}};
   os::strand disk_{{.name = "agent disk"}};
   probes::check_runner checks_;
+  script_checks scripts_{ports_.processes, options_.script_user};
 };
 
 }  // namespace muster::agent_runtime

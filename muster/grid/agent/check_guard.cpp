@@ -20,8 +20,9 @@ probes::address_guard check_guard::guard_for(const catalog::check_origin& origin
 }
 
 result<void> check_guard::admit(catalog::service_edit& wanted, bool is_from_own_machine) const {
-  for (auto* check : services::checks_in(wanted)) {
-    check->origin.machine = is_from_own_machine ? "localhost" : "";
+  const auto checks = services::checks_in(wanted);
+  for (auto* check : checks) check->origin.machine = is_from_own_machine ? "localhost" : "";
+  for (const auto* check : checks) {
     const auto target = target_of(*check);
     const auto address = target ? config::parse_ip_address(target->host) : std::nullopt;
     if (!address) continue;

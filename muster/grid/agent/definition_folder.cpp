@@ -8,10 +8,12 @@
 #include <utility>
 #include "muster/base/ascii.hpp"
 #include "muster/grid/agent/check_guard.hpp"
+#include "muster/grid/agent/script_checks.hpp"
 #include "muster/grid/catalog/apply_services.hpp"
 #include "muster/grid/daemon/text_file.hpp"
 #include "muster/grid/front_end/consul/bodies.hpp"
 #include "muster/grid/front_end/consul/definition_file.hpp"
+#include "muster/grid/services/edits.hpp"
 
 namespace muster::agent_runtime {
 namespace {
@@ -29,7 +31,7 @@ result<std::set<std::filesystem::path>> definition_files_in(const std::filesyste
        next.increment(failure)) {
     const auto& file = next->path();
     if (file.filename().string().starts_with('.')) continue;  // editors keep their own files so
-    if (syntax_of(file)) out.insert(file);
+    if (std::error_code ignored; syntax_of(file) && !next->is_directory(ignored)) out.insert(file);
   }
   if (failure) return fail(errc::invalid_argument, "cannot read '{}': {}", folder.string(), failure.message());
   return out;
@@ -39,6 +41,13 @@ struct definition {
   std::filesystem::path file;
   catalog::service_edit edit;
 };
+
+result<void> admit_scripts(definition& one, const config::agent_settings& settings) {
+  const auto is_script = [](const auto* check) { return check->kind == catalog::check_kind::script; };
+  if (std::ranges::none_of(services::checks_in(one.edit), is_script)) return {};
+  if (settings.runs_scripts) return check_may_define_scripts(one.file);
+  return fail(errc::permission_denied, "it runs a script, which needs the agent's option --script-checks");
+}
 
 /// Applies the definition to `defined`, which has the earlier ones.
 result<void> add_definition(catalog::service_edit edit, catalog::state& defined) {
@@ -62,6 +71,11 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   if (settings.definitions_directory.empty()) return {};
   const auto files = definition_files_in(settings.definitions_directory);
   if (!files) return fail(files.error());
+  const auto warn = [log](const std::filesystem::path& file, std::string_view text) {
+    if (log == nullptr) return;
+    log->write(event{severity::warning, "configuration_warning"}.with("message",
+                                                                      fmt::format("'{}': {}", file.string(), text)));
+  };
   std::vector<definition> all;
   for (const auto& file : *files) {
     const auto text = os::read_text_file(file, consul::body_bytes_max);
@@ -69,10 +83,9 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
     auto read = consul::read_definition_file(*text, *syntax_of(file));
     if (!read) return fail(read.error().code, "'{}': {}", file.string(), read.error().message);
     for (auto& edit : read->edits) all.push_back({file, std::move(edit)});
-    if (log == nullptr || read->ignored_settings.empty()) continue;
-    log->write(event{severity::warning, "configuration_warning"}.with(
-        "message", fmt::format("'{}': Muster ignores these settings of Consul's agent: {}", file.string(),
-                               fmt::join(read->ignored_settings, ", "))));
+    if (read->ignored_settings.empty()) continue;
+    warn(file,
+         fmt::format("Muster ignores these settings of Consul's agent: {}", fmt::join(read->ignored_settings, ", ")));
   }
   std::stable_partition(all.begin(), all.end(), [](const definition& one) {
     return std::holds_alternative<catalog::register_instance>(one.edit);
@@ -80,8 +93,13 @@ result<std::vector<catalog::service_edit>> read_definition_folder(const config::
   const check_guard guard{settings, /*arbiter_urls=*/{}};
   catalog::state defined;
   std::vector<catalog::service_edit> out;
-  for (auto& [file, edit] : all) {
-    auto added = guard.admit(edit, /*is_from_own_machine=*/true);
+  for (auto& one : all) {
+    auto& [file, edit] = one;
+    auto added = admit_scripts(one, settings);
+    // The machine may only have lost an address. The guard refuses each run of such a check, so that fails alone.
+    if (const auto allowed = guard.admit(edit, /*is_from_own_machine=*/true); !allowed) {
+      warn(file, allowed.error().message);
+    }
     if (added) added = add_definition(edit, defined);
     if (!added) {
       return fail(added.error().code, "'{}': '{}': {}", file.string(), summary_of(edit).subject, added.error().message);

@@ -25,10 +25,10 @@ inline constexpr auto health_names = std::to_array<std::string_view>({"passing",
 [[nodiscard]] std::optional<health> parse_health(std::string_view name);
 
 /// A check of the kind `maintenance` is always critical. Muster neither runs nor times an `external` one: its status is
-/// what was last written to the catalog.
-enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external };
+/// what was last written to the catalog. A `script` exists only at its agent; see `without_request`.
+enum class check_kind : std::uint8_t { ttl, http, tcp, maintenance, grpc, external, script };
 inline constexpr auto check_kind_names =
-    std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external"});
+    std::to_array<std::string_view>({"ttl", "http", "tcp", "maintenance", "grpc", "external", "script"});
 [[nodiscard]] constexpr std::string_view to_string(check_kind value) {
   return check_kind_names.at(static_cast<std::size_t>(value));
 }
@@ -39,6 +39,15 @@ struct check_origin {
   std::string machine{};  ///< the host name of the replica or agent that took it, if the caller ran on that machine
 
   friend bool operator==(const check_origin&, const check_origin&) = default;
+};
+
+/// The part of a check that only an agent can have. It stays on that agent's disk: no message and no export carries it.
+struct agent_only_fields {
+  std::vector<std::string> command{};  ///< of a script
+  std::string tls_server_name{};
+  bool has_tls_over_tcp{false};
+
+  friend bool operator==(const agent_only_fields&, const agent_only_fields&) = default;
 };
 
 struct check_definition {
@@ -61,6 +70,7 @@ struct check_definition {
   std::string body{};
   bool verifies_tls{true};
   bool follows_redirects{true};
+  agent_only_fields at_agent{};
 
   friend bool operator==(const check_definition&, const check_definition&) = default;
 };

@@ -1,5 +1,6 @@
 #include "muster/grid/catalog/registration_rules.hpp"
 
+#include <fmt/ranges.h>
 #include <chrono>
 #include <set>
 #include <utility>
@@ -12,11 +13,24 @@ namespace {
 constexpr std::string_view maintenance_prefix = "_service_maintenance:";
 constexpr std::size_t tagged_addresses_max = 16;
 constexpr std::size_t check_name_bytes_max = 512;
-constexpr std::int64_t interval_ms_min = 100;
 constexpr std::int64_t time_ms_max = std::chrono::milliseconds{std::chrono::days{3650}}.count();
+constexpr std::size_t request_bytes_max = 8192;
+
+result<void> check_command(const std::vector<std::string>& command) {
+  const auto whole = fmt::to_string(fmt::join(command, " "));
+  if (!command.empty() && !command.front().empty() && whole.size() <= request_bytes_max &&
+      whole.find('\0') == whole.npos) {
+    return {};
+  }
+  return fail(errc::invalid_argument,
+              "a script needs a program, and its arguments may have at most {} bytes and no NUL", request_bytes_max);
+}
 
 result<void> check_request(const check_definition& check) {
-  constexpr std::size_t request_bytes_max = 8192;
+  if (const auto& name = check.at_agent.tls_server_name;
+      name.size() > service_name_bytes_max || !is_word_with("-_.:", name)) {
+    return fail(errc::invalid_argument, "a check's TLSServerName must be a host name");
+  }
   if (!target_of(check)) {
     return fail(
         errc::invalid_argument,
@@ -47,10 +61,12 @@ result<void> check_one(const service_check& whole, std::string_view instance_id)
   }
   if (is_maintenance || check.kind == check_kind::external) return {};
   const auto [least, most] = std::minmax({check.interval_ms, check.timeout_ms, check.remove_after_ms});
-  if (check.interval_ms < interval_ms_min || least < 0 || most > time_ms_max) {
+  if (check.interval_ms < check_interval_ms_min || least < 0 || most > time_ms_max) {
     return fail(errc::invalid_argument,
-                "a check needs a TTL or an interval of at least {}ms, and no time above ten years", interval_ms_min);
+                "a check needs a TTL or an interval of at least {}ms, and no time above ten years",
+                check_interval_ms_min);
   }
+  if (check.kind == check_kind::script) return check_command(check.at_agent.command);
   if (check.kind != check_kind::ttl) return check_request(check);
   if (check.target.empty() && check.method.empty() && check.headers.empty() && check.body.empty()) return {};
   return fail(errc::invalid_argument, "a check with a TTL sends no request");
@@ -62,6 +78,22 @@ result<void> check_tagged_address(const std::string& tag, const std::string& add
   }
   if (auto valid = check_line("the tag of an address", tag, service_name_bytes_max); !valid) return valid;
   return check_line("a tagged address", address, service_name_bytes_max);
+}
+
+result<void> check_all(const std::vector<service_check>& checks, std::string_view instance_id, std::size_t count_max) {
+  std::set<std::string_view> ids;
+  std::size_t count = 0;
+  for (const auto& check : checks) {
+    if (check.definition.kind != check_kind::maintenance && ++count > count_max) {
+      return fail(errc::invalid_argument, "{} may have at most {} checks",
+                  instance_id.empty() ? "a node" : "an instance", count_max);
+    }
+    if (auto valid = check_one(check, instance_id); !valid) return valid;
+    if (!ids.insert(check.definition.id).second) {
+      return fail(errc::invalid_argument, "two checks have the id '{}'", check.definition.id);
+    }
+  }
+  return {};
 }
 
 }  // namespace
@@ -91,23 +123,12 @@ result<void> check_rules(const host& wanted) {
   for (const auto& [tag, address] : wanted.tagged_addresses) {
     if (auto valid = check_tagged_address(tag, address, wanted.tagged_addresses.size()); !valid) return valid;
   }
-  return check_rules(wanted.checks, /*instance_id=*/{});
+  return check_all(wanted.checks, /*instance_id=*/{},
+                   wanted.role == host_role::external ? checks_max : machine_checks_max);
 }
 
 result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id) {
-  std::set<std::string_view> ids;
-  std::size_t count = 0;
-  for (const auto& check : checks) {
-    if (check.definition.kind != check_kind::maintenance && ++count > checks_max) {
-      return fail(errc::invalid_argument, "{} may have at most {} checks",
-                  instance_id.empty() ? "a node" : "an instance", checks_max);
-    }
-    if (auto valid = check_one(check, instance_id); !valid) return valid;
-    if (!ids.insert(check.definition.id).second) {
-      return fail(errc::invalid_argument, "two checks have the id '{}'", check.definition.id);
-    }
-  }
-  return {};
+  return check_all(checks, instance_id, instance_id.empty() ? machine_checks_max : checks_max);
 }
 
 std::string maintenance_id_of(std::string_view instance_id) {
@@ -118,7 +139,16 @@ service_check without_request(const service_check& check) {
   const auto& whole = check.definition;
   check_definition shown{whole.id, whole.name, whole.notes, whole.kind, whole.interval_ms, whole.remove_after_ms};
   shown.target = whole.target.substr(0, whole.target.find('?'));
+  if (whole.kind == check_kind::script) {
+    shown.kind = check_kind::external;
+    shown.target = to_string(check_kind::script);
+  }
   return {std::move(shown), check.last};
+}
+
+std::string_view kind_name_of(const check_definition& check) {
+  const bool is_script = check.kind == check_kind::external && check.target == to_string(check_kind::script);
+  return to_string(is_script ? check_kind::script : check.kind);
 }
 
 std::string to_check_output(std::string_view text) {

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -11,22 +12,28 @@
 namespace muster::catalog {
 
 inline constexpr std::size_t check_output_bytes_max = 4096;
+inline constexpr std::int64_t check_interval_ms_min = 100;
 inline constexpr std::size_t agent_instances_max = 10'000;
 
 /// These fail with `invalid_argument`.
 [[nodiscard]] result<void> check_rules(const registration& wanted);
 [[nodiscard]] result<void> check_rules(const host& wanted);
-/// `instance_id` is empty for the checks of a host.
+/// `instance_id` is empty for the checks of an agent's host.
 [[nodiscard]] result<void> check_rules(const std::vector<service_check>& checks, std::string_view instance_id);
 
-/// Of an instance or a host, without the check for its maintenance.
+/// Of an instance or an external host, without the check for its maintenance.
 inline constexpr std::size_t checks_max = 16;
+/// The same for an agent's host. A replica of 0.3.0 accepts only `checks_max`.
+inline constexpr std::size_t machine_checks_max = 256;
 
 /// The id of the check that shows the maintenance of an instance, or of the host if `instance_id` is empty.
 [[nodiscard]] std::string maintenance_id_of(std::string_view instance_id);
 
-/// The check as other machines may see it: without the headers, the body and the query, which may hold secrets.
+/// The check as other machines may see it: without the headers, the body and the query, which may hold secrets. A
+/// script becomes an external check, because released programs know no other kind for it.
 [[nodiscard]] service_check without_request(const service_check& check);
+/// The name of the check's kind, as it was before `without_request`.
+[[nodiscard]] std::string_view kind_name_of(const check_definition& check);
 
 /// Makes any bytes a check's output: UTF-8, within the limit.
 [[nodiscard]] std::string to_check_output(std::string_view text);

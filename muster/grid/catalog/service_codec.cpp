@@ -7,8 +7,9 @@
 namespace muster::catalog {
 namespace {
 
-/// The second format adds tagged addresses, checks of gRPC, and external hosts.
-enum class service_format : std::uint8_t { first = 1, second = 2 };
+/// The second format adds tagged addresses, checks of gRPC, and external hosts. The third adds `agent_only_fields`, and
+/// is used only on an agent's disk.
+enum class service_format : std::uint8_t { first = 1, second = 2, third = 3 };
 
 using tagged_addresses = std::map<std::string, tagged_address>;
 
@@ -16,7 +17,10 @@ struct service_writer : record_writer<service_writer> {
   using record_writer::put;
 
   void put(const tagged_addresses& addresses) {
-    if (chosen == service_format::second) record_writer::put(addresses);
+    if (chosen >= service_format::second) record_writer::put(addresses);
+  }
+  void put(const agent_only_fields& fields) {
+    if (chosen >= service_format::third) record_writer::put(fields);
   }
 
   service_format chosen{};
@@ -27,11 +31,16 @@ struct service_reader : record_reader<service_reader> {
   using record_reader::record_reader;
 
   void get(health& status) { status = get_enum(in_, health::critical); }
-  void get(check_kind& kind) { kind = get_enum(in_, check_kind::external); }
+  void get(check_kind& kind) {
+    kind = get_enum(in_, found >= service_format::third ? check_kind::script : check_kind::external);
+  }
   void get(adapter_verdict& verdict) { verdict = get_enum(in_, adapter_verdict::gone); }
   void get(host_role& role) { role = get_enum(in_, host_role::server); }
   void get(tagged_addresses& addresses) {
-    if (found == service_format::second) record_reader::get(addresses);
+    if (found >= service_format::second) record_reader::get(addresses);
+  }
+  void get(agent_only_fields& fields) {
+    if (found >= service_format::third) record_reader::get(fields);
   }
 
   service_format found{};
@@ -45,6 +54,11 @@ bool is_new_record(const registration& record) {
 
 service_format second_if(bool is_needed) { return is_needed ? service_format::second : service_format::first; }
 
+service_format format_for(const registration& record) {
+  const auto needs_third = [](const service_check& check) { return check.definition.at_agent != agent_only_fields{}; };
+  return std::ranges::any_of(record.checks, needs_third) ? service_format::third : second_if(is_new_record(record));
+}
+
 template <typename Record>
 bytes encode_versioned(const Record& record, service_format format) {
   service_writer out;
@@ -55,12 +69,14 @@ bytes encode_versioned(const Record& record, service_format format) {
 }
 
 template <typename Record>
-result<Record> decode_versioned(std::string_view subject, byte_view input) {
+result<Record> decode_versioned(std::string_view subject, byte_view input,
+                                service_format newest = service_format::second) {
   if (input.empty()) return fail(errc::corrupt, "{} is empty", subject);
   service_reader in{input.subspan(1)};
   in.found = static_cast<service_format>(input.front());
-  if (in.found != service_format::first && in.found != service_format::second) {
-    return fail(errc::incompatible, "{} has format {}, but this program knows only 1 and 2", subject, input.front());
+  if (in.found < service_format::first || in.found > newest) {
+    return fail(errc::incompatible, "{} has format {}, but this program knows only 1 to {}", subject, input.front(),
+                static_cast<int>(newest));
   }
   Record record;
   in.get(record);
@@ -72,7 +88,7 @@ result<Record> decode_versioned(std::string_view subject, byte_view input) {
 
 row row_of(const stored_registration& record) {
   return {static_cast<std::uint8_t>(table::instances), record.row_key,
-          encode_versioned(*record.content, second_if(is_new_record(*record.content)))};
+          encode_versioned(*record.content, format_for(*record.content))};
 }
 
 row row_of(const withdrawal& record) {
@@ -115,7 +131,7 @@ hosted hosted_of(host_listing listing) {
 result<host_listing> decode_host(byte_view input) { return decode_versioned<host_listing>("an external node", input); }
 
 result<registration> decode_registration(byte_view input) {
-  return decode_versioned<registration>("an instance of a service", input);
+  return decode_versioned<registration>("an instance of a service", input, service_format::third);
 }
 
 result<withdrawal> decode_withdrawal(byte_view input) { return decode_versioned<withdrawal>("a withdrawal", input); }

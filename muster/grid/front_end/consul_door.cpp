@@ -20,6 +20,7 @@ os::http_response to_http(const consul::query_table::answer& answer, const consu
                          {"X-Consul-Knownleader", answer.knows_master ? "true" : "false"},
                          {"X-Consul-Lastcontact", std::to_string(since_contact.count())}},
                         answer.body};
+  if (!answer.header.first.empty()) out.headers.push_back(answer.header);
   if (age.is_stale) out.headers.emplace_back("X-Muster-Stale", "true");
   return out;
 }

@@ -10,7 +10,7 @@ namespace muster::front_end {
 consul::identity replica_backend::identity() const {
   const auto& settings = replica_.settings;
   const auto http = settings.http.value_or(config::http_settings{});
-  return {escape_invalid_utf8(settings.replica_name), settings.services.datacenter, http.host, http.port};
+  return {escape_invalid_utf8(settings.replica_name), settings.services.datacenter, http.host};
 }
 
 void replica_backend::admit(const api::credentials& sender, api::right needed, api::gatekeeper::admission_done done) {

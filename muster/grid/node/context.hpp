@@ -2,6 +2,9 @@
 
 #include <cstdint>
 #include <limits>
+#include <map>
+#include <set>
+#include <string>
 #include <utility>
 #include <vector>
 
@@ -33,6 +36,10 @@ struct context {
   std::uint64_t last_ticket{0};  ///< a *ticket* matches a `host_action` or `remote_call` with its result
   duration wall_clock_offset{};
   std::optional<instant> drained_at{};  ///< set while the node is drained: when its servers stop
+  /// By the name of a service, its assigned programs without Ice that have listened on their ports, under any plan.
+  std::map<std::string, std::set<std::string>> listeners{};
+  /// The same for those that got no warning, and so have not listened only on loopback.
+  std::map<std::string, std::set<std::string>> reachable_listeners{};
 
   [[nodiscard]] std::int64_t wall_clock_ms() const noexcept {
     return (now.time_since_epoch() + wall_clock_offset) / std::chrono::milliseconds{1};

@@ -67,6 +67,7 @@ enum class signal_scope : std::uint8_t {
 struct signal_process {
   std::string signal;  ///< "SIGTERM", "TERM" or "15"
   signal_scope scope{signal_scope::server};
+  bool asks_to_end{false};  ///< SIGTERM and SIGKILL always do
 };
 
 /// One of the server's processes registers this proxy.

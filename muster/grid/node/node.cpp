@@ -371,9 +371,10 @@ void node::send_reports() {
     changes.node = version >= node_protocol::version_with_conditions ? std::optional{condition} : std::nullopt;
     changes.runs_programs =
         version >= node_protocol::version_with_agents ? std::optional{shared_.settings.runs_programs} : std::nullopt;
+    changes.has_warnings = version >= node_protocol::version_with_warnings;
     if (std::ranges::find(reported_links_, link) == reported_links_.end()) {
       shared_.effects.messages.push_back(
-          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs}});
+          {link, node_protocol::report{statuses(), changes.node, changes.runs_programs, changes.has_warnings}});
     } else if (!changes.servers.empty() || has_new_condition) {
       shared_.effects.messages.push_back({link, changes});
     }

@@ -47,6 +47,11 @@ struct ping_adapter {
 /// Runs a check whose protocol is not Ice.
 struct check_port {
   descriptor::health_check check;
+  /// The process has not passed yet. If it does now, the result is the text of a `check_warning`.
+  bool wants_warning{false};
+  /// Set if the check's port is that of a service. An empty address stands for the machine's.
+  std::optional<std::string> listed_address{};
+  bool must_listen_there{false};  ///< otherwise that is only a warning
 };
 
 /// Reads the last lines of the server's error output.
@@ -70,7 +75,7 @@ struct call_done {
   std::string server;
   std::uint64_t ticket{0};
   std::optional<error> failure{};
-  std::string text{};  ///< the result of `map_user` or `read_error_output`
+  std::string text{};  ///< the result of `map_user`, `check_port` or `read_error_output`
 };
 
 /// A request to call an admin facet or to read a file. The driver carries it out, and passes the reply to

@@ -263,7 +263,7 @@ void server::handle(const call_done& done) {
     condition_.last_failure.output = done.text;
     output_ticket_ = 0;
   }
-  if (done.failure && done.ticket == shutdown_ticket_) send_to_host(signal_process{"SIGTERM"});
+  if (done.failure && done.ticket == shutdown_ticket_) send_stop_signal(signal_scope::server);
 }
 
 // --- State ---
@@ -284,6 +284,7 @@ node_protocol::server_status server::status() const {
   }
   snapshot.condition = condition_;
   snapshot.port.number = last_start_.port;
+  snapshot.warning = current_warning();
   snapshot.condition.awaits_check = has_binding_check() && !checking_.has_passed;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);

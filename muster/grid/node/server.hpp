@@ -129,6 +129,8 @@ class server {
     std::optional<std::string> failure{};  ///< of one of those
     std::uint32_t failure_count{0};        ///< in a row
     bool has_passed{false};
+    node_protocol::check_warning warning{};
+    std::optional<instant> unchecked_since{};  ///< since when the node has been unable to run the check
   };
 
   [[nodiscard]] bool adopt(const bytes& record);
@@ -138,8 +140,17 @@ class server {
   void forgive_failures();
   [[nodiscard]] instant forgiveness_time() const noexcept;
   void configure_check();
-  /// A program that names no check is held to its port once it has listened there. Until then it may be a worker.
-  [[nodiscard]] bool has_binding_check() const noexcept { return check_ && (!is_check_implied_ || has_listened_); }
+  /// A program that names no check is held to its port once a copy of its service has listened on this node. Until
+  /// then it may be a worker.
+  [[nodiscard]] bool has_binding_check() const noexcept {
+    return check_ && (!is_check_implied_ || shared_.listeners.contains(service_));
+  }
+  void set_service(std::string name);
+  [[nodiscard]] bool checks_listed_port() const;
+  [[nodiscard]] check_port describe_port_check() const;
+  [[nodiscard]] node_protocol::check_warning current_warning() const;
+  void note_own_failure(const error& cause);
+  void note_passed_check(const std::string& warning);
   [[nodiscard]] instant next_check_time() const noexcept;
   [[nodiscard]] bool is_warming_up() const noexcept;
   /// The time from a failed check to the next one, for a process that is awaited eagerly.
@@ -168,6 +179,7 @@ class server {
   [[nodiscard]] duration stop_delay() const;
   void begin_deactivation();
   void ask_process_to_end();
+  void send_stop_signal(signal_scope scope);
   void wait_for_leftovers();
   void kill_processes();
   void become_inactive();
@@ -255,7 +267,7 @@ class server {
   duration deactivation_timeout_{};
   instant start_time_{};
   instant deadline_{instant_never};       ///< when the activation or the deactivation times out
-  instant ask_to_end_at_{instant_never};  ///< when to send SIGTERM, if that is delayed
+  instant ask_to_end_at_{instant_never};  ///< when to send the stop signal, if that is delayed
 
   backoff restart_backoff_;
   std::optional<instant> restart_at_;  ///< the earliest restart of a server with the activation mode `always`
@@ -275,7 +287,7 @@ class server {
   std::optional<descriptor::health_check> check_;
   check_state checking_;
   bool is_check_implied_{false};
-  bool has_listened_{false};  ///< on its chosen port, under any plan
+  std::string service_;  ///< of `desired_plan_`; may be empty
 
   // The withdrawal and the proof.
   instant withdrawn_until_{};

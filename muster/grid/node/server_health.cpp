@@ -13,6 +13,8 @@ constexpr std::uint32_t crashes_in_a_row = 3;
 /// Failures are forgiven when a process has been active twice as long as the last one ran, within these bounds.
 constexpr duration probation_min = std::chrono::seconds{10};
 constexpr duration probation_max = std::chrono::minutes{10};
+/// A server whose check cannot be run keeps its last result for so long.
+constexpr duration unchecked_time_max = std::chrono::minutes{1};
 
 }  // namespace
 
@@ -70,6 +72,7 @@ void server::configure_check() {
   const descriptor::server_plan none;
   const auto value_of = descriptor::properties_of(desired_plan_ ? *desired_plan_ : none);
   traits_ = descriptor::read_program_traits(value_of);
+  set_service(std::string{value_of("Muster.Service.Name")});
   // The master has validated the properties. An older master has not, and then the server has no check.
   auto check = descriptor::read_server_check(value_of, last_start_.port).value_or(std::nullopt);
   is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
@@ -83,6 +86,16 @@ void server::configure_check() {
   check_ = std::move(check);
   checking_ = {};
   condition_.check_failure.clear();
+}
+
+void server::set_service(std::string name) {
+  for (auto* by_service : {&shared_.listeners, &shared_.reachable_listeners}) {
+    const auto former = by_service->find(service_);
+    if (name == service_ || former == by_service->end()) continue;
+    former->second.erase(id_);
+    if (former->second.empty()) by_service->erase(former);
+  }
+  service_ = std::move(name);
 }
 
 instant server::next_check_time() const noexcept {
@@ -106,7 +119,7 @@ std::optional<duration> server::warm_up_pause() const noexcept {
 void server::begin_check() {
   checking_.due_at = shared_.now + check_->interval;
   if (check_->protocol != descriptor::check_protocol::ice) {
-    checking_.tickets.insert(call_remote(check_port{*check_}));
+    checking_.tickets.insert(call_remote(describe_port_check()));
     return;
   }
   // Each adapter may have its own thread pool.
@@ -115,17 +128,57 @@ void server::begin_check() {
   if (checking_.tickets.empty()) finish_check({});  // there is nothing to ping
 }
 
+bool server::checks_listed_port() const {
+  if (traits_.has_chosen_port) return check_->port == last_start_.port;
+  return std::to_string(check_->port) == descriptor::properties_of(*desired_plan_)("Muster.Service.Port");
+}
+
+check_port server::describe_port_check() const {
+  check_port call{*check_, /*wants_warning=*/!checking_.has_passed};
+  if (checks_listed_port()) call.listed_address = descriptor::properties_of(*desired_plan_)("Muster.Service.Address");
+  // Otherwise an update that listens only on loopback would replace all copies that serve.
+  call.must_listen_there = shared_.reachable_listeners.contains(service_);
+  return call;
+}
+
+node_protocol::check_warning server::current_warning() const {
+  if (state_ != state::active || !check_ || has_binding_check()) return checking_.warning;
+  return {
+      fmt::format("it has not listened on $PORT ({}) yet, so it passes as a worker; give --port if it has a port of "
+                  "its own, or --check none if it needs none",
+                  last_start_.port)};
+}
+
+void server::note_passed_check(const std::string& warning) {
+  checking_.failure_count = 0;
+  if (!std::exchange(checking_.has_passed, true) && !traits_.uses_ice && checks_listed_port()) {
+    shared_.listeners[service_].insert(id_);
+    if (warning.empty()) shared_.reachable_listeners[service_].insert(id_);
+  }
+  if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
+  if (warning.empty()) return;
+  checking_.warning.text = warning;
+  log(severity::warning, "server_check_doubtful").with("message", warning);
+}
+
+/// A node that lacks files or memory has learnt nothing about its server, so it restarts none.
+void server::note_own_failure(const error& cause) {
+  if (!checking_.unchecked_since) {
+    checking_.unchecked_since = shared_.now;
+    log(severity::warning, "check_not_run").with("message", cause.message);
+  }
+  if (shared_.now - *checking_.unchecked_since >= unchecked_time_max && has_binding_check()) {
+    condition_.check_failure = "its node cannot run the check: " + cause.message;
+  }
+}
+
 void server::finish_check(const call_done& done) {
+  if (done.failure && done.failure->code == errc::limit_exceeded) return note_own_failure(*done.failure);
+  checking_.unchecked_since.reset();
   if (done.failure) checking_.failure = done.failure->message;
   if (!checking_.tickets.empty() || state_ != state::active) return;
   const auto failure = std::exchange(checking_.failure, std::nullopt);
-  if (!failure) {
-    checking_.failure_count = 0;
-    checking_.has_passed = true;
-    has_listened_ |= last_start_.port != 0 && check_->port == last_start_.port;
-    if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
-    return;
-  }
+  if (!failure) return note_passed_check(done.text);
   ++checking_.failure_count;
   if (const auto pause = warm_up_pause()) {
     checking_.due_at = std::min(shared_.now + *pause, *activation_time_ + check_->grace);
@@ -138,7 +191,11 @@ void server::finish_check(const call_done& done) {
   // A disabled server could not start again.
   if (!check_->restarts || is_warming_up() || !is_enabled()) return;
   record_failure("it failed its check: " + *failure, shared_.now);
-  deactivation_timeout_ = std::min(deactivation_timeout_, check_->timeout);  // a process that hangs cannot shut down
+  // A process that hangs cannot shut down. But a program may only be busy, so a timeout that its owner has chosen
+  // holds.
+  if (traits_.uses_ice || running_plan_->deactivation_timeout_s <= 0) {
+    deactivation_timeout_ = std::min(deactivation_timeout_, check_->timeout);
+  }
   is_outdated_ = is_start_requested_ = true;
 }
 

@@ -43,5 +43,23 @@ TEST(a_proof, fails_if_the_server_ends_just_after_it_has_registered) {
   }
 }
 
+TEST(a_check_that_cannot_be_run, keeps_its_result_for_a_minute_and_restarts_no_server) {
+  test_node tested;
+  auto plan = test_plan();
+  plan.communicators.front().properties = {{"Muster.Check", "tcp:80"}, {"Muster.Check.Restart", "1"}};
+  tested.run_server(plan);
+  tested.advance_time(0s);
+  tested.finish_call();
+  for (int number = 1; number <= 20; ++number) {
+    tested.advance_time(5s);
+    tested.finish_call(error{errc::limit_exceeded, "no files"});
+    EXPECT_EQ(tested.reported().condition.check_failure, number <= 12 ? "" : "its node cannot run the check: no files");
+  }
+  EXPECT_EQ(tested.reported().state, node_protocol::server_state::active);
+  tested.advance_time(5s);
+  tested.finish_call();
+  EXPECT_EQ(tested.reported().condition.check_failure, "");
+}
+
 }  // namespace
 }  // namespace muster::grid_node

@@ -81,10 +81,15 @@ void server::begin_deactivation() {
 void server::ask_process_to_end() {
   ask_to_end_at_ = instant_never;
   if (process_.is_null()) {
-    send_to_host(signal_process{"SIGTERM"});
+    send_stop_signal(signal_scope::server);
   } else {
     shutdown_ticket_ = call_remote(shut_down_process{process_, deactivation_timeout_});
   }
+}
+
+void server::send_stop_signal(signal_scope scope) {
+  const auto chosen = running_plan_ ? descriptor::properties_of(*running_plan_)("Muster.StopSignal") : "";
+  send_to_host(signal_process{descriptor::read_stop_signal(chosen).value_or("SIGTERM"), scope, /*asks_to_end=*/true});
 }
 
 void server::kill_processes() {
@@ -132,7 +137,7 @@ void server::handle_leftover_deadlines() {
   const auto terminate_if_due = [&](instant& time, signal_scope scope) {
     if (shared_.now < time) return;
     time = instant_never;
-    send_to_host(signal_process{"SIGTERM", scope});
+    send_stop_signal(scope);
   };
   terminate_if_due(ending_->terminate_helpers_at, signal_scope::helpers);
   terminate_if_due(ending_->terminate_all_at, signal_scope::all);

@@ -104,8 +104,9 @@ class test_node {
     for (const auto closed_link : effects.closed_links) closed_links.push_back(closed_link);
     for (const auto& entry : effects.events) events.emplace_back(entry.name);
     for (auto& call : effects.calls) {
-      // The names stand for `shut_down_process`, `set_properties` and `map_user`.
-      steps_.emplace_back(std::array{"shutdown", "properties", "map"}[call.content.index()]);
+      // The names stand for the alternatives of `remote_call::content`.
+      steps_.emplace_back(
+          std::array{"shutdown", "properties", "map", "ping", "check", "read"}.at(call.content.index()));
       calls.push_back(std::move(call));
     }
     for (const auto& action : effects.actions) perform(action);

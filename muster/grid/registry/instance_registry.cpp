@@ -48,6 +48,11 @@ bool instance_registry::is_unsure_about(const catalog::service_edit& edit) const
 }
 
 result<void> instance_registry::admit(const requester& caller, catalog::service_edit& wanted) const {
+  for (const auto* check : services::checks_in(wanted)) {
+    if (check->at_agent == catalog::agent_only_fields{}) continue;
+    return fail(errc::invalid_argument,
+                "only an agent runs a check with TLSServerName or TCPUseTLS; register it there");
+  }
   if (auto* added = std::get_if<catalog::put_check>(&wanted)) return admit(caller, added->check.definition);
   if (is_external(wanted)) return admit_external(wanted);
   auto* registered = std::get_if<catalog::register_instance>(&wanted);

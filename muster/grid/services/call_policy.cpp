@@ -15,6 +15,14 @@ bool is_link_local(const config::ip_address& address) {
   return is_in_any(networks, address);
 }
 
+/// Two clouds do the same inside 100.64.0.0/10, which an operator may allow as a whole.
+result<void> check_not_metadata(const config::ip_address& address) {
+  static const std::array addresses{config::parse_ip_address("100.100.100.200").value(),
+                                    config::parse_ip_address("100.96.0.96").value()};
+  if (std::ranges::count(addresses, address) == 0) return {};
+  return fail(errc::permission_denied, "a check may not call {}, where a cloud serves metadata", to_text(address));
+}
+
 /// A machine has many addresses and names, so a port of the arbiter's own is refused everywhere. It shares the ports of
 /// the web with too many others for that.
 bool is_arbiter_at(const std::string& url, const config::ip_address& target, std::uint16_t port) {
@@ -40,6 +48,7 @@ catalog::check_origin origin_of(std::string_view caller, const machine& own) {
 
 result<void> may_call(const config::ip_address& target, const catalog::check_origin& origin, const machine& own,
                       const config::service_settings& settings) {
+  if (auto allowed = check_not_metadata(target); !allowed) return allowed;
   const bool shares_machine = !origin.machine.empty() && origin.machine == own.name;
   if (target.is_loopback() && !shares_machine) {
     return fail(errc::permission_denied,
@@ -57,6 +66,7 @@ result<void> may_call(const config::ip_address& target, const catalog::check_ori
 result<void> agent_may_call(const config::ip_address& target, std::uint16_t port, const catalog::check_origin& origin,
                             const machine& own, const config::service_settings& settings,
                             const forbidden_targets& forbidden) {
+  if (auto allowed = check_not_metadata(target); !allowed) return allowed;
   if (is_link_local(target)) {
     return fail(errc::permission_denied, "a check may not call the link-local address {}", to_text(target));
   }

@@ -60,6 +60,13 @@ TEST(an_agents_check, never_calls_a_link_local_address) {
   }
 }
 
+TEST(an_agents_check, never_calls_a_metadata_address_in_the_shared_space) {
+  for (const auto* target : {"100.100.100.200", "::ffff:100.100.100.200", "100.96.0.96"}) {
+    EXPECT_FALSE(agent_calls(target, 80, on_agents_machine, {"100.64.0.0/10"})) << target;
+  }
+  EXPECT_TRUE(agent_calls("100.100.100.201", 80, on_agents_machine, {"100.64.0.0/10"}));
+}
+
 TEST(an_agents_check, never_calls_the_arbiters_port_unless_that_is_the_webs) {
   EXPECT_FALSE(agent_calls("10.0.0.9", 2379, on_agents_machine));
   EXPECT_FALSE(agent_calls("127.0.0.1", 2379, on_agents_machine));

@@ -22,6 +22,8 @@ constexpr int grants_max = 3;
 constexpr duration retry_delay = milliseconds{100};
 /// It divides no usual interval, so the checks that do not fit into one fall between the others.
 constexpr duration probe_spacing = milliseconds{101};
+/// A check that cannot be run keeps its status for so long. Then it warns, because its last result is too old.
+constexpr duration unchecked_time_max = std::chrono::minutes{1};
 constexpr int probes_at_once = 5;
 constexpr std::size_t unsettled_max = 2048;
 constexpr std::size_t running_probes_max = 2048;
@@ -213,6 +215,12 @@ void monitor::handle_probe(const probe& finished, const probe_outcome& outcome, 
   const auto& [check, last] = *one.check;
   one.due_at = now + one.interval();
   arm(one);
+  one.unchecked_since = outcome.is_own_failure ? std::min(one.unchecked_since, now) : instant_never;
+  if (outcome.is_own_failure) {
+    const bool is_doubtful = last.status == health::passing && now - one.unchecked_since >= unchecked_time_max;
+    if (is_doubtful) report(one, health::warning, "Muster cannot run this check: " + outcome.output);
+    return;
+  }
   set_silent(one, !outcome.was_heard);
   constexpr int streak_max = std::numeric_limits<std::uint16_t>::max();
   const bool has_failed = outcome.status == health::critical;
@@ -307,7 +315,8 @@ void monitor::start_probe(watch& one) {
   ++running_probes_;
   one.due_at = instant_never;
   auto check = one.check->definition;
-  check.timeout_ms = check.timeout_ms == 0 ? timeout_ms_default : std::min(check.timeout_ms, timeout_ms_max);
+  if (check.timeout_ms == 0) check.timeout_ms = timeout_ms_default;
+  if (check.kind != catalog::check_kind::script) check.timeout_ms = std::min(check.timeout_ms, timeout_ms_max);
   const bool is_of_adapter = one.adapter != nullptr;
   auto targets =
       is_of_adapter ? targets_of(*one.adapter) : std::vector{target_of(check).value_or(descriptor::health_check{})};

@@ -68,7 +68,8 @@ class monitor {
     instant timer_at{instant_never};
     instant critical_since{instant_never};
     instant silent_since{instant_never};
-    int grants{0};  ///< TTLs in a row that it has got because the master had stalled
+    instant unchecked_since{instant_never};  ///< since when this process has been unable to run the check
+    int grants{0};                           ///< TTLs in a row that it has got because the master had stalled
     int streak{0};  ///< probes in a row that have succeeded, or below zero those that have failed
 
     [[nodiscard]] bool has_ttl() const noexcept { return check->definition.kind == catalog::check_kind::ttl; }

@@ -30,7 +30,8 @@ struct a_master : ::testing::Test {
       for (auto ready = master.poll_ready(); !ready.probes.empty() || !ready.proposals.empty();
            ready = master.poll_ready()) {
         for (const auto& proposed : ready.proposals) commit(proposed);
-        for (const auto& wanted : ready.probes) master.handle_probe(wanted, {answer}, now);
+        for (const auto& wanted : ready.probes)
+          master.handle_probe(wanted, {.status = answer, .is_own_failure = lacks_files}, now);
       }
     }
   }
@@ -44,6 +45,7 @@ struct a_master : ::testing::Test {
   std::uint64_t serial{0};
   instant now{};
   health answer{health::critical};
+  bool lacks_files{false};
 };
 
 TEST_F(a_master, removes_an_instance_no_sooner_than_the_minimum_after_its_ttl) {
@@ -121,6 +123,19 @@ TEST_F(a_master, does_not_run_a_hundred_checks_at_once) {
     for (const auto& wanted : probes) master.handle_probe(wanted, {health::passing}, now);
   }
   EXPECT_EQ(count, 300U);
+}
+
+TEST_F(a_master, does_not_blame_a_service_for_its_own_lack_of_files) {
+  lacks_files = true;
+  add("a", {.kind = catalog::check_kind::tcp, .interval_ms = 1000, .remove_after_ms = 1, .target = "host:80"});
+  run(59s);
+  EXPECT_EQ(status("a"), "passing");
+  run(10min);
+  EXPECT_EQ(status("a"), "warning");
+  lacks_files = false;
+  answer = health::passing;
+  run(2s);
+  EXPECT_EQ(status("a"), "passing");
 }
 
 TEST_F(a_master, changes_health_only_at_the_thresholds) {

@@ -8,7 +8,7 @@
 
 namespace muster::services {
 
-/// One run of a check of HTTP or TCP.
+/// One run of a check that has an interval.
 struct probe {
   std::string key;
   std::uint64_t watch_number{0};
@@ -21,6 +21,9 @@ struct probe_outcome {
   catalog::health status{catalog::health::critical};
   std::string output{};
   bool was_heard{false};  ///< there was an answer, even if a bad one
+  /// The checking process lacked files or memory, so `status` says nothing about the service.
+  bool is_own_failure{false};
+  bool was_redirected{false};
 };
 
 }  // namespace muster::services

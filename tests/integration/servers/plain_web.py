@@ -2,6 +2,7 @@
 """A web program that knows nothing of Ice or Muster. It ignores all arguments but these:
 
   port=N      listens on this port instead of $PORT
+  host=HOST   listens on this address instead of 127.0.0.1
   say=TEXT    first writes the text to standard error
   gate=NAME   listens only once the file NAME exists
   exit=N      exits with N instead of listening
@@ -11,6 +12,7 @@ Its files are in its own folder. At each start it appends its process id to the 
 is deleted, so no test leaves it behind. Each GET returns JSON that describes the process. Afterwards,
 
   /exit             exits with 0
+  /to/PATH          has redirected to /PATH
   /write/FROM/TO    writes the lines with these numbers to standard output, each of 1,024 bytes
 """
 
@@ -44,13 +46,15 @@ def answer(connection):
         body = json.dumps({"pid": os.getpid(), "program": sys.argv[0], "arguments": sys.argv[1:],
                            "environment": dict(os.environ), "directory": os.getcwd()})
         status = "404 Not Found" if path == "/missing" else "200 OK"
+        if path.startswith("/to/"):
+            status = "302 Found\r\nLocation: " + path.removeprefix("/to")
         connection.sendall(f"HTTP/1.0 {status}\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
         return path
     return ""
 
 
 def serve(port):
-    with socket.create_server(("127.0.0.1", port)) as listener:
+    with socket.create_server((SWITCHES.get("host", "127.0.0.1"), port)) as listener:
         while True:
             path = answer(listener.accept()[0]) if can_read([listener], 0.2) else ""
             if path == "/exit":

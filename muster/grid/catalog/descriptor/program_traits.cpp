@@ -1,6 +1,11 @@
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 
 #include <algorithm>
+#include <array>
+
+#include <fmt/ranges.h>
+
+#include "muster/base/ascii.hpp"
 
 namespace muster::descriptor {
 
@@ -11,12 +16,24 @@ program_traits read_program_traits(const property_source& value_of) {
 }
 
 result<void> check_program_traits(const property_source& value_of) {
-  for (const char* name : {"Muster.Ice", "Muster.Service.OnDemand", "Muster.StartsWithoutReplica"}) {
+  for (const char* name :
+       {"Muster.Ice", "Muster.Service.OnDemand", "Muster.StartsWithoutReplica", "Muster.NeedsFreePort"}) {
     const auto value = value_of(name);
     if (value.empty() || value == "0" || value == "1") continue;
     return fail(errc::invalid_argument, "{}={}: expected 0 or 1", name, value.substr(0, 100));
   }
-  return {};
+  const auto signal = read_stop_signal(value_of("Muster.StopSignal"));
+  return signal ? result<void>{} : fail(errc::invalid_argument, "Muster.StopSignal: {}", signal.error().message);
+}
+
+result<std::string> read_stop_signal(std::string_view text) {
+  constexpr auto names = std::to_array<std::string_view>(
+      {"SIGTERM", "SIGINT", "SIGQUIT", "SIGHUP", "SIGUSR1", "SIGUSR2", "SIGWINCH", "SIGKILL"});
+  const auto wanted = in_lower_case(text.empty() ? names.front() : text);
+  for (const auto name : names) {
+    if (const auto known = in_lower_case(name); known == wanted || known == "sig" + wanted) return std::string{name};
+  }
+  return fail(errc::invalid_argument, "expected one of {}", fmt::join(names, ", "));
 }
 
 property_source properties_of(const server_plan& plan) {

@@ -27,6 +27,9 @@ struct program_traits {
 /// Never fails: an invalid value counts as the default. `check_program_traits` finds such values.
 [[nodiscard]] program_traits read_program_traits(const property_source& value_of);
 [[nodiscard]] result<void> check_program_traits(const property_source& value_of);
+/// The signal that asks a server without a process object to end, such as "SIGTERM", from a value of
+/// `Muster.StopSignal`. An empty text means SIGTERM.
+[[nodiscard]] result<std::string> read_stop_signal(std::string_view text);
 /// The plan must outlive the result.
 [[nodiscard]] property_source properties_of(const server_plan& plan);
 

@@ -30,7 +30,12 @@ inline auto members_of(const catalog::host& record) { return boost::pfr::structu
 inline auto members_of(const catalog::host_listing& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::access_token& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::service_check& record) { return boost::pfr::structure_tie(record); }
-inline auto members_of(const catalog::check_definition& record) { return boost::pfr::structure_tie(record); }
+inline auto members_of(const catalog::check_definition& record) {
+  return std::tie(record.id, record.name, record.notes, record.kind, record.interval_ms, record.remove_after_ms,
+                  record.target, record.timeout_ms, record.successes_before_passing, record.failures_before_warning,
+                  record.failures_before_critical, record.origin, record.method, record.headers, record.body,
+                  record.verifies_tls, record.follows_redirects);
+}
 inline auto members_of(const catalog::check_origin& record) { return boost::pfr::structure_tie(record); }
 inline auto members_of(const catalog::check_result& record) { return boost::pfr::structure_tie(record); }
 

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cerrno>
 #include <optional>
 #include <thread>
 #include <utility>
@@ -16,6 +17,7 @@
 #include "muster/curl/event_loop.hpp"
 #include "muster/grid/daemon/http/host_lookups.hpp"
 #include "muster/os/clock.hpp"
+#include "muster/os/file.hpp"
 #include "muster/os/thread_start.hpp"
 
 namespace muster::os {
@@ -32,6 +34,13 @@ std::string with_full_address(const std::string& host) {
   std::array<char, INET_ADDRSTRLEN> text{};
   if (::inet_aton(host.c_str(), &address) == 0) return host;
   return ::inet_ntop(AF_INET, &address, text.data(), text.size());
+}
+
+/// Why this process cannot open a socket, if the reason is a lack of resources.
+std::optional<std::string> lack_behind(int errno_value) {
+  const bool is_lack =
+      errno_value == EMFILE || errno_value == ENFILE || errno_value == ENOBUFS || errno_value == ENOMEM;
+  return is_lack ? std::optional{system_message(errno_value)} : std::nullopt;
 }
 
 /// The system's authorities. They take megabytes and many milliseconds, so they are loaded on demand, and only once.
@@ -63,7 +72,7 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   void start(host_lookups& lookups) {
     timer_ = loop_.call_at(deadline_, [self = shared_from_this()] { self->finish(self->timeout_text()); });
     lookups.resolve(host_, [weak = weak_from_this()](const host_lookups::addresses& found) {
-      if (const auto self = weak.lock()) found ? self->connect(*found) : self->finish(found.error().message);
+      if (const auto self = weak.lock()) found ? self->connect(*found) : self->fail_lookup(found.error());
     });
   }
 
@@ -71,12 +80,23 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   static constexpr std::size_t header_bytes_max = 128 * 1024;
   static constexpr std::size_t body_bytes_max = 1024 * 1024;
 
+  /// The resolver does not tell whether it has failed for a lack of files.
+  void fail_lookup(const error& cause) {
+    if (const file_descriptor trial{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)}; !trial) {
+      lack_ = lack_behind(errno);
+    }
+    if (cause.code == errc::limit_exceeded) lack_ = cause.message;
+    finish(cause.message);
+  }
+
   void connect(const std::vector<std::string>& addresses) {
     auto authority = authority_of(host_, check_.port);
     if (const auto zone = authority.find('%'); zone != std::string::npos) authority.insert(zone + 1, "25");  // RFC 6874
-    const bool has_tls = check_.has_tls && !check_.path.empty();
-    auto& transfer =
-        transfer_.emplace(loop_.multi(), (has_tls ? "https://" : "http://") + authority, host_, check_.port);
+    const bool has_tls = check_.has_tls;
+    const bool has_other_name = has_tls && !check_.tls_server_name.empty();
+    const auto named = has_other_name ? authority_of(check_.tls_server_name, check_.port) : authority;
+    auto& transfer = transfer_.emplace(loop_.multi(), (has_tls ? "https://" : "http://") + named, host_, check_.port);
+    if (has_other_name) divert_to(authority, transfer);
     transfer.set_addresses(addresses);
     transfer.set(CURLOPT_PRIVATE, &on_end_);
     // A check shows whether the server accepts connections, and must not use one that another check's guard allowed.
@@ -91,6 +111,14 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
       prepare_request(transfer);
     }
     transfer.start(deadline_ - now());
+  }
+
+  /// Lets the URL's host count only for TLS.
+  void divert_to(const std::string& authority, curl::transfer& transfer) {
+    diversion_.reset(curl_slist_append(nullptr, ("::" + authority).c_str()));
+    transfer.set(CURLOPT_CONNECT_TO, diversion_.get());
+    const auto is_host = [](const std::string& header) { return in_lower_case(header).starts_with("host:"); };
+    if (std::ranges::none_of(check_.headers, is_host)) transfer.add_header("Host", authority);
   }
 
   void prepare_tls(curl::transfer& transfer) {
@@ -139,7 +167,9 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
       }
     }
     attempt.has_allowed_address_ = true;
-    return curl::open_socket(*address);
+    const auto socket = curl::open_socket(*address);
+    if (socket == CURL_SOCKET_BAD && !attempt.lack_) attempt.lack_ = lack_behind(errno);
+    return socket;
   }
 
   /// Receives the lines of interim responses, of the final response, and of its trailers.
@@ -206,7 +236,8 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   void finish(const std::string& failure) {
     const auto self = shared_from_this();
     report(answer_.status != 0 ? result<port_answer>{answer_}
-                               : fail(errc::unavailable, "{}: {}", authority_of(check_.host, check_.port), failure));
+                               : fail(lack_ ? errc::limit_exceeded : errc::unavailable, "{}: {}",
+                                      authority_of(check_.host, check_.port), lack_.value_or(failure)));
     loop_.cancel(timer_);
   }
 
@@ -220,9 +251,11 @@ class check_attempt : public std::enable_shared_from_this<check_attempt> {
   curl::event_loop::timer timer_{};
   std::string refusal_;  ///< the guard's last
   bool has_allowed_address_{false};
-  port_answer answer_;  ///< its status is 0 until the final response's header is complete
+  std::optional<std::string> lack_;  ///< what this process has lacked
+  port_answer answer_;               ///< its status is 0 until the final response's header is complete
   std::size_t header_bytes_{0};
   std::size_t body_bytes_{0};
+  std::unique_ptr<curl_slist, decltype(&curl_slist_free_all)> diversion_{nullptr, &curl_slist_free_all};
   std::optional<curl::transfer> transfer_;  ///< the last member, because its callbacks use the others
 };
 

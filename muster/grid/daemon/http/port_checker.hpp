@@ -15,7 +15,7 @@ namespace muster::os {
 struct port_check {
   std::string host;
   std::uint16_t port{0};
-  std::string path;  ///< if empty, a connection is enough
+  std::string path;  ///< if empty, a connection is enough, with its handshake if it has TLS
   bool has_tls{false};
   duration timeout{};
   bool verifies_tls{false};            ///< with the system's authorities
@@ -25,7 +25,8 @@ struct port_check {
   std::size_t wanted_body_bytes{0};
   /// Judges each address of the host before it is called. Empty: all are allowed.
   std::function<result<void>(const std::string& address)> may_call{};
-  bool is_http2{false};  ///< without TLS, the server must expect it (RFC 9113, section 3.3)
+  bool is_http2{false};           ///< without TLS, the server must expect it (RFC 9113, section 3.3)
+  std::string tls_server_name{};  ///< to ask for, and to find in the certificate; empty: `host`
 };
 
 struct port_answer {
@@ -46,7 +47,8 @@ class port_checker {
   /// Drops the checks that are running, and waits for no name server.
   ~port_checker();
 
-  /// Calls `done` on the checker's thread, within the timeout. Any thread may call it.
+  /// Calls `done` on the checker's thread, within the timeout. The error is `limit_exceeded` if this process lacks
+  /// files or memory, and otherwise `unavailable`. Any thread may call it.
   void ask(port_check check, std::function<void(const result<port_answer>&)> done);
   /// Like `ask`, and fails unless a status is from 200 to 399.
   void run(port_check check, std::function<void(const result<void>&)> done);

@@ -19,6 +19,7 @@ struct agent_settings {
   bool requires_token{false};     ///< also of callers on this machine
   service_settings services{};
   std::string definitions_directory{};  ///< may be empty
+  bool runs_scripts{false};             ///< the files there may define checks that run one
 
   friend bool operator==(const agent_settings&, const agent_settings&) = default;
 };

@@ -70,6 +70,17 @@ TEST(node_settings, refuse_bad_names_and_values_in_one_line) {
   }
 }
 
+TEST(node_settings, count_the_shared_space_as_private_only_for_an_agent_in_it) {
+  const auto peer = parse_ip_address("100.101.1.2").value();
+  for (const auto& [address, is_private] : {std::pair{"100.64.0.1", true}, {"10.0.0.1", false}}) {
+    const auto parsed =
+        read_node_with({{"Muster.Agent.Http.Endpoint", "127.0.0.1:8500"}, {"Muster.Agent.Address", address}});
+    const auto services = parsed.value().settings.agent.value().services;
+    EXPECT_EQ(is_in_any(services.check_networks, peer), is_private) << address;
+    EXPECT_EQ(is_in_any(services.dns.networks, peer), is_private) << address;
+  }
+}
+
 TEST(node_settings, read_overrides_as_a_list_with_quotes) {
   const std::string name = "IceGrid.Node.PropertiesOverride";
   EXPECT_EQ(

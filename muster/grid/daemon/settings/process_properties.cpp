@@ -30,7 +30,9 @@ std::span<const property_spec> process_properties() {
        "and before it opens any data.",
        ""},
       {"Ice.Nohup", boolean, "1", 0, int_max, supported,
-       "Ignore SIGHUP. With 0, SIGHUP ends the process as SIGTERM does.", ""},
+       "With 1, SIGHUP makes an agent read its folder of definitions again, and other daemons ignore it. With 0, it "
+       "ends the process as SIGTERM does.",
+       ""},
       {"Ice.PrintProcessId", boolean, "0", 0, int_max, passed_to_ice, "", ""},
       {"Ice.PrintAdapterReady", boolean, "0", 0, int_max, passed_to_ice, "", ""},
       {"Ice.PrintStackTraces", boolean, "0", 0, int_max, passed_to_ice, "", ""},

@@ -453,6 +453,8 @@ constexpr auto agent_rows = std::to_array<property_spec>({
     {"Muster.Agent.Meta.*", text, "", 0, 0, supported, "Metadata of this node, for the parameter node-meta.", ""},
     {"Muster.Agent.Services.Directory", path, "", 0, 0, supported,
      "A folder of JSON or HCL files that define services and checks.", ""},
+    {"Muster.Agent.Services.ScriptChecks", boolean, "0", 0, int_max, supported,
+     "With 1, the files in that folder may define checks that run a script.", ""},
     {"Muster.Agent.Services.CheckNetworks", text, "private", 0, 0, supported,
      "The networks that checks may call, separated by commas. The word private stands for the private networks. Checks "
      "that were registered on the agent's machine may also call that machine.",

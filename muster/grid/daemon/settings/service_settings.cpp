@@ -37,11 +37,17 @@ void add_networks(std::vector<ip_network>& networks, std::initializer_list<std::
   for (const auto network : added) networks.push_back(parse_ip_network(network).value());
 }
 
-void add_private_networks(std::vector<ip_network>& networks) {
+/// Tailscale and some clouds use the space of RFC 6598 as a private network, but elsewhere it has a provider's other
+/// customers. So it counts only for a machine whose own address is in it.
+void add_private_networks(std::vector<ip_network>& networks, std::string_view own_address) {
   add_networks(networks, {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "fc00::/7"});
+  const auto shared_space = parse_ip_network("100.64.0.0/10").value();
+  if (const auto own = parse_ip_address(own_address); own && shared_space.contains(*own)) {
+    networks.push_back(shared_space);
+  }
 }
 
-result<dns_settings> read_dns(value_reader& reader, const std::string& prefix) {
+result<dns_settings> read_dns(value_reader& reader, const std::string& prefix, std::string_view own_address) {
   const auto endpoint_value = reader.text(prefix + "Dns.Endpoint");
   const auto endpoint = endpoint_value.empty() ? host_and_port{} : parse_host_port(endpoint_value).value();
   const auto domain = read_dns_name(reader, prefix + "Dns.Domain", "-_.");
@@ -54,14 +60,15 @@ result<dns_settings> read_dns(value_reader& reader, const std::string& prefix) {
   if (!has_private) return fail(has_private.error());
   if (!*has_private) return out;
   add_networks(out.networks, {"127.0.0.0/8", "::1"});
-  add_private_networks(out.networks);
+  add_private_networks(out.networks, own_address.empty() ? out.host : own_address);
   return out;
 }
 
-/// Reads what replicas and agents have in common.
-result<service_settings> read_shared_settings(value_reader& reader, const std::string& prefix) {
+/// Reads what replicas and agents have in common. A replica has no `own_address`.
+result<service_settings> read_shared_settings(value_reader& reader, const std::string& prefix,
+                                              std::string_view own_address = {}) {
   const auto datacenter = read_dns_name(reader, prefix + "Services.Datacenter", "-_");
-  const auto dns = datacenter ? read_dns(reader, prefix) : fail(datacenter.error());
+  const auto dns = datacenter ? read_dns(reader, prefix, own_address) : fail(datacenter.error());
   if (!dns) return fail(dns.error());
   return service_settings{
       .datacenter = *datacenter, .remove_after_min = reader.seconds(prefix + "Services.RemoveAfterMin"), .dns = *dns};
@@ -86,12 +93,13 @@ result<service_settings> read_service_settings(value_reader& reader) {
 }
 
 result<service_settings> read_agent_service_settings(value_reader& reader) {
-  auto out = read_shared_settings(reader, "Muster.Agent.");
+  const auto own_address = reader.text("Muster.Agent.Address");
+  auto out = read_shared_settings(reader, "Muster.Agent.", own_address);
   if (!out) return out;
   out->checks_callers = out->pauses_removal = false;
   const auto has_private = read_networks(reader, "Muster.Agent.Services.CheckNetworks", "private", out->check_networks);
   if (!has_private) return fail(has_private.error());
-  if (*has_private) add_private_networks(out->check_networks);
+  if (*has_private) add_private_networks(out->check_networks, own_address);
   return out;
 }
 

@@ -60,7 +60,9 @@ result<void> check_host(std::string_view header, const host_rules& rules) {
     return !domain.empty() && (name.ends_with('.' + domain) || name.ends_with('.' + domain + '.'));
   };
   const bool is_address = name.starts_with('[') || has_only(name, "0123456789.");
-  if (is_address || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
+  // Containers know their machine by these names, and no web site can have them.
+  const bool is_container_host = name == "host.docker.internal" || name == "host.containers.internal";
+  if (is_address || is_container_host || name.find('.') == name.npos || is_below("consul") || is_below(rules.domain) ||
       std::ranges::count(rules.names, name, in_lower_case) != 0) {
     return {};
   }

@@ -127,6 +127,8 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
                    {"state", "unknown"},       {"enabled", nullptr},        {"pid", nullptr},
                    {"uptime_s", nullptr},      {"restarts", nullptr},       {"last_failure", nullptr},
                    {"check_failure", nullptr}, {"started_at", nullptr},     {"withdrawn", false}};
+  out["activation"] = text(server.server->activation.empty() ? "manual" : server.server->activation);
+  out["warning"] = nullptr;
   const auto* reported = asked.state->nodes.servers.find(server.id);
   if (reported == nullptr) return out;
   const auto& status = reported->status;
@@ -146,6 +148,7 @@ json::object summarise_server(const call& asked, const descriptor::server_entry&
   }
   out["withdrawn"] = condition.is_withdrawn;
   out["check_failure"] = text_or_null(condition.check_failure);
+  out["warning"] = text_or_null(status.warning.text);
   return out;
 }
 
@@ -179,7 +182,6 @@ void describe_server(const call& asked) {
   }
   const auto& described = *info->descriptor;
   auto out = summarise_server(asked, deployed->entry);
-  out["activation"] = text(described.activation.empty() ? "manual" : described.activation);
   out["exe"] = text(described.exe);
   out["logs"] = texts_of(described.logs);
   out["adapters"] = adapters_of(asked);

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 #include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/front_end/api/call.hpp"
 #include "muster/grid/services/idle.hpp"
 
@@ -21,7 +22,7 @@ json::object describe_check(const catalog::service_check& check) {
   };
   return {
       {"id", definition.id},
-      {"kind", to_string(definition.kind)},
+      {"kind", kind_name_of(definition)},
       {"target", text_or_null(definition.target.substr(0, definition.target.find('?')))},  // a query may hold a secret
       {"interval", time_or_null(definition.interval_ms)},
       {"remove_after", time_or_null(definition.remove_after_ms)},

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
+#include <functional>
 #include <map>
 #include <utility>
 #include "muster/grid/catalog/registration_rules.hpp"
@@ -15,21 +16,56 @@ namespace {
 /// Clients choose their requests by the version, so it is that of the Consul with which the tests compare.
 constexpr std::string_view claimed_version = "1.7.3";
 
-json::object member_json(const reading& in, const catalog::host& host, std::uint16_t port) {
+/// The replica's port for Ice clients, as in `status/peers`. Other machines have none.
+std::uint16_t port_of_member(const reading& in, const std::string& name) {
+  const auto* replicas = in.state.services.find("consul");
+  if (replicas == nullptr) return 0;
+  for (const auto& one : replicas->instances) {
+    if (one.value.source == services::source::replicas && one.value.node == name) return one.value.port();
+  }
+  return 0;
+}
+
+json::object member_json(const reading& in, const catalog::host& host) {
   constexpr int alive = 1;
   constexpr int failed = 4;
   const bool is_silent = std::ranges::any_of(host.checks, [](const catalog::service_check& check) {
-    return check.definition.kind == catalog::check_kind::external && check.last.status == catalog::health::critical;
+    return kind_name_of(check.definition) == to_string(catalog::check_kind::external) &&
+           check.last.status == catalog::health::critical;
   });
   const json::object tags{{"role", host.role == catalog::host_role::server ? "consul" : "node"},
                           {"dc", in.self.datacenter},
                           {"id", host.id},
+                          {"vsn", "2"},
                           {"build", fmt::format("{}:muster", claimed_version)}};
-  return {{"Name", host.name},
+  // Typed clients need the versions of Consul's gossip, which mean nothing here.
+  return {{"Name", in.wanted.wants_servers ? host.name + '.' + in.self.datacenter : host.name},
           {"Addr", host.address},
-          {"Port", port},
+          {"Port", port_of_member(in, host.name)},
           {"Tags", tags},
-          {"Status", is_silent ? failed : alive}};
+          {"Status", is_silent ? failed : alive},
+          {"ProtocolMin", 1},
+          {"ProtocolMax", 5},
+          {"ProtocolCur", 2},
+          {"DelegateMin", 2},
+          {"DelegateMax", 5},
+          {"DelegateCur", 4}};
+}
+
+/// What `consul info` prints. All values are texts.
+json::object statistics_json(const reading& in, const catalog::host& host) {
+  auto checks = host.checks.size();
+  for (const auto& stored : in.state.local.instances) checks += stored.value.content->checks.size();
+  const auto port = port_of_member(in, host.name);
+  const bool leads = port != 0 && catalog::authority_of(host.address, port) == in.state.leader;
+  return {{"agent", json::object{{"checks", std::to_string(checks)},
+                                 {"services", std::to_string(in.state.local.instances.size())}}},
+          {"build", json::object{{"version", claimed_version}, {"revision", "muster"}}},
+          {"consul", json::object{{"known_datacenters", "1"},
+                                  {"known_servers", std::to_string(in.state.peers.size())},
+                                  {"leader", fmt::to_string(leads)},
+                                  {"leader_addr", in.state.leader},
+                                  {"server", fmt::to_string(host.role == catalog::host_role::server)}}}};
 }
 
 std::string_view local_node_of(const reading& in, const catalog::registration& record) {
@@ -61,9 +97,10 @@ class local_health {
   /// The status of the answer tells the worst health, for load balancers that read nothing else.
   [[nodiscard]] written finish(const json::value& content) const {
     const auto status = status_of(worst_);
-    return {in_.wanted.wants_text ? std::string{status} : json::serialize(content), status == "passing"   ? 200U
-                                                                                    : status == "warning" ? 429U
-                                                                                                          : 503U};
+    const unsigned code = status == "passing" ? 200 : status == "warning" ? 429 : 503;
+    return {in_.wanted.wants_text ? std::string{status} : json::serialize(content),
+            code,
+            {"X-Consul-Reason", std::string{status}}};
   }
 
  private:
@@ -89,9 +126,15 @@ result<written> agent_self(const reading& in) {
                                    {"Server", host.role == catalog::host_role::server},
                                    {"Version", claimed_version},
                                    {"Revision", "muster"}};
-  return written{json::serialize(json::object{{"Config", configuration},
-                                              {"Member", member_json(in, host, in.self.port)},
-                                              {"Meta", json::value_from(host.meta)}})};
+  // Muster measures no distances, so each node is at the origin.
+  const json::object coordinate{{"Vec", json::array(8, 0)}, {"Error", 0}, {"Adjustment", 0}, {"Height", 0}};
+  return written{json::serialize(
+      json::object{{"Config", configuration},
+                   {"DebugConfig", json::object{{"Datacenter", in.self.datacenter}, {"NodeName", host.name}}},
+                   {"Coord", coordinate},
+                   {"Stats", statistics_json(in, host)},
+                   {"Member", member_json(in, host)},
+                   {"Meta", json::value_from(host.meta)}})};
 }
 
 result<written> agent_members(const reading& in) {
@@ -100,13 +143,13 @@ result<written> agent_members(const reading& in) {
     for (const auto* one : replicas->sorted()) {
       if (one->source != services::source::replicas) continue;
       const catalog::host replica{.name = one->node, .address = one->address(), .role = catalog::host_role::server};
-      members[one->node] = member_json(in, one->host ? *one->host : replica, one->port());
+      members[one->node] = member_json(in, one->host ? *one->host : replica);
     }
   }
   for (const auto& entry : in.state.services.hosts) {
     const auto& host = *entry.value;
     if (host.role < (in.wanted.wants_servers ? catalog::host_role::server : catalog::host_role::agent)) continue;
-    members.try_emplace(host.name, member_json(in, host, /*port=*/0));
+    members.try_emplace(host.name, member_json(in, host));
   }
   item_writer out{"[]", in};
   for (const auto& [name, member] : members) out.add(member);
@@ -122,7 +165,10 @@ result<written> agent_services(const reading& in) {
 result<written> agent_service(const reading& in) {
   const auto* stored = in.state.local.instances.get(in.wanted.name);
   if (stored == nullptr) return no_such_instance(in);
-  return written{json::serialize(service_json(*stored->content))};
+  auto service = service_json(*stored->content);
+  const auto hash = fmt::format("{:016x}", std::hash<std::string>{}(json::serialize(service)));
+  service["ContentHash"] = hash;
+  return written{.body = json::serialize(service), .header = {"X-Consul-ContentHash", hash}};
 }
 
 result<written> agent_checks(const reading& in) {

@@ -103,12 +103,22 @@ json::object catalog_entry(const reading& in, const services::instance& one) {
     const std::string key{member.key()};
     entry["Service" + (key == "Service" ? "Name" : key)] = std::move(member.value());
   }
+  entry["ServiceKind"] = "";
+  entry["ServiceProxy"] = json::object{{"MeshGateway", json::object{}}, {"Expose", json::object{}}};
   return entry;
 }
 
+const catalog::host* find_host_by_name_or_id(const services::view& view, std::string_view name) {
+  if (const auto* named = view.find_host(name)) return named;
+  for (const auto& entry : view.hosts) {
+    if (entry.value->id == name) return entry.value.get();
+  }
+  return nullptr;
+}
+
 result<written> node_text(const reading& in, bool is_list) {
-  const auto* host = in.state.services.find_host(in.wanted.name);
-  const auto instances = of_node(in, in.wanted.name);
+  const auto* host = find_host_by_name_or_id(in.state.services, in.wanted.name);
+  const auto instances = of_node(in, host != nullptr ? host->name : in.wanted.name);
   if (host == nullptr && instances.empty()) return written{is_list ? R"({"Node":null,"Services":null})" : "null"};
   std::map<std::string_view, const services::instance*> by_id;
   for (const auto* one : instances) by_id[one->id()] = one;
@@ -198,6 +208,8 @@ result<written> status_leader(const reading& in) {
 }
 
 result<written> status_peers(const reading& in) { return written{json::serialize(json::value_from(in.state.peers))}; }
+
+result<written> no_instances(const reading& /*in*/) { return written{"[]"}; }
 
 result<written> missing_key(const reading& /*in*/) { return written{.status = 404}; }
 

@@ -28,6 +28,8 @@ namespace muster::consul {
 [[nodiscard]] result<written> health_state(const reading& in);
 [[nodiscard]] result<written> status_leader(const reading& in);
 [[nodiscard]] result<written> status_peers(const reading& in);
+/// There is no mesh and no peer, so they have no instances.
+[[nodiscard]] result<written> no_instances(const reading& in);
 /// There is no key-value store, so no key exists.
 [[nodiscard]] result<written> missing_key(const reading& in);
 

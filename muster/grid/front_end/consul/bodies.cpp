@@ -10,10 +10,31 @@
 namespace muster::consul {
 namespace {
 
+/// A caller who may register must not be able to run a command.
+enum class sender : std::uint8_t { request, file };
+
+constexpr std::int64_t script_timeout_ms_default = 30'000;
+
+/// Muster has only Consul's default namespace and partition.
+void ignore_default_tenancy(field_reader& in) {
+  for (const char* name : {"Namespace", "Partition"})
+    in.require(in.text(name, "default") == "default", name, "'default'");
+}
+
+std::vector<std::string> read_command(field_reader& in, sender from) {
+  std::vector<std::string> command;
+  in.read("Args", command);
+  if (command.empty()) in.read("ScriptArgs", command);
+  in.require(command.empty() || from == sender::file, "a check that runs a script",
+             "defined in a file of the agent's folder, and not over HTTP");
+  return command;
+}
+
 void read_http_fields(field_reader& in, catalog::check_definition& check) {
   check.method = in.text("Method");
   check.body = in.text("Body");
   check.verifies_tls = !in.flag("TLSSkipVerify");
+  check.at_agent.tls_server_name = in.text("TLSServerName");
   check.follows_redirects = !in.flag("DisableRedirects");
   std::map<std::string, std::vector<std::string>> headers;
   in.read("Header", headers);
@@ -31,7 +52,7 @@ std::string with_escaped_spaces(std::string_view url) {
   return out;
 }
 
-catalog::service_check read_check(field_reader& in, const std::string& id, const std::string& name) {
+catalog::service_check read_check(field_reader& in, const std::string& id, const std::string& name, sender from) {
   using enum catalog::check_kind;
   catalog::check_definition check{.id = in.text("CheckID", in.text("ID", id)),
                                   .name = in.text("Name", name),
@@ -49,26 +70,38 @@ catalog::service_check read_check(field_reader& in, const std::string& id, const
   const auto service = in.text("GRPC");
   const auto* grpc_scheme = in.flag("GRPCUseTLS") ? "grpcs:" : "grpc:";
   const auto ttl_ms = in.time_ms("TTL");
-  in.ignore({"Token", "OutputMaxSize"});  // an agent would present the token to its servers
-  in.refuse_unread("; a check has a TTL, HTTP, TCP or GRPC, and runs no script");
-  check.kind = !url.empty() ? http : !port.empty() ? tcp : !service.empty() ? grpc : ttl;
+  check.at_agent.command = read_command(in, from);
+  const bool is_script = !check.at_agent.command.empty();
+  check.at_agent.has_tls_over_tcp = in.flag("TCPUseTLS") && !port.empty();
+  // An agent would present the token to its servers. The last two belong to kinds of checks that Muster refuses.
+  in.ignore({"Token", "OutputMaxSize", "Shell", "H2PingUseTLS"});
+  ignore_default_tenancy(in);
+  in.refuse_unread("; a check has a TTL, HTTP, TCP, GRPC or Args");
+  check.kind = is_script ? script : !url.empty() ? http : !port.empty() ? tcp : !service.empty() ? grpc : ttl;
   check.target = url + port + service;
-  const bool has_one_target = check.target == url || check.target == port || check.target == service;
+  const bool has_one_target =
+      is_script ? check.target.empty() : check.target == url || check.target == port || check.target == service;
   const bool has_its_time = (ttl_ms != 0) == (check.kind == ttl) && (check.interval_ms == 0) == (check.kind == ttl);
-  in.require(has_its_time && has_one_target, "a check", "a TTL, or else HTTP, TCP or GRPC with an Interval");
+  in.require(has_its_time && has_one_target, "a check", "a TTL, or else HTTP, TCP, GRPC or Args with an Interval");
+  if (is_script && check.timeout_ms == 0) check.timeout_ms = script_timeout_ms_default;
   if (check.kind == grpc) check.target = grpc_scheme + ((service.starts_with(':') ? "localhost" : "") + service);
   if (check.kind == http) descriptor::move_login_to_header(check.target, check.headers);
-  check.interval_ms += ttl_ms;
+  if (check.kind == ttl) {
+    check.method = check.body = {};
+    check.headers.clear();
+  }
+  check.interval_ms = std::max(check.interval_ms + ttl_ms, catalog::check_interval_ms_min);
   return {std::move(check), {status}};
 }
 
-void read_checks(field_reader& in, catalog::registration& record, result<void>& outcome) {
+void read_checks(field_reader& in, catalog::registration& record, sender from, result<void>& outcome) {
   const auto given = in.objects("Check", "Checks");
   if (outcome) outcome = check_limits(record.instance);  // each check copies the id and the name
   for (std::size_t i = 0; i < given.size() && outcome; ++i) {
     field_reader fields{*given[i], "a check", outcome};
+    fields.ignore({"ServiceID"});
     const auto id = "service:" + record.instance.id + (given.size() > 1 ? fmt::format(":{}", i + 1) : "");
-    record.checks.push_back(read_check(fields, id, fmt::format("Service '{}' check", record.instance.name)));
+    record.checks.push_back(read_check(fields, id, fmt::format("Service '{}' check", record.instance.name), from));
   }
 }
 
@@ -78,6 +111,11 @@ catalog::registration read_instance(field_reader& in, std::string_view name_fiel
     outcome = fail(errc::unsupported, "Muster has no service mesh, so a service has no Kind, Connect or Proxy");
   }
   catalog::registration record{{.name = in.text(name_field), .address = in.text("Address")}};
+  if (auto& address = record.instance.address; address.starts_with('[') && address.ends_with(']')) {
+    address = address.substr(1, address.size() - 2);
+  }
+  ignore_default_tenancy(in);
+  in.ignore({"Locality"});  // only a mesh routes by it
   record.instance.id = in.text("ID", record.instance.name);
   in.read("Port", record.instance.port);
   in.read("Tags", record.instance.tags);
@@ -93,21 +131,21 @@ catalog::registration read_instance(field_reader& in, std::string_view name_fiel
   return record;
 }
 
-catalog::registration read_service(const json::value& object, std::string_view subject, result<void>& outcome) {
-  field_reader in{object, subject, outcome};
+catalog::registration read_service(const json::value& object, sender from, result<void>& outcome) {
+  field_reader in{object, from == sender::file ? "a service" : "the body", outcome};
   auto record = read_instance(in, "Name", outcome);
-  read_checks(in, record, outcome);
+  read_checks(in, record, from, outcome);
   in.ignore({"Token"});
   in.refuse_unread();
   return record;
 }
 
-catalog::put_check read_separate_check(const json::value& object, std::string_view subject, result<void>& outcome) {
-  field_reader in{object, subject, outcome};
+catalog::put_check read_separate_check(const json::value& object, sender from, result<void>& outcome) {
+  field_reader in{object, from == sender::file ? "a check" : "the body", outcome};
   catalog::put_check edit{in.text("ServiceID")};
   const auto name = in.text("Name");
   in.require(!name.empty(), "Name", "given");
-  edit.check = read_check(in, /*id=*/name, name);
+  edit.check = read_check(in, /*id=*/name, name, from);
   return edit;
 }
 
@@ -118,7 +156,9 @@ catalog::put_check read_catalog_check(const json::value& object, result<void>& o
   const auto name = in.text("Name");
   edit.check.definition = {in.text("CheckID", name), name, in.text("Notes"), catalog::check_kind::external};
   edit.check.last = {in.status("critical"), catalog::to_check_output(in.text("Output")), /*is_initial=*/false};
-  in.ignore({"Node", "ServiceName", "ServiceTags", "Type", "Definition", "CreateIndex", "ModifyIndex"});
+  in.ignore({"Node", "ServiceName", "ServiceTags", "Type", "Definition", "Interval", "Timeout", "CreateIndex",
+             "ModifyIndex"});
+  ignore_default_tenancy(in);
   in.refuse_unread();
   return edit;
 }
@@ -140,13 +180,14 @@ result<void> check_datacenter(std::string_view wanted, std::string_view own) {
 }
 
 result<catalog::registration> read_service_body(std::string_view body) {
-  return read_body(
-      body, [](const json::value& document, auto& outcome) { return read_service(document, "the body", outcome); });
+  return read_body(body, [](const json::value& document, auto& outcome) {
+    return read_service(document, sender::request, outcome);
+  });
 }
 
 result<catalog::put_check> read_check_body(std::string_view body) {
   return read_body(body, [](const json::value& document, auto& outcome) {
-    return read_separate_check(document, "the body", outcome);
+    return read_separate_check(document, sender::request, outcome);
   });
 }
 
@@ -168,7 +209,8 @@ result<catalog::register_external> read_catalog_body(std::string_view body, std:
     }
     for (const auto* check : in.objects("Check", "Checks")) edit.checks.push_back(read_catalog_check(*check, outcome));
     if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
-    in.ignore({"WriteRequest", "Token"});
+    in.ignore({"WriteRequest", "Token", "Locality"});
+    ignore_default_tenancy(in);
     in.refuse_unread();
     return edit;
   });
@@ -181,6 +223,7 @@ result<catalog::deregister_external> read_catalog_removal(std::string_view body,
     in.require(!edit.host.empty(), "Node", "given");
     if (const auto wanted = in.text("Datacenter"); outcome) outcome = check_datacenter(wanted, datacenter);
     in.ignore({"Address", "WriteRequest", "Token"});
+    ignore_default_tenancy(in);
     in.refuse_unread();
     return edit;
   });
@@ -188,13 +231,13 @@ result<catalog::deregister_external> read_catalog_removal(std::string_view body,
 
 result<catalog::registration> read_service_object(const json::value& object) {
   result<void> outcome;
-  auto record = read_service(object, "a service", outcome);
+  auto record = read_service(object, sender::file, outcome);
   return outcome.map([&] { return std::move(record); });
 }
 
 result<catalog::put_check> read_check_object(const json::value& object) {
   result<void> outcome;
-  auto edit = read_separate_check(object, "a check", outcome);
+  auto edit = read_separate_check(object, sender::file, outcome);
   return outcome.map([&] { return std::move(edit); });
 }
 

@@ -20,7 +20,7 @@ inline constexpr std::size_t body_bytes_max = std::size_t{512} << 10U;
 [[nodiscard]] result<catalog::register_external> read_catalog_body(std::string_view body, std::string_view datacenter);
 [[nodiscard]] result<catalog::deregister_external> read_catalog_removal(std::string_view body,
                                                                         std::string_view datacenter);
-/// These two read a part of a file.
+/// These two read a part of a file. Only they accept a check that runs a script.
 [[nodiscard]] result<catalog::registration> read_service_object(const boost::json::value& object);
 [[nodiscard]] result<catalog::put_check> read_check_object(const boost::json::value& object);
 

@@ -100,9 +100,6 @@ result<catalog::service_edit> read_defined_service(json::value& service) {
   if (auto* mesh = field_in(service, "connect"); mesh != nullptr && field_in(*mesh, "sidecar_service") != nullptr) {
     *mesh = true;
   }
-  for (auto* check : items_in(service, "checks")) {
-    if (auto* owner = field_in(*check, "service_id")) *owner = nullptr;
-  }
   return read_service_object(service).map([](auto record) { return catalog::register_instance{std::move(record)}; });
 }
 
@@ -116,7 +113,9 @@ result<catalog::service_edit> read_defined_check(json::value& check) {
 }  // namespace
 
 result<definition_file> read_definition_file(std::string_view text, file_syntax syntax) {
-  const auto parsed = syntax == file_syntax::hcl ? parse_hcl(text) : parse_json_file(text);
+  // HCL accepts JSON too.
+  const bool is_json = syntax == file_syntax::json || trim(text, " \t\r\n").starts_with('{');
+  const auto parsed = is_json ? parse_json_file(text) : parse_hcl(text);
   if (!parsed) return fail(parsed.error());
   auto document = in_plain_form(*parsed, /*may_have_lists=*/true);
   result<void> outcome;

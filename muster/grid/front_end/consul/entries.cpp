@@ -3,6 +3,7 @@
 #include <boost/json/serialize.hpp>
 #include <boost/json/value_from.hpp>
 #include <utility>
+#include "muster/grid/catalog/registration_rules.hpp"
 
 namespace muster::consul {
 
@@ -40,7 +41,10 @@ json::object node_json(const reading& in, const node_ref& node, std::string_view
           {"Datacenter", in.self.datacenter},
           {"TaggedAddresses", has_tagged ? json::value_from(host->tagged_addresses)
                                          : json::value(json::object{{"lan", address}, {"wan", address}})},
-          {meta_key, host != nullptr ? json::value_from(host->meta) : json::value(json::object())}};
+          {meta_key, host != nullptr ? json::value_from(host->meta) : json::value(json::object())},
+          // Typed clients need these two. Muster has no index for a single entry.
+          {"CreateIndex", 0},
+          {"ModifyIndex", 0}};
 }
 
 json::object service_json(const catalog::registration& record) {
@@ -64,7 +68,7 @@ json::object check_json(std::string_view node, const catalog::registration* owne
                         const catalog::service_check& check) {
   static const service_instance no_instance;
   const auto& instance = owner != nullptr ? owner->instance : no_instance;
-  const auto kind = check.definition.kind;
+  const auto kind = kind_name_of(check.definition);
   return {{"Node", node},
           {"CheckID", check.definition.id},
           {"Name", check.definition.name},
@@ -74,7 +78,7 @@ json::object check_json(std::string_view node, const catalog::registration* owne
           {"ServiceID", instance.id},
           {"ServiceName", instance.name},
           {"ServiceTags", json::value_from(instance.tags)},
-          {"Type", kind == catalog::check_kind::external ? "" : to_string(kind)}};
+          {"Type", kind == to_string(catalog::check_kind::external) ? "" : kind}};
 }
 
 }  // namespace muster::consul

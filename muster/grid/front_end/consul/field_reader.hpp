@@ -88,7 +88,7 @@ class field_reader {
 
  private:
   void convert(const json::value& from, std::string_view name, std::string& to) {
-    if (require(from.is_string(), name, "text")) to = std::string_view{from.get_string()};
+    if (!from.is_null() && require(from.is_string(), name, "text")) to = std::string_view{from.get_string()};
   }
   void convert(const json::value& from, std::string_view name, std::uint16_t& to) {
     if (!require(from.is_int64() && std::in_range<std::uint16_t>(from.get_int64()), name, "a number from 0 to 65535")) {

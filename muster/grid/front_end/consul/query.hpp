@@ -4,6 +4,7 @@
 #include <optional>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 #include "muster/base/instant.hpp"
 #include "muster/grid/front_end/consul/filter.hpp"
@@ -16,7 +17,6 @@ struct identity {
   std::string name{};
   std::string datacenter{};
   std::string address{};
-  std::uint16_t port{0};  ///< of HTTP
 };
 
 /// What a read asks for.
@@ -43,6 +43,7 @@ struct reading {
 struct written {
   std::string body{};
   unsigned status{200};
+  std::pair<std::string, std::string> header{};  ///< a further one, unless its name is empty
 };
 
 /// Which index of the `services::view` covers an answer. With `none`, it is neither kept nor waited for. A `constant`
@@ -60,6 +61,7 @@ struct query {
   selection wanted{};
   std::optional<consul::filter> filter{};  ///< of `wanted.filter_text`
   std::uint64_t known_index{0};
+  std::string known_hash{};  ///< from the `written::header` of an earlier answer; it counts instead of the index
   duration wait{};
   bool needs_master{false};
   bool wakes{false};  ///< the answer waits up to `wait` for a sleeping service to start

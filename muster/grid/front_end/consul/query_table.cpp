@@ -19,9 +19,9 @@ constexpr duration rest_per_byte = std::chrono::nanoseconds{100};
 bool query_table::handle_query(query asked, caller from, const state_pointer& state, instant now) {
   follow(state, now);
   const bool is_wide = asked.scope > index_scope::service;
-  const bool is_current = asked.known_index == index_of(asked);
+  const bool is_current = is_known(asked);
   const bool rests = is_wide && asked.known_index != 0 && now < wide_rest_ends_;
-  if (!blocks_ || asked.scope == index_scope::none || !(is_current || rests)) {
+  if (!blocks_ || !(is_current || rests)) {
     from.respond(answer_to(asked));
     return false;
   }
@@ -67,7 +67,7 @@ void query_table::wake(const std::string& service) {
   const auto found = by_service_.find(service);
   if (found == by_service_.end()) return;
   for (const auto& id : std::vector<waiter_id>{found->second.begin(), found->second.end()}) {
-    if (const auto& asked = waiters_.at(id).asked; asked.known_index == index_of(asked)) continue;
+    if (is_known(waiters_.at(id).asked)) continue;
     const auto woken = take(id);
     woken.from.respond(answer_to(woken.asked));
   }
@@ -86,6 +86,12 @@ std::uint64_t query_table::index_of(const query& asked) const {
   if (asked.scope == index_scope::constant) return 1;
   if (asked.scope == index_scope::service) return view.index_of(asked.wanted.name);
   return asked.scope == index_scope::catalog ? view.catalog_index : view.index;
+}
+
+bool query_table::is_known(const query& asked) {
+  if (asked.known_hash.empty()) return asked.scope != index_scope::none && asked.known_index == index_of(asked);
+  const auto current = answer_to(asked);
+  return current && current->header.second == asked.known_hash;
 }
 
 result<query_table::answer> query_table::answer_to(const query& asked) {
@@ -111,9 +117,9 @@ result<query_table::answer> query_table::answer_to(const query& asked) {
     const bool is_for_wide_watcher = asked.scope > index_scope::service && asked.known_index != 0;
     if (is_for_wide_watcher) wide_rest_ends_ = std::max(wide_rest_ends_, now_ + rest_per_byte * std::ssize(text));
     kept_bytes_ += text.size() - (kept.body ? kept.body->size() : 0);
-    kept = {std::make_shared<const std::string>(std::move(text)), index, fresh->status};
+    kept = {std::make_shared<const std::string>(std::move(text)), index, fresh->status, knows_master, fresh->header};
   }
-  return answer{kept.body, kept.index, kept.status, knows_master};
+  return answer{kept.body, kept.index, kept.status, knows_master, kept.header};
 }
 
 }  // namespace muster::consul

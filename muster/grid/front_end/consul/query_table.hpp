@@ -22,6 +22,7 @@ class query_table {
     std::uint64_t index{0};
     unsigned status{200};
     bool knows_master{false};
+    decltype(written::header) header{};
   };
   struct caller {
     std::function<void(const result<answer>&)> respond;
@@ -50,6 +51,8 @@ class query_table {
   void wake(const std::string& service);
   waiter take(waiter_id id);
   [[nodiscard]] std::uint64_t index_of(const query& asked) const;
+  /// Whether the caller has the answer already.
+  [[nodiscard]] bool is_known(const query& asked);
   [[nodiscard]] result<answer> answer_to(const query& asked);
 
   const identity& self_;

@@ -74,7 +74,7 @@ edit_result deregister_in_catalog(const arguments& given, std::string_view body)
 
 struct route_row {
   std::string_view path;  ///< a name follows a last slash
-  std::array<std::string_view, 5> parameters{};
+  std::array<std::string_view, 4> parameters{};
   edit_result (*edit)(const arguments&, std::string_view body){nullptr};
   result<written> (*write)(const reading&){nullptr};
   consul::extent extent{};
@@ -109,7 +109,7 @@ constexpr auto route_rows = std::to_array<route_row>({
     {reload_path},
     {force_leave_path, {"prune"}},
     read_row("agent/self", agent_self, extent::own),
-    read_row("agent/members", agent_members, extent::members, index_scope::none, {"wan", "segment", "filter"}),
+    read_row("agent/members", agent_members, extent::members, index_scope::none, {"wan", "filter"}),
     read_row("agent/services", agent_services, extent::own, index_scope::all, {"filter"}),
     read_row("agent/service/", agent_service, extent::own, index_scope::none, {"hash"}),
     read_row("agent/checks", agent_checks, extent::own, index_scope::all, {"filter"}),
@@ -118,12 +118,14 @@ constexpr auto route_rows = std::to_array<route_row>({
     read_row("catalog/datacenters", catalog_datacenters, extent::own),
     read_row("catalog/services", catalog_services, extent::outlines, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/service/", catalog_service, extent::service, index_scope::service,
-             {"filter", "node-meta", "tag", "passing", "wake"}),
+             {"filter", "node-meta", "peer", "wake"}),
+    read_row("catalog/connect/", no_instances, extent::own, index_scope::constant, {"filter", "node-meta", "peer"}),
     read_row("catalog/nodes", catalog_nodes, extent::everything, index_scope::catalog, {"filter", "node-meta"}),
     read_row("catalog/node/", catalog_node, extent::everything, index_scope::all, {"filter"}),
     read_row("catalog/node-services/", catalog_node_services, extent::everything, index_scope::all, {"filter"}),
     read_row("health/service/", health_service, extent::service, index_scope::service,
-             {"filter", "node-meta", "tag", "passing", "wake"}),
+             {"filter", "node-meta", "peer", "wake"}),
+    read_row("health/connect/", no_instances, extent::own, index_scope::constant, {"filter", "node-meta", "peer"}),
     read_row("health/checks/", health_checks, extent::service, index_scope::service, {"filter", "node-meta"}),
     read_row("health/node/", health_node, extent::everything, index_scope::all, {"filter"}),
     read_row("health/state/", health_state, extent::everything, index_scope::all, {"filter", "node-meta"}),
@@ -146,17 +148,26 @@ result<api::parsed_target> parse_below_prefix(std::string_view target) {
 
 std::string path_of(const api::parsed_target& target) { return fmt::format("{}", fmt::join(target.segments, "/")); }
 
+/// Whether the value says no more than a missing parameter.
+bool is_neutral(std::string_view key, std::string_view value) {
+  const bool names_tenancy = key == "ns" || key == "namespace" || key == "partition" || key == "ap";
+  if (names_tenancy) return value.empty() || value == "default";
+  if (key == "connect") return value == "false";
+  return key.empty() || (value.empty() && (key == "filter" || key == "peer" || key == "sg" || key == "sameness-group"));
+}
+
 result<void> check_parameters(const route_row& row, const arguments& given) {
-  constexpr auto common =
-      std::to_array<std::string_view>({"dc", "token", "index", "wait", "stale", "consistent", "cached", "pretty",
-                                       "near", "max_stale", "merge-central-config"});
+  // Consul, too, ignores `tag` and `passing` at the routes that have no use for them.
+  constexpr auto common = std::to_array<std::string_view>(
+      {"dc", "token", "index", "wait", "stale", "consistent", "leader", "cached", "pretty", "near", "max_stale",
+       "merge-central-config", "segment", "relay-factor", "local-only", "tag", "passing"});
   if (row.path.ends_with('/') && row.path != key_path && given.name.empty()) {
     return fail(errc::invalid_argument, "a name must follow /v1/{}", row.path);
   }
   for (const auto& [key, value] : given.target.parameters) {
-    const bool is_neutral = key.empty() || ((key == "filter" || key == "peer") && value.empty()) ||
-                            ((key == "ns" || key == "partition") && (value.empty() || value == "default"));
-    if (is_neutral || std::ranges::count(common, key) + std::ranges::count(row.parameters, key) != 0) continue;
+    if (is_neutral(key, value) || std::ranges::count(common, key) + std::ranges::count(row.parameters, key) != 0) {
+      continue;
+    }
     return fail(errc::invalid_argument, "Muster does not support the parameter '{}' for /v1/{}", key, row.path);
   }
   return {};
@@ -175,6 +186,13 @@ result<query> read_query(const route_row& row, const arguments& given) {
             row.extent,
             {given.name, given.target.values_of("tag"), *passing, given.target.values_of("node-meta"),
              std::string{given.value("filter")}, given.value("format") == "text", given.flag("wan").value_or(false)}};
+  if (!given.value("peer").empty()) {  // a grid has no peers
+    out.route = "peer";
+    out.write = no_instances;
+    out.scope = index_scope::constant;
+    out.extent = extent::own;
+  }
+  out.known_hash = given.value("hash");
   std::erase(out.wanted.tags, "");
   std::erase(out.wanted.node_meta, "");
   if (!out.wanted.filter_text.empty()) {
@@ -187,7 +205,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
       std::from_chars(index.begin(), index.end(), out.known_index).ptr != index.end()) {
     return fail(errc::invalid_argument, "the index must be the number in an earlier X-Consul-Index");
   }
-  out.wakes = *wakes;
+  out.wakes = *wakes && out.extent == extent::service;
   if (out.wakes && out.known_index != 0) {
     return fail(errc::invalid_argument, "'wake' and 'index' exclude each other, because a watch wakes no service");
   }
@@ -198,7 +216,7 @@ result<query> read_query(const route_row& row, const arguments& given) {
   if (out.needs_master && parameters.contains("stale")) {
     return fail(errc::invalid_argument, "'stale' and 'consistent' exclude each other");
   }
-  if (row.scope == index_scope::constant) out.needs_master = false;
+  if (out.scope == index_scope::constant) out.needs_master = false;
   return out;
 }
 

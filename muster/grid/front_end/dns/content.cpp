@@ -94,6 +94,30 @@ void add_node(record_set& records, const zone_name& name, const services::view& 
   if (!records.exists) records.exists = has_nodes_below(name.prefix, view);
 }
 
+/// The nodes with this address, or else the services that have an instance there. Muster owns no reverse zone, so it
+/// refuses an address that it does not know.
+reply names_of_address(const config::ip_address& address, const services::view& view,
+                       const config::service_settings& settings) {
+  record_set records{record_type::ptr};
+  const auto add = [&](std::string_view name, std::string_view branch) {
+    const auto target = fmt::format("{}.{}.{}.{}", name, branch, settings.datacenter, settings.dns.domain);
+    if (is_host_name(target) && !name.ends_with('.')) records.add({record_type::ptr, target});
+  };
+  const auto is_here = [&, usual = to_text(address)](const std::string& text) {
+    return text == usual || (!address.is_version_4() && config::parse_ip_address(text) == address);
+  };
+  for (const auto& host : view.hosts) {
+    if (is_here(host.value->address)) add(host.value->name, "node");
+  }
+  for (const auto* service : records.exists ? std::vector<const services::service*>{} : view.sorted()) {
+    for (const auto& one : service->instances) {
+      if (is_here(one.value.address())) add(service->name, "service");
+    }
+  }
+  if (!records.exists) return {response_code::refused};
+  return {response_code::no_error, settings.dns.domain, records.answers(), settings.dns.ttl_s};
+}
+
 }  // namespace
 
 reply content_of(const zone_name& name, record_type type, const services::view& view,
@@ -102,6 +126,7 @@ reply content_of(const zone_name& name, record_type type, const services::view& 
   record_set records{type};
   switch (name.meaning) {
     case kind::foreign: return {response_code::refused};
+    case kind::reverse: return names_of_address(name.address, view, settings);
     case kind::missing: break;
     case kind::apex: records.add({record_type::soa, name.domain}); break;
     case kind::branch: records.exists = true; break;

@@ -13,7 +13,7 @@
 /// DNS messages, through ldns.
 namespace muster::dns {
 
-enum class record_type : std::uint16_t { a = 1, cname = 5, soa = 6, aaaa = 28, srv = 33, any = 255 };
+enum class record_type : std::uint16_t { a = 1, cname = 5, soa = 6, ptr = 12, aaaa = 28, srv = 33, any = 255 };
 enum class response_code : std::uint8_t {
   no_error,
   format_error,

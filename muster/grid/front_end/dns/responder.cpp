@@ -25,6 +25,10 @@ bytes with_id_of(byte_view query, bytes wire) {
 /// RFC 1034, section 4.3.2, step 3a.
 bool follows_aliases(record_type type) { return type != record_type::cname && type != record_type::any; }
 
+bool reads_hosts(const zone_name& name) {
+  return name.meaning == zone_name::kind::node || name.meaning == zone_name::kind::reverse;
+}
+
 reply_limits limits_of(const question& asked, carrier over) {
   const std::size_t bytes_max =
       over == carrier::tcp ? stream_bytes_max
@@ -94,7 +98,7 @@ lookups responder::find_lookups(const question& asked, const services::view& vie
   for (std::size_t depth = 0; depth <= aliases_max && !names.empty(); ++depth) {
     for (const auto& name : std::exchange(names, {})) {
       const auto& kept = kept_for(name, asked.type, view);
-      if (kept.name.meaning == zone_name::kind::node) out.nodes.insert(kept.name.prefix);
+      if (reads_hosts(kept.name)) out.nodes.insert(kept.name.prefix);
       if (kept.name.meaning == zone_name::kind::service) {
         for (const auto service : service_names_in(kept.name.prefix, view)) {
           if (!service.empty()) out.services.emplace(service);
@@ -122,7 +126,10 @@ responder::kept_reply& responder::kept_for(std::string key, std::string_view nam
                                            const services::view& view) {
   const auto [entry, is_new] = kept_.try_emplace(std::move(key));
   auto& kept = entry->second;
-  if (is_new) kept.name = interpret(name, settings_);
+  if (is_new) {
+    const auto reverse = type == record_type::ptr ? interpret_reverse(name) : std::nullopt;
+    kept.name = reverse ? *reverse : interpret(name, settings_);
+  }
   refresh(kept, type, view);
   return kept;
 }
@@ -130,10 +137,11 @@ responder::kept_reply& responder::kept_for(std::string key, std::string_view nam
 void responder::refresh(kept_reply& kept, record_type type, const services::view& view) {
   const bool is_new = kept.by_first.empty();
   const bool is_node = kept.name.meaning == zone_name::kind::node;
-  const auto* service = is_node ? nullptr : choose_service(kept.name.prefix, view).service;
+  const auto* service = reads_hosts(kept.name) ? nullptr : choose_service(kept.name.prefix, view).service;
   const std::pair indexes{service != nullptr ? service->index : 0, view.catalog_index};
-  // Only a name without records depends on other services. A node has no index.
-  const bool is_current = kept.content.answers.empty() ? kept.indexes == indexes : kept.indexes.first == indexes.first;
+  // Only an address, and a name without records, depend on other services. A node has no index.
+  const bool reads_catalog = kept.content.answers.empty() || kept.name.meaning == zone_name::kind::reverse;
+  const bool is_current = reads_catalog ? kept.indexes == indexes : kept.indexes.first == indexes.first;
   if (is_current && !is_new && !is_node) return;
   kept.indexes = indexes;
   auto content = content_of(kept.name, type, view, settings_);

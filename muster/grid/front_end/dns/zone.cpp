@@ -54,6 +54,24 @@ zone_name interpret(std::string_view name, const config::service_settings& setti
   return {.meaning = parsed ? address : missing, .domain = domain, .address = parsed.value_or(config::ip_address{})};
 }
 
+std::optional<zone_name> interpret_reverse(std::string_view name) {
+  const auto lowered = in_lower_case(name);
+  std::string_view rest = lowered;
+  const bool is_version_4 = take_suffix(rest, "in-addr.arpa");
+  if (!is_version_4 && !take_suffix(rest, "ip6.arpa")) return std::nullopt;
+  std::vector<std::string_view> labels;
+  for (auto dot = rest.rfind('.'); dot != rest.npos; dot = rest.rfind('.')) {
+    labels.push_back(rest.substr(dot + 1));
+    rest = rest.substr(0, dot);
+  }
+  labels.push_back(rest);
+  const auto text = fmt::to_string(fmt::join(labels, is_version_4 ? "." : ""));
+  if (labels.size() != (is_version_4 ? 4 : 32)) return std::nullopt;
+  const auto address = is_version_4 ? config::parse_ip_address(text) : read_hexadecimal(text);
+  if (!address) return std::nullopt;
+  return zone_name{.meaning = zone_name::kind::reverse, .address = *address};
+}
+
 service_choice choose_service(std::string_view prefix, const services::view& view) {
   if (const auto split = protocol_position(prefix); split != prefix.npos) {
     const std::string tag{prefix.substr(split + 2)};  // RFC 2782 has the protocol here

@@ -1,6 +1,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -19,6 +20,7 @@ struct zone_name {
     address,
     service,
     node,
+    reverse,  ///< it asks for the names of `address`
   };
   kind meaning{kind::foreign};
   std::string domain{};
@@ -28,6 +30,9 @@ struct zone_name {
 
 /// `name` has no last dot.
 [[nodiscard]] zone_name interpret(std::string_view name, const config::service_settings& settings);
+
+/// Reads a name below `in-addr.arpa` or `ip6.arpa`. Returns nothing unless it stands for one whole address.
+[[nodiscard]] std::optional<zone_name> interpret_reverse(std::string_view name);
 
 struct service_choice {
   const services::service* service{nullptr};

@@ -19,19 +19,21 @@
 namespace muster::os {
 namespace {
 
-result<account> look_up_account(const std::string& name) {
+/// `look_up` is getpwnam_r(3) or getpwuid_r(3).
+template <typename Key>
+result<account> look_up_account(int (*look_up)(Key, passwd*, char*, std::size_t, passwd**), Key name) {
   constexpr std::size_t entry_bytes_max = 1U << 20U;
   std::vector<char> buffer(1024);
   passwd entry{};
   passwd* found = nullptr;
   int failure = 0;
-  while ((failure = ::getpwnam_r(name.c_str(), &entry, buffer.data(), buffer.size(), &found)) == ERANGE &&
+  while ((failure = look_up(name, &entry, buffer.data(), buffer.size(), &found)) == ERANGE &&
          buffer.size() < entry_bytes_max) {
     buffer.resize(buffer.size() * 2);
   }
   if (failure != 0) return fail(errc::unavailable, "cannot look up the user '{}': {}", name, system_message(failure));
   if (found == nullptr) return fail(errc::invalid_argument, "the user '{}' has no account on this machine", name);
-  return account{entry.pw_name, entry.pw_uid, entry.pw_gid};
+  return account{entry.pw_name, entry.pw_uid, entry.pw_gid, entry.pw_dir, entry.pw_shell};
 }
 
 /// A line of /proc/self/uid_map; see user_namespaces(7).
@@ -92,7 +94,7 @@ result<std::optional<account>> account_for(const std::string& user, bool allows_
   const uid_t own_uid = ::geteuid();
   const bool is_privileged = can_switch_users();
   if (!is_privileged && user.empty()) return keep_own_account(allows_root);
-  auto found = look_up_account(user.empty() ? "nobody" : user);
+  auto found = look_up_account(::getpwnam_r, user.empty() ? "nobody" : user.c_str());
   if (!found) return fail(found.error());
   const bool can_switch = is_privileged && is_mapped(found->user);
   if (!can_switch && user.empty()) return keep_own_account(allows_root);
@@ -107,6 +109,11 @@ result<std::optional<account>> account_for(const std::string& user, bool allows_
   }
   if (!can_switch) return std::nullopt;
   return *std::move(found);
+}
+
+std::optional<account> own_account() {
+  auto found = look_up_account(::getpwuid_r, ::geteuid());
+  return found ? std::optional{*std::move(found)} : std::nullopt;
 }
 
 std::vector<gid_t> groups_of(const account& user) {

@@ -30,7 +30,9 @@ std::optional<process_exit> reap(pid_t pid) {
   siginfo_t info{};
   if (::waitid(P_PID, static_cast<id_t>(pid), &info, WEXITED | WNOHANG) != 0 || info.si_pid == 0) return std::nullopt;
   const int status = info.si_status;
-  if (info.si_code == CLD_EXITED) return process_exit{status != 0, fmt::format("exit code {}", status), status == 0};
+  if (info.si_code == CLD_EXITED) {
+    return process_exit{status != 0, fmt::format("exit code {}", status), status == 0, status};
+  }
   // Like IceGrid's icegridnode, count only these signals as failures.
   const bool is_crash =
       status == SIGABRT || status == SIGBUS || status == SIGFPE || status == SIGILL || status == SIGSEGV;

@@ -17,6 +17,7 @@ struct process_exit {
   bool has_failed{};
   std::string cause;  ///< "exit code 3", "signal SIGSEGV"
   bool has_exited_with_0{};
+  std::optional<int> exit_code{};  ///< nothing after a signal
 };
 
 /// Makes this process the parent of its descendants' orphans, and reaps its children. It leaves alone the children in

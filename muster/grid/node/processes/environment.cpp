@@ -55,6 +55,32 @@ environment environment::with_changes(std::span<const std::string> changes, valu
   return out;
 }
 
+environment environment::without(std::initializer_list<std::string_view> names) const {
+  environment out = *this;
+  std::erase_if(out.variables_, [&](const auto& variable) {
+    return std::ranges::any_of(names, [&](std::string_view name) {
+      return name.ends_with('_') ? variable.first.starts_with(name) : variable.first == name;
+    });
+  });
+  return out;
+}
+
+environment environment::without_secrets() const {
+  return without({"MUSTER_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CREDENTIALS_DIRECTORY"});
+}
+
+environment environment::without_user() const {
+  return without({"HOME", "USER", "LOGNAME", "SHELL", "MAIL", "SUDO_", "SSH_", "XAUTHORITY", "DBUS_SESSION_BUS_ADDRESS",
+                  "XDG_RUNTIME_DIR", "XDG_SESSION_", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME",
+                  "XDG_STATE_HOME"});
+}
+
+environment environment::with_user(const account& user) const {
+  environment out = *this;
+  out.variables_.insert({{"HOME", user.home}, {"USER", user.name}, {"LOGNAME", user.name}, {"SHELL", user.shell}});
+  return out;
+}
+
 std::string environment::expanded(std::string_view text) const {
   std::string out;
   while (!text.empty()) {

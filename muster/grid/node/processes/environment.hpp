@@ -7,6 +7,8 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/grid/node/processes/account.hpp"
+
 namespace muster::os {
 
 class environment {
@@ -21,6 +23,13 @@ class environment {
   /// and so does a `$` that no name follows, except at the end.
   [[nodiscard]] environment with_changes(std::span<const std::string> changes, values kind = values::expanded) const;
 
+  /// A copy without Muster's secrets.
+  [[nodiscard]] environment without_secrets() const;
+  /// A copy without the variables that describe this process's user and its session, such as HOME and XDG_RUNTIME_DIR.
+  [[nodiscard]] environment without_user() const;
+  /// A copy that has HOME, USER, LOGNAME and SHELL. Those that are missing come from the account.
+  [[nodiscard]] environment with_user(const account& user) const;
+
   /// `NAME=value` for each variable.
   [[nodiscard]] std::vector<std::string> entries() const;
 
@@ -29,6 +38,9 @@ class environment {
 
  private:
   [[nodiscard]] std::string expanded(std::string_view text) const;
+
+  /// A name that ends with `_` stands for all that begin with it.
+  [[nodiscard]] environment without(std::initializer_list<std::string_view> names) const;
 
   std::map<std::string, std::string, std::less<>> variables_;
 };

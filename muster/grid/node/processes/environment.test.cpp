@@ -15,6 +15,14 @@ TEST(environment, expands_variables_in_a_change_to_their_old_values) {
       (texts{"A=0:1", "B_2=x", "C=1bxx/", "D= ${A $A", "E=ab-5$"}));
 }
 
+TEST(environment, describes_the_new_user_and_keeps_no_secret) {
+  const auto own = environment{}.with_changes(texts{
+      "HOME=/root", "USER=root", "SUDO_USER=ann", "XDG_RUNTIME_DIR=/run/0", "MUSTER_TOKEN=x", "LANG=C", "HOMEPAGE=x"});
+  const account user{.name = "web", .home = "/srv/web", .shell = "/bin/sh"};
+  EXPECT_EQ(own.without_secrets().without_user().with_user(user).entries(),
+            (texts{"HOME=/srv/web", "HOMEPAGE=x", "LANG=C", "LOGNAME=web", "SHELL=/bin/sh", "USER=web"}));
+}
+
 TEST(environment, searches_the_path_only_for_a_bare_name) {
   const environment variables = environment{}.with_changes(texts{"PATH=/a:b:"});
   EXPECT_EQ(variables.paths_for("x"), (texts{"/a/x", "b/x", "./x"}));

@@ -151,16 +151,19 @@ bool process_family::is_helper(const listed_process& member, const member_list& 
   return helpers_.contains(member.id()) || std::ranges::none_of(members, is_script);
 }
 
-result<void> process_family::signal(int number, grid_node::signal_scope scope) {
+result<void> process_family::signal(int number, grid_node::signal_scope scope, bool asks_to_end) {
   using grid_node::signal_scope;
   was_killed_ |= number == SIGKILL;
-  was_told_to_end_ |= number == SIGKILL || number == SIGTERM;
+  was_told_to_end_ |= asks_to_end || number == SIGKILL || number == SIGTERM;
   const bool is_for_one = scope == signal_scope::server && number != SIGKILL;
   if (is_for_one && role_ == role::leftover) return {};
   if (is_for_one && role_ != role::descendant) return watched_.signal(number);
   const auto members = members_in(list_processes());
   for (const auto& member : members) {
-    if (scope != signal_scope::helpers || is_helper(member, members)) signal_member(member, number);
+    if (scope == signal_scope::helpers && !is_helper(member, members)) continue;
+    // Many programs take a second signal as the order to drop their requests.
+    const bool is_repetition = asks_to_end && number != SIGKILL && !asked_to_end_.insert(member.id()).second;
+    if (!is_repetition) signal_member(member, number);
   }
   // The list lacks a process that the node may not signal, so this reports that.
   return number == SIGKILL ? watched_.signal(number) : result<void>{};

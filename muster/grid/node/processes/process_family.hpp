@@ -33,7 +33,7 @@ class process_family {
   /// The server's process, or else a leftover.
   [[nodiscard]] const process& watched() const { return watched_; }
 
-  [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope);
+  [[nodiscard]] result<void> signal(int number, grid_node::signal_scope scope, bool asks_to_end = false);
   /// May change `watched`.
   void note_registration(const grid_node::note_registration& registration);
 
@@ -72,6 +72,7 @@ class process_family {
   std::set<process_id> known_;     ///< the members when they were last listed; `su` and `sudo` remove the mark
   std::set<process_id> scripts_;   ///< the ancestors of the registered process, when it registered
   std::set<process_id> helpers_;   ///< the other members at that time
+  std::set<process_id> asked_to_end_;
   bool was_told_to_end_{false};
   bool was_killed_{false};
 };

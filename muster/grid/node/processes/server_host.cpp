@@ -8,6 +8,7 @@
 #include <set>
 
 #include "muster/base/invariant.hpp"
+#include "muster/config/number_text.hpp"
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/processes/job_queues.hpp"
 #include "muster/grid/node/processes/node_directory.hpp"
@@ -49,24 +50,35 @@ std::uint64_t size_of_error_output(const descriptor::server_plan& plan) {
   return missing ? 0 : size;
 }
 
+/// Another program on a fixed port would pass the server's check, and get its callers.
+result<void> check_fixed_port(const descriptor::server_plan& plan) {
+  const auto value_of = descriptor::properties_of(plan);
+  const auto port = config::parse_integer(value_of("Muster.Service.Port"));
+  if (value_of("Muster.NeedsFreePort") != "1" || !port || !is_taken_on_loopback(static_cast<std::uint16_t>(*port))) {
+    return {};
+  }
+  return fail(errc::unavailable, "another program listens on its port {}", *port);
+}
+
 }  // namespace
 
 /// All work for a server, including the report that its process has ended, is a job in that server's queue. This keeps
 /// the events of each server in order.
 class server_host::parts {
  public:
-  parts(node_directory node, const std::string& output, bool allows_root, callbacks handlers)
+  parts(node_directory node, const std::string& output, const options& settings, callbacks handlers)
       : node_{std::move(node)},
         output_dir_{output},
-        allows_root_{allows_root},
+        allows_root_{settings.allows_root},
         handlers_{std::move(handlers)},
-        launcher_{output} {}
+        launcher_{output, settings.copier_program} {}
   ~parts() { stop(); }
 
   const std::filesystem::path& data_directory() const { return node_.path; }
   const std::filesystem::path& output_directory() const { return output_dir_; }
   const std::vector<grid_node::found_server>& found_servers() const { return found_servers_; }
   [[nodiscard]] const node_directory& files() const { return node_; }
+  [[nodiscard]] process_tools tools() { return {launcher_, processes_.reaper(), allows_root_}; }
 
   result<void> start(std::uint64_t output_bytes_max) {
     if (output_bytes_max != 0 && !output_dir_.empty()) {
@@ -185,7 +197,12 @@ class server_host::parts {
     MUSTER_INVARIANT(action.plan->id == server, "an action carries the plan of its own server");
     // Install the server even if its account is unusable, because an operator may still create the account before the
     // server is started.
-    return files_.install(*action.plan, account_for(action.plan->user, allows_root_).value_or(std::nullopt));
+    const auto user = account_for(action.plan->user, allows_root_);
+    auto installed = files_.install(*action.plan, user.value_or(std::nullopt));
+    const auto traits = descriptor::read_program_traits(descriptor::properties_of(*action.plan));
+    if (!installed || traits.uses_ice || !traits.wakes_by_name) return installed;
+    // Otherwise a wrong path or user would show only to the first caller.
+    return user ? launcher_.check_paths(*action.plan, *user) : fail(user.error());
   }
 
   result<void> run(const std::string& server, const grid_node::erase_data& action) {
@@ -217,7 +234,7 @@ class server_host::parts {
     const auto number = signal_number(action.signal);
     if (!number) return fail(number.error());
     auto* family = processes_.find(server);
-    return family != nullptr ? family->signal(*number, action.scope) : result<void>{};
+    return family != nullptr ? family->signal(*number, action.scope, action.asks_to_end) : result<void>{};
   }
 
   result<void> run(const std::string& server, const grid_node::note_registration& action) {
@@ -236,6 +253,7 @@ class server_host::parts {
       return fail(errc::conflict, "the server's process {} is still running", running->watched().pid());
     }
     if (auto checked = launcher_.check_open_file_limit(processes_.size()); !checked) return checked;
+    if (auto checked = check_fixed_port(plan); !checked) return checked;
     const auto user = account_for(plan.user, allows_root_);
     if (!user) return fail(user.error());
     if (auto prepared = files_.prepare_start(plan, *user); !prepared) return prepared;
@@ -292,6 +310,7 @@ class server_host::parts {
     }
     if (progress == replaced) return handlers_.replaced({server, family->watched().pid()});
     if (progress == still_ending) return;
+    launcher_.flush_output();  // the node reads the last lines of a program that has failed
     handlers_.ended({server, status.has_failed, status.cause, status.has_exited_with_0, progress == server_ended});
   }
 
@@ -327,7 +346,7 @@ result<std::unique_ptr<server_host>> server_host::open(const options& settings, 
     if (!logs) return property_error("IceGrid.Node.Output", settings.output_directory, logs.error());
     output = logs->path();
   }
-  auto state = std::make_unique<parts>(*std::move(node), output, settings.allows_root, std::move(handlers));
+  auto state = std::make_unique<parts>(*std::move(node), output, settings, std::move(handlers));
   if (auto started = state->start(settings.output_bytes_max); !started) return fail(started.error());
   return std::unique_ptr<server_host>{new server_host{std::move(state)}};
 }
@@ -339,6 +358,7 @@ const std::filesystem::path& server_host::data_directory() const { return parts_
 const std::filesystem::path& server_host::output_directory() const { return parts_->output_directory(); }
 const std::vector<grid_node::found_server>& server_host::found_servers() const { return parts_->found_servers(); }
 const node_directory& server_host::files() const { return parts_->files(); }
+process_tools server_host::tools() { return parts_->tools(); }
 
 void server_host::store(grid_node::adoption_record record) { parts_->store(std::move(record)); }
 

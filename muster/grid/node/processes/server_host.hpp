@@ -8,6 +8,7 @@
 #include "muster/base/result.hpp"
 #include "muster/grid/node/host.hpp"
 #include "muster/grid/node/processes/node_directory.hpp"
+#include "muster/grid/node/processes/script_runner.hpp"
 
 namespace muster::os {
 
@@ -21,6 +22,7 @@ class server_host {
     std::filesystem::path output_directory{};  ///< IceGrid.Node.Output; optional; made if its parent exists
     bool allows_root{false};                   ///< IceGrid.Node.AllowRunningServersAsRoot
     std::uint64_t output_bytes_max{0};         ///< for each file in `output_directory`; 0: no limit
+    std::string copier_program{};              ///< see `output_copier`; empty: there is none
   };
 
   /// The host's threads call these. Calls about one server never overlap, but calls about different servers may. A
@@ -54,6 +56,9 @@ class server_host {
   [[nodiscard]] const std::vector<grid_node::found_server>& found_servers() const;
   /// For what the node has stored about itself.
   [[nodiscard]] const node_directory& files() const;
+
+  /// They stay usable until the host is destroyed.
+  [[nodiscard]] process_tools tools();
 
   /// Queues the action and returns immediately.
   void perform(grid_node::host_action action);

@@ -6,14 +6,24 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <filesystem>
 #include <iterator>
 
 #include "muster/grid/catalog/descriptor/program_traits.hpp"
 #include "muster/grid/node/configuration.hpp"
+#include "muster/grid/node/processes/file_user_guard.hpp"
 
 namespace muster::os {
+namespace {
 
-server_launcher::server_launcher(std::string output_directory) : output_directory_{std::move(output_directory)} {
+file_descriptor copy_of(const file_descriptor& file) {
+  return file_descriptor{::fcntl(file.get(), F_DUPFD_CLOEXEC, STDERR_FILENO + 1)};
+}
+
+}  // namespace
+
+server_launcher::server_launcher(std::string output_directory, std::string copier_program)
+    : output_directory_{std::move(output_directory)}, copier_{std::move(copier_program)} {
   // The node raises its own limit of open files. Its servers get the original limit, because select(2) fails with high
   // file descriptor numbers.
   ::getrlimit(RLIMIT_NOFILE, &server_file_limit_);
@@ -78,9 +88,15 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     arguments.push_back("--Ice.Config=" + grid_node::escaped_value(configuration));
   } else {
     arguments.insert(arguments.end(), plan.options.begin(), plan.options.end());
+    // Two pipes into one file would lose the order of the lines.
+    const auto value_of = descriptor::properties_of(plan);
+    const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
+    *output = copier_.pipe_to(*std::move(output));
+    *errors = shares_file ? copy_of(*output) : copier_.pipe_to(*std::move(errors));
   }
-  const environment variables = environment_.with_changes(
-      plan.environment, uses_ice ? environment::values::expanded : environment::values::literal);
+  const environment variables = uses_ice ? environment_.with_changes(plan.environment)
+                                         : environment_of_program(user, plan.working_directory)
+                                               .with_changes(plan.environment, environment::values::literal);
   return spawn({
       .paths = variables.paths_for(plan.executable),
       .arguments = std::move(arguments),
@@ -94,6 +110,62 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
       .mark = mark,
       .configuration = configuration,
   });
+}
+
+result<spawned_process> server_launcher::launch_command(const std::vector<std::string>& command,
+                                                        const std::optional<account>& user,
+                                                        file_descriptor output) const {
+  const auto variables = environment_of_program(user, "/");
+  ::fchmod(output.get(), DEFFILEMODE);  // the command may open /dev/stderr
+  auto errors = copy_of(output);
+  if (!errors) return fail(errc::limit_exceeded, "{}", system_message(errno));
+  return spawn({
+      .paths = variables.paths_for(command.front()),
+      .arguments = command,
+      .variables = variables.entries(),
+      .working_directory = "/",
+      .user = user,
+      .groups = user ? groups_of(*user) : std::vector<gid_t>{},
+      .standard_output = std::move(output),
+      .standard_error = std::move(errors),
+      .open_files = server_file_limit_,
+  });
+}
+
+result<void> server_launcher::check_paths(const descriptor::server_plan& plan,
+                                          const std::optional<account>& user) const {
+  const auto paths =
+      environment_.with_changes(plan.environment, environment::values::literal).paths_for(plan.executable);
+  const auto as_user = user ? fmt::format(" as the user '{}'", user->name) : "";
+  std::optional<file_user_guard> guard;
+  if (user) guard.emplace(*user);
+  const std::filesystem::path folder = plan.working_directory.empty() ? "." : plan.working_directory;
+  struct stat status {};
+  if (::stat((folder / ".").c_str(), &status) != 0) {
+    return fail(errc::unavailable, "cannot change to the working directory '{}'{}: {}", folder.string(), as_user,
+                system_message(errno));
+  }
+  int reason = ENOENT;
+  for (const auto& path : paths) {
+    if (::stat((folder / path).c_str(), &status) != 0) {
+      if (paths.size() == 1) reason = errno;
+    } else if (S_ISREG(status.st_mode) && (status.st_mode & (S_IXUSR | S_IXGRP | S_IXOTH)) != 0) {
+      return {};
+    } else {
+      reason = EACCES;
+    }
+  }
+  return fail(errc::unavailable, "cannot execute '{}'{}: {}", plan.executable, as_user, system_message(reason));
+}
+
+environment server_launcher::environment_of_program(const std::optional<account>& user,
+                                                    const std::string& working_directory) const {
+  auto out = environment_.without_secrets();
+  if (user && user->user != ::geteuid()) out = out.without_user();
+  if (const auto described = user ? user : own_account()) out = out.with_user(*described);
+  if (!working_directory.starts_with('/')) return out;
+  // A shell then shows the folder as it was named, and not where its links lead.
+  return out.with_changes(std::vector<std::string>{"PWD=" + working_directory, "OLDPWD"}, environment::values::literal);
 }
 
 }  // namespace muster::os

@@ -5,10 +5,12 @@
 #include <cstddef>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "muster/grid/catalog/descriptor/server_plan.hpp"
 #include "muster/grid/node/processes/directory.hpp"
 #include "muster/grid/node/processes/environment.hpp"
+#include "muster/grid/node/processes/output_copier.hpp"
 #include "muster/grid/node/processes/spawn.hpp"
 
 namespace muster::os {
@@ -18,8 +20,8 @@ namespace muster::os {
 class server_launcher {
  public:
   /// Prepares this process for having many children: raises its limit of open files.
-  /// `output_directory` is absolute or empty.
-  explicit server_launcher(std::string output_directory);
+  /// `output_directory` is absolute or empty. Without a `copier_program`, all servers write to their files themselves.
+  explicit server_launcher(std::string output_directory, std::string copier_program = {});
 
   /// Fails if one more server would leave the node too few open files for its own work.
   [[nodiscard]] result<void> check_open_file_limit(std::size_t running_servers) const;
@@ -27,8 +29,20 @@ class server_launcher {
   /// `configuration` is the path for --Ice.Config. For `mark`, see process_mark.hpp.
   [[nodiscard]] result<spawned_process> launch(const descriptor::server_plan& plan, const std::optional<account>& user,
                                                const std::string& configuration, std::uint64_t mark) const;
+  /// Starts a command like a program without Ice, in the root directory. Both its streams go to the pipe `output`.
+  [[nodiscard]] result<spawned_process> launch_command(const std::vector<std::string>& command,
+                                                       const std::optional<account>& user,
+                                                       file_descriptor output) const;
+  /// Fails if the user finds no such program or working directory. It starts nothing.
+  [[nodiscard]] result<void> check_paths(const descriptor::server_plan& plan, const std::optional<account>& user) const;
+  /// Returns when the files have what the programs have written so far.
+  void flush_output() const { copier_.flush(); }
 
  private:
+  /// What a program without Ice gets before its own variables.
+  [[nodiscard]] environment environment_of_program(const std::optional<account>& user,
+                                                   const std::string& working_directory) const;
+
   /// Opens the file that `property` (Ice.StdOut or Ice.StdErr) names. The server inherits the open file, so even
   /// output from before Ice starts goes there, such as the dynamic loader's errors.
   /// The function opens only `<server id>.out` and `<server id>.err` in the output directory. For any other file it
@@ -38,6 +52,7 @@ class server_launcher {
 
   const std::string output_directory_;
   const environment environment_{environment::inherited()};
+  mutable output_copier copier_;
   rlimit server_file_limit_{};
   rlim_t node_file_limit_{};
 };

@@ -167,7 +167,7 @@ std::string describe_step(spawn_step step, const spawn_request& request) {
 
 result<spawned_process> spawn(const spawn_request& request) {
   const auto create_error = [] {
-    return fail(errc::unavailable, "cannot create a process: {}", system_message(errno));
+    return fail(errc::limit_exceeded, "cannot create a process: {}", system_message(errno));
   };
   std::array<int, 2> pipe_fds{};
   if (::pipe2(pipe_fds.data(), O_CLOEXEC) != 0) return create_error();

@@ -27,17 +27,21 @@ bool can_bind(int family, const Address& address) {
   return ::bind(socket.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 || errno != EADDRINUSE;
 }
 
-bool is_free_port(std::uint16_t port) {
+bool is_free_port(std::uint16_t port, in_addr_t address_4 = INADDR_ANY, const in6_addr& address_6 = in6addr_any) {
   sockaddr_in version_4{};
   version_4.sin_family = AF_INET;
   version_4.sin_port = htons(port);
+  version_4.sin_addr.s_addr = htonl(address_4);
   sockaddr_in6 version_6{};
   version_6.sin6_family = AF_INET6;
   version_6.sin6_port = htons(port);
+  version_6.sin6_addr = address_6;
   return can_bind(AF_INET, version_4) && can_bind(AF_INET6, version_6);
 }
 
 }  // namespace
+
+bool is_taken_on_loopback(std::uint16_t port) { return !is_free_port(port, INADDR_LOOPBACK, in6addr_loopback); }
 
 start_records::start_records(const directory& record_dir) : record_dir_{record_dir} {
   for (const auto& server : record_dir.names().value_or(std::vector<std::string>{})) {

@@ -10,6 +10,9 @@
 
 namespace muster::os {
 
+/// Whether a program of this machine listens on the TCP port at a loopback address.
+[[nodiscard]] bool is_taken_on_loopback(std::uint16_t port);
+
 /// Keeps the `start_facts` of each server's last start in a file `<port> <error offset>`, and chooses ports. Failures
 /// to write are ignored: the server then gets another port after the node's next start. Any thread may call it.
 class start_records {

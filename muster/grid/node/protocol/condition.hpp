@@ -54,4 +54,11 @@ struct chosen_port {
   friend bool operator==(const chosen_port&, const chosen_port&) = default;
 };
 
+/// One sentence that tells why a passed check may mislead; empty if nothing suggests that.
+struct check_warning {
+  std::string text{};
+
+  friend bool operator==(const check_warning&, const check_warning&) = default;
+};
+
 }  // namespace muster::node_protocol

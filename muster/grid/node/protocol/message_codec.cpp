@@ -26,6 +26,7 @@ class message_writer : public record_writer<message_writer> {
   }
   void put(const server_condition& /*sent at the end of its report*/) {}
   void put(const chosen_port& /*sent at the end of its report*/) {}
+  void put(const check_warning& /*sent at the end of its report*/) {}
   void put(const replica_status& status) {
     put(status.is_master);
     put(status.log_position);
@@ -40,6 +41,9 @@ class message_writer : public record_writer<message_writer> {
     if (!message.runs_programs) return;
     put(*message.runs_programs);
     for (const auto& server : message.servers) put(server.port.number);
+    if (!message.has_warnings) return;
+    put(message.has_warnings);
+    for (const auto& server : message.servers) put(server.warning.text);
   }
 };
 
@@ -82,6 +86,7 @@ class message_reader : public record_reader<message_reader> {
   }
   void get(server_condition& /*sent at the end of its report*/) {}
   void get(chosen_port& /*sent at the end of its report*/) {}
+  void get(check_warning& /*sent at the end of its report*/) {}
   void get(replica_status& status) {
     get(status.is_master);
     get(status.log_position);
@@ -96,6 +101,10 @@ class message_reader : public record_reader<message_reader> {
     if (in_.at_end()) return;
     get(message.runs_programs.emplace());
     for (auto& server : message.servers) get(server.port.number);
+    if (in_.at_end()) return;
+    get(message.has_warnings);
+    require(message.has_warnings);
+    for (auto& server : message.servers) get(server.warning.text);
   }
 };
 

@@ -134,6 +134,15 @@ TEST(wire, version_6_appends_the_terms_to_a_status) {
   EXPECT_EQ(std::get<replica_status>(decode_to_node(encode(sent)).value()).terms, sent.terms);
 }
 
+TEST(wire, version_6_appends_warnings_to_a_report) {
+  const report sent{
+      {{.id = "s", .port = {300}, .warning = {"w"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
+  auto expected = tests::golden("nodes-5")["report"];
+  expected.insert(expected.end(), {1, 1, 'w'});
+  EXPECT_EQ(encode(sent), expected);
+  EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
+}
+
 TEST(a_known_grid, is_stored_in_format_1) {
   const known_grid grid{.configured = {"h:1"}, .replicas = {{{"a"}}}};
   const auto stored = tests::golden("nodes-6")["known_grid"];

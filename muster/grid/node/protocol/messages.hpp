@@ -35,6 +35,8 @@ inline constexpr std::uint32_t version_with_agents = 5;
 inline constexpr std::uint32_t version_with_members = 6;
 /// From this version on, an agent's reports have versions, and a replica testifies about machines.
 inline constexpr std::uint32_t version_with_witnesses = 6;
+/// From this version on, reports carry warnings about checks.
+inline constexpr std::uint32_t version_with_warnings = 6;
 
 /// A *link* is one connection that a node has opened to a replica. It carries at most one session, and delivers
 /// messages in order until it closes. Each side numbers its own links and never uses a number again.
@@ -111,6 +113,7 @@ struct server_status {
   std::vector<active_adapter> adapters{};  ///< the registered adapters; empty once the server begins to deactivate
   server_condition condition{};            ///< see `report::node`
   chosen_port port{};                      ///< see `report::runs_programs`
+  check_warning warning{};                 ///< see `report::has_warnings`
 
   friend bool operator==(const server_status&, const server_status&) = default;
 };
@@ -137,6 +140,8 @@ struct report {
   std::optional<node_condition> node{};
   /// Only with `version_with_agents`. If it is set, it follows the conditions, and each server's `port` follows it.
   std::optional<bool> runs_programs{};
+  /// Only with `version_with_warnings`. If it is true, it follows the ports, and each server's `warning` follows it.
+  bool has_warnings{false};
 };
 
 /// The answer to `ping`.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <string>
+#include <system_error>
 #include <utility>
 #include "muster/base/url.hpp"
 #include "muster/grid/catalog/registration_rules.hpp"
@@ -13,6 +14,8 @@ namespace muster::probes {
 namespace {
 
 using descriptor::check_protocol;
+
+constexpr int redirects_max = 10;
 
 bool is_grpc(const descriptor::health_check& target) {
   return target.protocol == check_protocol::grpc || target.protocol == check_protocol::grpcs;
@@ -33,10 +36,11 @@ struct probe_run {
   address_guard guard;
   std::function<void(services::probe_outcome)> done;
   os::port_check request;
-  int redirects_left{10};
+  int redirects_left{redirects_max};
 
   void call(const descriptor::health_check& target) {
     aim_at(target, request);
+    request.has_tls |= wanted.check.at_agent.has_tls_over_tcp;
     if (guard) {
       request.may_call = [guard = guard, port = target.port](const std::string& text) -> result<void> {
         const auto address = config::parse_ip_address(text);
@@ -44,13 +48,15 @@ struct probe_run {
       };
     }
     checker.ask(request, [next = *this, start = os::now()](const result<os::port_answer>& answer) mutable {
-      answer ? next.judge(*answer, os::now() - start) : next.give_up(answer.error().message);
+      answer ? next.judge(*answer, os::now() - start) : next.give_up(answer.error());
     });
   }
 
-  void give_up(const std::string& failure) {
+  void give_up(const error& cause) {
+    if (cause.code == errc::limit_exceeded) return done({.output = cause.message, .is_own_failure = true});
     wanted.targets.erase(wanted.targets.begin());
-    wanted.targets.empty() ? done({.output = failure}) : call(wanted.targets.front());
+    if (!wanted.targets.empty()) return call(wanted.targets.front());
+    done({.output = cause.message, .was_redirected = redirects_left != redirects_max});
   }
 
   void judge(const os::port_answer& answer, duration elapsed) {
@@ -72,7 +78,7 @@ struct probe_run {
     done({status,
           fmt::format("HTTP {} {}: {} Output: {}", request.method.empty() ? "GET" : request.method, url(),
                       answer.status, answer.body),
-          /*was_heard=*/true});
+          /*was_heard=*/true, /*is_own_failure=*/false, /*was_redirected=*/redirects_left != redirects_max});
   }
 
   /// Returns false if the answer is the last one.
@@ -85,7 +91,10 @@ struct probe_run {
     // A location such as `tcp:80` is a valid target, but no URL.
     const auto target = split_url(location) ? descriptor::parse_check_target(location) : std::nullopt;
     if (!target) return false;
-    if (target->host != request.host) request.headers = std::move(login);  // the check's own may hold secrets
+    if (target->host != request.host) {
+      request.headers = std::move(login);  // the check's own may hold secrets
+      request.tls_server_name.clear();
+    }
     if (answer.status <= 303 && request.method != "HEAD") request.method = request.body = "";
     request.timeout -= std::min<duration>(request.timeout, std::chrono::ceil<std::chrono::milliseconds>(elapsed));
     call(*target);
@@ -105,34 +114,44 @@ struct probe_run {
 
 void check_runner::run(const services::probe& wanted, address_guard guard,
                        std::function<void(services::probe_outcome)> done) {
+  const auto started = checker();
+  if (!started) return done({.output = started.error().message, .is_own_failure = true});
   const auto& check = wanted.check;
   os::port_check request;
   request.timeout = std::chrono::milliseconds{check.timeout_ms};
   request.verifies_tls = check.verifies_tls;
+  request.tls_server_name = check.at_agent.tls_server_name;
   request.method = check.method;
   request.headers = check.headers;
   request.body = check.body;
   request.wanted_body_bytes = catalog::check_output_bytes_max;
-  probe_run{checker(), wanted, std::move(guard), std::move(done), std::move(request)}.call(wanted.targets.front());
+  probe_run{**started, wanted, std::move(guard), std::move(done), std::move(request)}.call(wanted.targets.front());
 }
 
 void check_runner::run(const descriptor::health_check& check, std::function<void(const result<void>&)> done) {
+  const auto started = checker();
+  if (!started) return done(fail(started.error()));
   os::port_check request;
   request.timeout = check.timeout;
   aim_at(check, request);
-  if (!is_grpc(check)) return checker().run(std::move(request), std::move(done));
+  if (!is_grpc(check)) return (*started)->run(std::move(request), std::move(done));
   auto judge = [authority = catalog::authority_of(check.host, check.port),
                 done = std::move(done)](const result<os::port_answer>& answer) {
     if (!answer) return done(fail(answer.error()));
     const auto serves = os::read_grpc_health(*answer);
     done(serves ? serves : fail(errc::unavailable, "{}: {}", authority, serves.error().message));
   };
-  checker().ask(std::move(request), std::move(judge));
+  (*started)->ask(std::move(request), std::move(judge));
 }
 
-os::port_checker& check_runner::checker() {
-  std::call_once(started_, [this] { checker_.emplace(); });
-  return *checker_;
+result<os::port_checker*> check_runner::checker() {
+  const std::lock_guard lock{start_mutex_};
+  try {
+    if (started_ == nullptr) started_ = &checker_.emplace();
+  } catch (const std::system_error& failure) {
+    return fail(errc::limit_exceeded, "{}", std::string_view{failure.what()});
+  }
+  return started_;
 }
 
 }  // namespace muster::probes

@@ -25,13 +25,16 @@ class check_runner {
   /// Runs a registered service's check, with Consul's rule: 2xx passes, 429 is a warning, and redirects are followed.
   void run(const services::probe& wanted, address_guard guard, std::function<void(services::probe_outcome)> done);
 
-  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified.
+  /// Runs a server's `Muster.Check` other than `ice`: 200 to 399 pass, and no certificate is verified. The error
+  /// is `limit_exceeded` if this process lacks files or memory.
   void run(const descriptor::health_check& check, std::function<void(const result<void>&)> done);
 
  private:
-  os::port_checker& checker();
+  [[nodiscard]] result<os::port_checker*> checker();
 
-  std::once_flag started_;
+  std::mutex start_mutex_;
+  /// A `done` may start another check while `checker_` is being destroyed, and then that looks empty.
+  os::port_checker* started_{nullptr};
   std::optional<os::port_checker> checker_;
 };
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include "muster/base/invariant.hpp"
 #include "muster/base/overloaded.hpp"
+#include "muster/grid/catalog/registration_rules.hpp"
 #include "muster/grid/deployment/observation/map_difference.hpp"
 
 namespace muster::agents {
@@ -18,6 +19,15 @@ constexpr duration session_retry_delay = std::chrono::seconds{30};
 /// DNS waits three seconds for an answer.
 constexpr duration stored_knowledge_delay = std::chrono::seconds{2};
 constexpr duration reload_time_max = std::chrono::seconds{30};
+
+/// Such a replica would refuse the whole machine for too many checks, so it gets the worst ones.
+machine_report for_released_replica(machine_report report) {
+  if (!report.host || report.host->checks.size() <= catalog::checks_max) return report;
+  auto& checks = report.host->checks;
+  std::ranges::stable_sort(checks, std::greater{}, [](const auto& check) { return check.last.status; });
+  checks.resize(catalog::checks_max);
+  return report;
+}
 
 machine_report report_of(const catalog::hosted& before, const catalog::hosted& after) {
   machine_report out{.is_whole = !before.host};
@@ -215,7 +225,7 @@ void agent::send_report(const std::vector<link_id>& links, machine_report change
   std::vector<link_id> recent;
   std::vector<link_id> released;
   for (const auto link : links) (replicas_.can_testify(link) ? recent : released).push_back(link);
-  if (!released.empty()) send(std::move(released), changes);
+  if (!released.empty()) send(std::move(released), for_released_replica(changes));
   send(std::move(recent), versioned_report{version_, std::move(changes)});
 }
 

@@ -270,7 +270,7 @@ void local_services::show_host() {
   // The replicas refuse a host with two checks of one id, or with too many.
   const auto add_failure = [&](catalog::check_definition check) {
     std::erase_if(host.checks, [&](const auto& other) { return other.definition.id == check.id; });
-    if (host.checks.size() >= catalog::checks_max) host.checks.resize(catalog::checks_max - 1);
+    if (host.checks.size() >= catalog::machine_checks_max) host.checks.resize(catalog::machine_checks_max - 1);
     const catalog::check_result failure{catalog::health::critical, check.notes, /*is_initial=*/false};
     host.checks.insert(host.checks.begin(), {std::move(check), failure});
   };

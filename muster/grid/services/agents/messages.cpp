@@ -7,7 +7,11 @@
 namespace muster::agents {
 namespace {
 
-struct agent_writer : record_writer<agent_writer> {};
+struct agent_writer : record_writer<agent_writer> {
+  using record_writer::put;
+
+  void put(const catalog::agent_only_fields& /*never sent*/) {}
+};
 
 struct agent_reader : record_reader<agent_reader> {
   using record_reader::get;
@@ -18,6 +22,7 @@ struct agent_reader : record_reader<agent_reader> {
   void get(catalog::check_kind& kind) { kind = get_enum(in_, catalog::check_kind::external); }
   void get(catalog::host_role& role) { role = get_enum(in_, catalog::host_role::server); }
   void get(services::source& source) { source = get_enum(in_, services::source::replicas); }
+  void get(catalog::agent_only_fields& /*never sent*/) {}
   void get(hearing& heard) { heard = get_enum(in_, hearing::heard); }
   void get(topic_update& update) {
     get<topic_update>(update);

@@ -1,0 +1,157 @@
+#include "apps/commands/run/program_template.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <cstdlib>
+#include <filesystem>
+#include <span>
+
+#include <fmt/ranges.h>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/base/utf8.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+
+namespace muster::apps {
+namespace {
+
+bool fits_into_xml(std::string_view text) {
+  const auto is_forbidden = [](unsigned char byte) {
+    return byte < ' ' && byte != '\t' && byte != '\n' && byte != '\r';
+  };
+  const bool has_noncharacter = text.find("\uFFFE") != text.npos || text.find("\uFFFF") != text.npos;
+  return utf8_prefix_length(text) == text.size() && !has_noncharacter && std::ranges::none_of(text, is_forbidden);
+}
+
+/// Escapes a text so that the descriptor's variables leave it as it is.
+std::string as_literal(std::string_view text) {
+  std::string out;
+  for (std::size_t i = 0; i < text.size(); ++i) {
+    const auto next = text.find_first_not_of('$', i);
+    if (text[i] == '$' && next != text.npos && text[next] == '{') out += '$';
+    out += text[i];
+  }
+  return out;
+}
+
+/// The current folder as the shell shows it. It may lead through a link such as `current`, which moves later.
+std::filesystem::path folder_as_typed(std::error_code& failure) {
+  const char* shown = std::getenv("PWD");  // NOLINT(concurrency-mt-unsafe): nothing changes the environment
+  std::error_code ignored;
+  const bool is_valid = shown != nullptr && *shown == '/' && std::filesystem::equivalent(shown, ".", ignored);
+  return is_valid ? shown : std::filesystem::current_path(failure);
+}
+
+result<std::string> absolute_path(const std::string& path) {
+  std::error_code failure;
+  const auto whole = path.starts_with('/') ? std::filesystem::path{path} : folder_as_typed(failure) / path;
+  if (failure) return fail(errc::invalid_argument, "cannot resolve '{}': {}", path, failure.message());
+  // Behind a link, `..` does not lead back.
+  const auto shortened = whole.lexically_normal();
+  const bool is_same = std::ranges::count(whole, "..") == 0 || std::filesystem::equivalent(whole, shortened, failure);
+  auto out = (is_same ? shortened : whole).string();
+  if (out.size() > 1 && out.ends_with('/')) out.pop_back();
+  return out;
+}
+
+result<std::string> check_of(const config::deploy_program& wanted) {
+  const auto has_port = [](const std::string& text) { return descriptor::with_port(text, 1) != text; };
+  const bool listens = wanted.is_on_demand || wanted.port != 0 || std::ranges::any_of(wanted.command, has_port) ||
+                       std::ranges::any_of(wanted.environment, has_port);
+  if (wanted.check == "none" && wanted.is_on_demand) {
+    return fail(errc::invalid_argument, "--on-demand needs a check, because callers wait until it passes");
+  }
+  if (wanted.check == "none" && wanted.restarts_failing) {
+    return fail(errc::invalid_argument, "--restart-failing needs a check");
+  }
+  if (wanted.check == "none" || (wanted.check.empty() && !listens)) return wanted.check;
+  if (wanted.check.empty() || wanted.check == "tcp") return "tcp:{port}";
+  auto check = wanted.check.starts_with('/') ? "http://localhost:{port}" + wanted.check : wanted.check;
+  if (check != "ice" && descriptor::parse_check_target(descriptor::with_port(check, 1))) return check;
+  return fail(errc::invalid_argument, "--check: expected a path such as /health, tcp, none, or a URL with {{port}}");
+}
+
+result<std::string> stop_signal_of(const config::deploy_program& wanted) {
+  if (wanted.stop_signal.empty()) return "";
+  const auto name = descriptor::read_stop_signal(wanted.stop_signal);
+  return name ? name : fail(errc::invalid_argument, "--stop-signal: {}", name.error().message);
+}
+
+/// Gives the paths, the check and the signal the form of a descriptor, and fills in a fixed port.
+result<void> resolve_program(config::deploy_program& wanted) {
+  auto& program = wanted.command.front();
+  // Each node looks for a bare name in its PATH.
+  const auto path = program.find('/') != std::string::npos ? absolute_path(program) : program;
+  const auto directory = absolute_path(wanted.directory.empty() ? "." : wanted.directory);
+  const auto check = check_of(wanted);
+  const auto signal = stop_signal_of(wanted);
+  for (const auto* part : {&path, &directory, &check, &signal}) {
+    if (!*part) return fail(part->error());
+  }
+  program = *path;
+  wanted.directory = *directory;
+  wanted.check = *check;
+  wanted.stop_signal = *signal;
+  if (const auto port = static_cast<std::uint16_t>(wanted.port); port != 0) {
+    wanted.check = descriptor::with_port(wanted.check, port);
+    wanted.environment.insert(wanted.environment.begin(), "PORT={port}");
+    for (auto* texts : {&wanted.command, &wanted.environment}) {
+      for (auto& text : *texts) text = descriptor::with_port(text, port);
+    }
+  }
+  for (const auto& texts : {wanted.command, wanted.environment, wanted.tags, {wanted.directory, wanted.user}}) {
+    const auto found = std::ranges::find_if_not(texts, fits_into_xml);
+    if (found == texts.end()) continue;
+    return fail(errc::invalid_argument, "a descriptor cannot hold '{}', which has a control character or is not UTF-8",
+                escape_invalid_utf8(*found));
+  }
+  return {};
+}
+
+}  // namespace
+
+bool program_template::has_fixed_port() const {
+  return std::ranges::any_of(
+      properties, [](const auto& entry) { return entry.first == "Muster.Service.Port" && entry.second != "auto"; });
+}
+
+result<program_template> template_of(config::deploy_program wanted) {
+  if (wanted.starts_first && wanted.port != 0) {
+    return fail(errc::invalid_argument,
+                "--start-first and --port exclude each other, because two copies cannot share a port");
+  }
+  if (const auto resolved = resolve_program(wanted); !resolved) return fail(resolved.error());
+  program_template out{as_literal(wanted.command.front()), as_literal(wanted.directory),
+                       wanted.is_on_demand ? "on-demand" : "always", as_literal(wanted.user)};
+  if (const auto timeout = parse_duration(wanted.stop_timeout)) {
+    out.deactivation_timeout = std::to_string(std::chrono::ceil<std::chrono::seconds>(*timeout).count());
+  }
+  for (const auto& option : std::span{wanted.command}.subspan(1)) out.options.push_back(as_literal(option));
+  for (const auto& variable : wanted.environment) out.environment.push_back(as_literal(variable));
+  const auto add_property = [&](const char* name, std::string_view value) {
+    if (!value.empty()) out.properties.emplace_back(name, as_literal(value));
+  };
+  add_property("Muster.Ice", "0");
+  add_property("Muster.Service.Name", wanted.name);
+  add_property("Muster.Service.Port", wanted.port != 0 ? std::to_string(wanted.port) : "auto");
+  add_property("Muster.Check.Implied", wanted.check == "none" ? "0" : "");
+  add_property("Muster.Service.Tags", fmt::to_string(fmt::join(wanted.tags, ",")));
+  add_property("Muster.Service.OnDemand", wanted.is_on_demand ? "1" : "");
+  add_property("Muster.Check", wanted.check != "none" ? wanted.check : "");
+  add_property("Muster.Check.Restart", wanted.restarts_failing ? "1" : "");
+  add_property("Muster.Check.Grace", wanted.grace);
+  add_property("Muster.NeedsFreePort", wanted.port != 0 ? "1" : "");
+  add_property("Muster.StopSignal", wanted.stop_signal);
+  return out;
+}
+
+result<void> check_only_scales(const config::deploy_program& wanted) {
+  const auto texts =
+      wanted.check + wanted.grace + wanted.directory + wanted.user + wanted.stop_signal + wanted.stop_timeout;
+  const bool has_flag = wanted.restarts_failing || wanted.starts_first || wanted.is_on_demand;
+  if (texts.empty() && !has_flag && wanted.port == 0 && wanted.environment.empty() && wanted.tags.empty()) return {};
+  return fail(errc::invalid_argument,
+              "only --copies, --on and --delay work without the program, which must follow `--`");
+}
+
+}  // namespace muster::apps

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "apps/commands/run/run_command_line.hpp"
+
+namespace muster::apps {
+
+/// What all copies of a program have in common. The texts are those of a descriptor, so a literal `${` is `$${`.
+struct program_template {
+  std::string exe{};
+  std::string pwd{};
+  std::string activation{};
+  std::string user{};
+  std::string deactivation_timeout{};
+  std::vector<std::string> options{};
+  std::vector<std::string> environment{};
+  std::vector<std::pair<std::string, std::string>> properties{};
+
+  /// Then each node takes only one copy.
+  [[nodiscard]] bool has_fixed_port() const;
+
+  friend bool operator==(const program_template&, const program_template&) = default;
+};
+
+/// Makes the paths absolute. Fails with `invalid_argument` for options that exclude each other, and for what a
+/// descriptor cannot say. `wanted` has a program.
+[[nodiscard]] result<program_template> template_of(config::deploy_program wanted);
+
+/// For a command without a program. Fails with `invalid_argument` if an option describes one.
+[[nodiscard]] result<void> check_only_scales(const config::deploy_program& wanted);
+
+}  // namespace muster::apps

@@ -1,0 +1,67 @@
+#include "muster/grid/agent/script_checks.hpp"
+
+#include <sys/stat.h>
+#include <unistd.h>
+#include <chrono>
+#include <cstdint>
+#include "muster/grid/catalog/registration_rules.hpp"
+
+namespace muster::agent_runtime {
+namespace {
+
+enum class path_role : std::uint8_t { target, way };
+
+/// Looks at each folder and link on the way to `whole`, as the kernel would pass them. A sticky folder such as /tmp may
+/// be on the way, because users replace only their own entries there.
+result<void> check_trusted_writers(const std::filesystem::path& whole, path_role role) {
+  struct stat status {};
+  ::stat("/", &status);
+  const auto machine_root = status.st_uid;  // inside a user namespace it is not 0
+  // `exists` fails for a loop of links.
+  std::error_code failure;
+  if (!std::filesystem::exists(whole, failure) || ::lstat(whole.c_str(), &status) != 0) {
+    return fail(errc::permission_denied, "cannot tell who may write '{}'", whole.string());
+  }
+  if (whole.has_relative_path()) {
+    if (auto above = check_trusted_writers(whole.parent_path(), path_role::way); !above) return above;
+  }
+  const bool is_link = S_ISLNK(status.st_mode);
+  const bool has_trusted_owner = status.st_uid == 0 || status.st_uid == machine_root || status.st_uid == ::geteuid();
+  const bool is_open = !is_link && (status.st_mode & (S_IWGRP | S_IWOTH)) != 0;
+  const bool is_sticky_way = role == path_role::way && (status.st_mode & S_ISVTX) != 0;
+  if (!has_trusted_owner || (is_open && !is_sticky_way)) {
+    return fail(errc::permission_denied, "it runs a script, so only root and the agent's user may write '{}'",
+                whole.string());
+  }
+  if (!is_link) return {};
+  const auto folder = std::filesystem::canonical(whole.parent_path(), failure);
+  return check_trusted_writers(folder / std::filesystem::read_symlink(whole, failure), role);
+}
+
+services::probe_outcome judge_script(const result<os::script_result>& ended) {
+  using enum catalog::health;
+  if (!ended) return {.output = ended.error().message, .is_own_failure = ended.error().code == errc::limit_exceeded};
+  const auto& [exit_code, cause, output] = *ended;
+  if (!exit_code) return {critical, output.empty() ? cause : cause + ": " + output};
+  const auto status = exit_code == 0 ? passing : exit_code == 1 ? warning : critical;
+  return {status, output.empty() && status != passing ? cause : output, /*was_heard=*/true};
+}
+
+}  // namespace
+
+result<void> check_may_define_scripts(const std::filesystem::path& file) {
+  std::error_code ignored;
+  const auto whole = std::filesystem::absolute(file, ignored);
+  return check_trusted_writers(whole.parent_path(), path_role::target).and_then([&] {
+    return check_trusted_writers(whole, path_role::target);
+  });
+}
+
+void script_checks::run(const catalog::check_definition& check,
+                        const std::function<void(services::probe_outcome)>& done) {
+  runner_.run(
+      {check.at_agent.command, user_, std::chrono::milliseconds{check.timeout_ms}, catalog::check_output_bytes_max},
+      [done](const result<os::script_result>& ended) { done(judge_script(ended)); });
+}
+
+}  // namespace muster::agent_runtime

@@ -1,0 +1,29 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+#include <string>
+#include <utility>
+#include "muster/grid/node/processes/script_runner.hpp"
+#include "muster/grid/services/probe.hpp"
+
+namespace muster::agent_runtime {
+
+/// Fails with `permission_denied` if another user than root and this process's could change or replace the file.
+[[nodiscard]] result<void> check_may_define_scripts(const std::filesystem::path& file);
+
+/// Runs the checks that are scripts, with Consul's rule: the exit code 0 passes, 1 is a warning, and all else fails.
+class script_checks {
+ public:
+  /// `user` is as in a server's descriptor.
+  script_checks(os::process_tools tools, std::string user) : user_{std::move(user)}, runner_{tools} {}
+
+  /// Calls `done` once on any thread, unless this object is destroyed first.
+  void run(const catalog::check_definition& check, const std::function<void(services::probe_outcome)>& done);
+
+ private:
+  const std::string user_;
+  os::script_runner runner_;
+};
+
+}  // namespace muster::agent_runtime

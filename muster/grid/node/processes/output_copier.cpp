@@ -1,0 +1,170 @@
+#include "muster/grid/node/processes/output_copier.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/socket.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <cstring>
+#include <memory>
+#include <optional>
+#include <tuple>
+#include <vector>
+
+#include "muster/grid/node/processes/environment.hpp"
+#include "muster/grid/node/processes/spawn.hpp"
+
+namespace muster::os {
+namespace {
+
+constexpr int copier_patience_ms = 3000;
+/// A program can enlarge its pipe to this size, so one read empties any pipe.
+constexpr std::size_t pipe_bytes_max = std::size_t{1} << 20U;
+
+/// The reading end of a pipe, and the file for its content.
+using stream_fds = std::array<int, 2>;
+
+/// A request is one byte, with or without a stream. The copier answers with one byte when it has emptied all its pipes.
+struct copier_request {
+  copier_request() = default;
+  copier_request(const copier_request&) = delete;
+  copier_request& operator=(const copier_request&) = delete;
+  ~copier_request() = default;
+
+  char byte{};
+  iovec content{&byte, 1};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(stream_fds))> control{};
+  msghdr message{.msg_name = nullptr,
+                 .msg_namelen = 0,
+                 .msg_iov = &content,
+                 .msg_iovlen = 1,
+                 .msg_control = control.data(),
+                 .msg_controllen = control.size(),
+                 .msg_flags = 0};
+};
+
+bool ask_copier(int socket, const std::optional<stream_fds>& stream) {
+  copier_request request;
+  if (auto* header = CMSG_FIRSTHDR(&request.message); stream) {
+    header->cmsg_len = CMSG_LEN(sizeof(stream_fds));
+    header->cmsg_level = SOL_SOCKET;
+    header->cmsg_type = SCM_RIGHTS;
+    std::memcpy(CMSG_DATA(header), stream->data(), sizeof(stream_fds));
+  } else {
+    request.message.msg_controllen = 0;
+  }
+  if (::sendmsg(socket, &request.message, MSG_NOSIGNAL | MSG_DONTWAIT) != 1) return false;
+  pollfd answer{socket, POLLIN, 0};
+  int ready = 0;
+  while ((ready = ::poll(&answer, 1, copier_patience_ms)) < 0 && errno == EINTR) continue;
+  return ready == 1 && ::recv(socket, &request.byte, 1, MSG_DONTWAIT) == 1;
+}
+
+/// Returns the writing end of a new pipe that the copier empties into `file`, or none.
+file_descriptor hand_over_pipe(int socket, const file_descriptor& file) {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return {};
+  const file_descriptor read_end{ends[0]};
+  file_descriptor write_end{ends[1]};
+  ::fcntl(read_end.get(), F_SETFL, O_NONBLOCK);
+  // The program opens /dev/stderr with its own user's rights. Only those who may trace it can reach the pipe.
+  ::fchmod(write_end.get(), DEFFILEMODE);
+  return ask_copier(socket, stream_fds{read_end.get(), file.get()}) ? std::move(write_end) : file_descriptor{};
+}
+
+class copier_loop {
+ public:
+  void run() {
+    while (watched_.size() > 1 || watched_.front().fd >= 0) {
+      // The kernel looks at the socket first. So the pipes show all that was written before a request.
+      if (::poll(watched_.data(), watched_.size(), /*timeout=*/-1) <= 0) continue;
+      for (auto index = watched_.size() - 1; index > 0; --index) {
+        if (watched_[index].revents != 0 && !copy(index)) remove(index);
+      }
+      if (watched_.front().revents != 0 && !answer_request()) ::close(std::exchange(watched_.front().fd, -1));
+    }
+  }
+
+ private:
+  /// Returns false at the end of the pipe. What the disk refuses is dropped, so that a full disk stops no program.
+  bool copy(std::size_t index) {
+    const auto size = ::read(watched_[index].fd, buffer_->data(), buffer_->size());
+    if (size <= 0) return size < 0 && (errno == EAGAIN || errno == EINTR);
+    std::ignore = write_all(files_[index].get(), {buffer_->data(), static_cast<std::size_t>(size)}, "output");
+    return true;
+  }
+
+  void remove(std::size_t index) {
+    ::close(watched_[index].fd);
+    watched_.erase(watched_.begin() + static_cast<std::ptrdiff_t>(index));
+    files_.erase(files_.begin() + static_cast<std::ptrdiff_t>(index));
+  }
+
+  /// Returns false if the node has gone, or if this process can hold no more files.
+  bool answer_request() {
+    const int socket = watched_.front().fd;
+    copier_request request;
+    if (::recvmsg(socket, &request.message, 0) != 1 || (request.message.msg_flags & MSG_CTRUNC) != 0) return false;
+    if (const auto* header = CMSG_FIRSTHDR(&request.message)) {
+      stream_fds stream{};
+      std::memcpy(stream.data(), CMSG_DATA(header), sizeof stream);
+      watched_.push_back({stream[0], POLLIN, 0});
+      files_.emplace_back(stream[1]);
+    }
+    return ::send(socket, &request.byte, 1, MSG_NOSIGNAL) == 1;
+  }
+
+  using buffer = std::array<std::uint8_t, pipe_bytes_max>;
+
+  std::vector<pollfd> watched_{{STDOUT_FILENO, POLLIN, 0}};               ///< the socket, and then the pipes
+  std::vector<file_descriptor> files_ = std::vector<file_descriptor>(1);  ///< at the index of their pipes
+  const std::unique_ptr<buffer> buffer_{std::make_unique_for_overwrite<buffer>()};
+};
+
+}  // namespace
+
+file_descriptor output_copier::pipe_to(file_descriptor file) {
+  if (!file || program_.empty()) return file;
+  const std::lock_guard lock{mutex_};
+  auto pipe = socket_ ? hand_over_pipe(socket_.get(), file) : file_descriptor{};
+  // A copier that has not answered may still read its pipe, so the next one gets another.
+  if (!pipe && start()) pipe = hand_over_pipe(socket_.get(), file);
+  if (pipe) return pipe;
+  socket_ = {};
+  return file;
+}
+
+void output_copier::flush() {
+  const std::lock_guard lock{mutex_};
+  if (socket_ && !ask_copier(socket_.get(), std::nullopt)) socket_ = {};
+}
+
+bool output_copier::start() {
+  std::array<int, 2> ends{};
+  if (::socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) return false;
+  socket_ = file_descriptor{ends[0]};
+  spawn_request request{.paths = {program_},
+                        .arguments = {std::string{output_copier_name}},
+                        .variables = environment::inherited().without_secrets().entries(),
+                        .working_directory = "/",
+                        .standard_output = file_descriptor{ends[1]},
+                        .standard_error = file_descriptor{::open("/dev/null", O_WRONLY | O_CLOEXEC)}};
+  ::getrlimit(RLIMIT_NOFILE, &request.open_files);
+  return spawn(request).has_value();
+}
+
+int copy_output() {
+  ::prctl(PR_SET_NAME, output_copier_name.data());
+  // A service manager signals all processes at once, and the programs still have their last lines to write.
+  for (const int number : {SIGHUP, SIGINT, SIGTERM, SIGUSR1, SIGUSR2, SIGXFSZ})
+    std::ignore = std::signal(number, SIG_IGN);
+  copier_loop{}.run();
+  return 0;
+}
+
+}  // namespace muster::os

@@ -1,0 +1,40 @@
+#pragma once
+
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "muster/os/file.hpp"
+
+namespace muster::os {
+
+/// The name under which a node starts its own program to run `copy_output`.
+inline constexpr std::string_view output_copier_name = "output-copier";
+
+/// Puts a pipe between programs and their output files. Without one, a program that opens /dev/stderr would truncate
+/// its file. One process empties all pipes. It outlives the node, and ends when its last pipe has no writer.
+///
+/// Any thread may call this object. A call waits for that process, for a few seconds at most.
+class output_copier {
+ public:
+  /// `program` calls `copy_output` if it is started under `output_copier_name`.
+  explicit output_copier(std::string program) : program_{std::move(program)} {}
+
+  /// Returns the writing end of a pipe whose content goes to `file`. Returns `file` itself if no copier can be started.
+  [[nodiscard]] file_descriptor pipe_to(file_descriptor file);
+  /// Returns when the files have what was written to the pipes before this call.
+  void flush();
+
+ private:
+  [[nodiscard]] bool start();
+
+  const std::string program_;
+  std::mutex mutex_;
+  file_descriptor socket_;  ///< to the process, if one runs; guarded by `mutex_`
+};
+
+/// The main function of the copier's process. Its standard output is the socket to the node.
+[[nodiscard]] int copy_output();
+
+}  // namespace muster::os

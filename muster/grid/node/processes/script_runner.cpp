@@ -1,0 +1,93 @@
+#include "muster/grid/node/processes/script_runner.hpp"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <array>
+#include <cerrno>
+#include <csignal>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/node/processes/process.hpp"
+#include "muster/os/clock.hpp"
+
+namespace muster::os {
+namespace {
+
+/// How soon a waiting thread notices its timeout, or the end of the runner.
+constexpr int script_poll_interval_ms = 50;
+
+/// Reads once, and keeps what fits. Returns false at the end of the pipe.
+bool read_script_output(int pipe, std::string& output, std::size_t bytes_max) {
+  std::array<char, 16384> piece{};
+  const auto size = ::read(pipe, piece.data(), piece.size());
+  if (size > 0) output.append(piece.data(), std::min(static_cast<std::size_t>(size), bytes_max - output.size()));
+  return size != 0;
+}
+
+/// Programs such as timeout(1) begin a process group of their own.
+void kill_descendants(pid_t ancestor) {
+  std::set<pid_t> family{ancestor};
+  for (const auto& listed : list_processes()) {  // a parent comes before its children
+    if (!family.contains(listed.parent)) continue;
+    family.insert(listed.pid);
+    if (const auto opened = process::open(listed.id())) std::ignore = opened->signal(SIGKILL);
+  }
+}
+
+}  // namespace
+
+script_runner::~script_runner() {
+  is_stopping_ = true;
+  threads_.join();
+}
+
+void script_runner::run(script_request request, const std::function<void(const result<script_result>&)>& done) {
+  const bool has_started = threads_.start([this, request = std::move(request), done] {
+    const auto outcome = run_to_end(request);
+    if (!is_stopping_) done(outcome);
+  });
+  if (!has_started) done(fail(errc::limit_exceeded, "cannot start a thread"));
+}
+
+result<script_result> script_runner::run_to_end(const script_request& request) const {
+  std::array<int, 2> ends{};
+  if (::pipe2(ends.data(), O_CLOEXEC) != 0) return fail(errc::limit_exceeded, "{}", system_message(errno));
+  const file_descriptor output{ends[0]};
+  file_descriptor for_child{ends[1]};
+  ::fcntl(output.get(), F_SETFL, O_NONBLOCK);
+  const auto user = account_for(request.user, tools_.allows_root);
+  if (!user) return fail(user.error());
+
+  auto protection = tools_.reaper.protect_new_child();
+  const auto child = tools_.launcher.launch_command(request.command, *user, std::move(for_child));
+  if (!child) return fail(child.error());
+  const auto running = process::open(child->pid);
+  const auto claim = tools_.reaper.claim_exit(child->pid);
+  protection.unlock();
+
+  script_result out{.cause = "no result within " + to_duration_text(request.timeout)};
+  std::array<pollfd, 2> watched{{{running ? running->fd() : -1, POLLIN, 0}, {output.get(), POLLIN, 0}}};
+  auto& [end, pipe] = watched;
+  // A child that the command leaves behind may hold the pipe open, so only the command's own end counts.
+  for (const auto deadline = now() + request.timeout;
+       running && end.revents == 0 && !is_stopping_ && now() < deadline;) {
+    if (::poll(watched.data(), watched.size(), script_poll_interval_ms) <= 0 || pipe.revents == 0) continue;
+    if (!read_script_output(pipe.fd, out.output, request.output_bytes_max)) pipe.fd = -1;
+  }
+  const auto ended = tools_.reaper.take_exit(*claim);
+  if (!ended) kill_descendants(child->pid);
+  ::killpg(child->pid, SIGKILL);  // otherwise each run could leave a process behind
+  if (ended) {
+    read_script_output(output.get(), out.output, request.output_bytes_max);
+    return script_result{ended->exit_code, ended->cause, std::move(out.output)};
+  }
+  return running ? result<script_result>{std::move(out)} : fail(errc::limit_exceeded, "{}", running.error().message);
+}
+
+}  // namespace muster::os

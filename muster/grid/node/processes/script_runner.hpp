@@ -1,0 +1,58 @@
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "muster/base/instant.hpp"
+#include "muster/grid/node/processes/child_reaper.hpp"
+#include "muster/grid/node/processes/server_launcher.hpp"
+#include "muster/os/thread_group.hpp"
+
+namespace muster::os {
+
+/// What a `server_host` shares with others who start processes.
+struct process_tools {
+  const server_launcher& launcher;
+  child_reaper& reaper;
+  bool allows_root{false};
+};
+
+struct script_request {
+  std::vector<std::string> command{};  ///< the program and its arguments; not empty
+  std::string user{};                  ///< as in a server's descriptor
+  duration timeout{};
+  std::size_t output_bytes_max{0};
+};
+
+struct script_result {
+  std::optional<int> exit_code{};  ///< nothing after a signal or a timeout
+  std::string cause{};             ///< "exit code 3", "no result within 30s"
+  std::string output{};            ///< the beginning of both streams
+};
+
+/// Runs short commands, each watched by a thread of its own. At its timeout a command is killed with its descendants.
+/// What stays in its process group is killed when it ends. Any thread may call it.
+class script_runner {
+ public:
+  explicit script_runner(process_tools tools) : tools_{tools} {}
+  script_runner(const script_runner&) = delete;
+  script_runner& operator=(const script_runner&) = delete;
+  /// Kills the commands that run, and does not call their `done`.
+  ~script_runner();
+
+  /// Calls `done` once, on any thread. The error is `limit_exceeded` if this process lacks threads, files or memory.
+  void run(script_request request, const std::function<void(const result<script_result>&)>& done);
+
+ private:
+  [[nodiscard]] result<script_result> run_to_end(const script_request& request) const;
+
+  const process_tools tools_;
+  std::atomic<bool> is_stopping_{false};
+  thread_group threads_{"script"};
+};
+
+}  // namespace muster::os
