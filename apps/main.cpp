@@ -7,6 +7,7 @@
 
 #include <fmt/format.h>
 
+#include "apps/common/trusted_certificates.hpp"
 #include "apps/subcommands.hpp"
 
 namespace muster::apps {
@@ -43,6 +44,7 @@ static int run_program(const std::string& program, const std::vector<std::string
 
 int main(int argc, char** argv) {
   const auto program = std::filesystem::path{argc > 0 ? argv[0] : "muster"}.filename().string();
+  muster::apps::find_trusted_certificates();
   try {
     const int status = muster::apps::run_program(program, {argv + (argc > 0 ? 1 : 0), argv + argc});
     if (std::fflush(stdout) == 0) return status;

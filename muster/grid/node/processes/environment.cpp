@@ -4,9 +4,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 
 namespace muster::os {
 namespace {
+
+/// Its value is the name of the private variable.
+constexpr const char* private_name_variable = "MUSTER_PRIVATE_VARIABLE";
 
 /// `$NAME` or `${NAME}`.
 struct variable_reference {
@@ -39,7 +43,14 @@ environment environment::inherited() {
        {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
     out.variables_.erase(name);
   }
+  if (const auto private_name = out.variables_.extract(private_name_variable))
+    out.variables_.erase(private_name.mapped());
   return out;
+}
+
+void environment::set_private_variable(const char* name, const char* value) {
+  ::setenv(private_name_variable, name, /*replace=*/1);
+  ::setenv(name, value, /*replace=*/1);
 }
 
 environment environment::with_changes(std::span<const std::string> changes, values kind) const {

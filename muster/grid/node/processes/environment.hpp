@@ -15,6 +15,9 @@ class environment {
 
   /// This process's variables, except those that a service manager sets for this process only, such as NOTIFY_SOCKET.
   [[nodiscard]] static environment inherited();
+  /// Gives this process a variable that `inherited` leaves out, also after a reload. There can be only one. Call it
+  /// before the process starts a thread.
+  static void set_private_variable(const char* name, const char* value);
 
   /// A copy with changes: `NAME=value` sets a variable, and `NAME` alone removes it. Unless values are literal, `$NAME`
   /// and `${NAME}` in them are expanded from the unchanged environment; an unset variable expands to the empty string,
