@@ -12,7 +12,9 @@
 #include "muster/grid/daemon/own_program.hpp"
 #include "muster/grid/daemon/service_notify.hpp"
 #include "muster/grid/daemon/settings/value_reader.hpp"
+#include "muster/grid/front_end/api/texts.hpp"
 #include "muster/grid/registry/release.hpp"
+#include "muster/os/clock.hpp"
 #include "muster/os/signals.hpp"
 
 namespace muster::apps {
@@ -53,6 +55,14 @@ result<successor> examine_successor(const daemon_description& description, const
               verdict->empty() ? "the installed program has ended without a word" : *verdict);
 }
 
+/// The text for the service manager. packaging/muster-systemd reads the outcome of a reload from it, and needs the time
+/// to tell that from the outcome of the one before.
+std::string service_status(const daemon_description& description, std::string_view reload_outcome) {
+  const auto serves = fmt::format("{} {} serves", description.kind, description.name);
+  if (reload_outcome.empty()) return serves;
+  return fmt::format("{}; at {} the reload {}", serves, api::to_time_text(os::wall_clock_ms()), reload_outcome);
+}
+
 int stand_trial(const daemon_description& description) {
   struct : event_log {
     [[nodiscard]] bool wants(severity /*level*/) const noexcept override { return false; }
@@ -86,7 +96,10 @@ int serve(const daemon_description& description, const os::own_program& program,
     if (signal == SIGHUP && ignores_hangup) return;
     if (signal == SIGUSR2) {
       const auto found = examine_successor(description, program);
-      if (!found) return log.write(event{severity::error, "reload_refused"}.with("message", found.error().message));
+      if (!found) {
+        log.write(event{severity::error, "reload_refused"}.with("message", found.error().message));
+        return os::notify_status(service_status(description, "was refused: " + found.error().message));
+      }
       next_program = *found;
     }
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
@@ -99,7 +112,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   process->inherit(std::move(inherited));
   auto opened = process->open([&] {
     process_log.write(event{severity::info, "serving"}.with(description.kind, description.name));
-    os::notify_ready(fmt::format("{} {} serves", description.kind, description.name));
+    os::notify_ready(service_status(description, program.is_successor() ? "succeeded" : ""));
     if (link != nullptr) link->ready();
   });
   if (opened && link != nullptr) opened = link->write_pid();

@@ -202,6 +202,8 @@ TEST_F(daemon_start, notifies_the_service_manager) {
   };
   notify_ready("master of\nIceGrid");
   EXPECT_EQ(receive(), "READY=1\nSTATUS=master of IceGrid");
+  notify_status("refused");
+  EXPECT_EQ(receive(), "STATUS=refused");
   notify_stopping();
   EXPECT_EQ(receive(), "STOPPING=1");
   ::unsetenv("NOTIFY_SOCKET");

@@ -29,6 +29,8 @@ std::string status_line(std::string_view status) {
 
 void notify_ready(std::string_view status) { notify("READY=1\n" + status_line(status)); }
 
+void notify_status(std::string_view status) { notify(status_line(status)); }
+
 void notify_stopping() { notify("STOPPING=1"); }
 
 }  // namespace muster::os
