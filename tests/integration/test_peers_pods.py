@@ -11,8 +11,9 @@ import time
 import unittest
 
 from support.arbiters import Kubernetes
+from support.debian import run, write_files
 from support.grid import wait_until
-from support.pods import Image, Pod, PodNetwork, run, write_files
+from support.pods import Image, Pod, PodNetwork
 from support.privileges import IS_ROOT
 
 PACKAGING = pathlib.Path(__file__).resolve().parents[2] / "packaging/kubernetes"
@@ -29,7 +30,7 @@ class PodsTest(unittest.TestCase):
         context = cls.folder / "context"
         run("cpack", "--config", BUILD / "CPackConfig.cmake", "-B", context, "-D", "CPACK_COMPONENTS_ALL=runtime")
         (context / "bin").symlink_to(BUILD / "bin")
-        cls.image = Image(PACKAGING / "Containerfile", context, cls.folder / "image", BUILD.parent / "debian-12")
+        cls.image = Image(PACKAGING / "Containerfile", context, cls.folder / "image")
         cls.network = cls.enterClassContext(PodNetwork())
         cls.api = cls.enterClassContext(Kubernetes(PodNetwork.GATEWAYS.values()))
         cls.kubectl("label", "namespace", NAMESPACE, "pod-security.kubernetes.io/warn=restricted")

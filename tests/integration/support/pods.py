@@ -16,33 +16,17 @@ import shlex
 import shutil
 import signal
 import socket
-import subprocess
-import tempfile
 
+from support.debian import PATH, copy_debian, run
 from support.grid import PATIENCE_S
 from support.program import Program
 
-PATH = "/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
-
-
-def run(*command, **options):
-    done = subprocess.run(command, stdin=subprocess.DEVNULL, capture_output=True, text=True, check=False, **options)
-    assert done.returncode == 0, f"{command}: {done.stdout[-2000:]}{done.stderr[-2000:]}"
-    return done.stdout
-
-
-def write_files(folder, files):
-    folder.mkdir(parents=True, exist_ok=True)
-    for name, text in files.items():
-        (folder / name).write_text(text)
-    return folder
-
 
 class Image:
-    """The result of a Containerfile's steps. `cache` keeps the base between runs."""
+    """The result of a Containerfile's steps."""
 
-    def __init__(self, containerfile, context, root, cache):
-        self.root, self._context, self._cache = root, context, cache
+    def __init__(self, containerfile, context, root):
+        self.root, self._context = root, context
         self.user, self.entrypoint = "0:0", []
         for line in containerfile.read_text().replace("\\\n", "").splitlines():
             if not line.startswith("#"):
@@ -50,17 +34,7 @@ class Image:
                 getattr(self, f"_{instruction.lower()}")(argument)
 
     def _from(self, base):
-        suite = {"debian:12-slim": "bookworm"}[base]
-        if not self._cache.exists():
-            unfinished = tempfile.mkdtemp(dir=self._cache.parent)
-            proxy = run("apt-config", "dump", "--format", "%v", "--no-empty", "Acquire::http::Proxy")
-            run("unshare", "--mount", "env", *([f"http_proxy={proxy}"] if proxy.startswith("http") else []),
-                "debootstrap", "--variant=minbase", suite, unfinished)
-            pathlib.Path(unfinished).rename(self._cache).chmod(0o755)
-        run("cp", "-a", self._cache.resolve(), self.root)
-        write_files(self.root / "etc/apt/apt.conf.d", {"host": run("apt-config", "dump", "Acquire::http")})
-        for name in ("hosts", "resolv.conf"):
-            shutil.copy(f"/etc/{name}", self.root / "etc")
+        copy_debian({"debian:12-slim": 12}[base], self.root)
 
     def _copy(self, argument):
         pattern, target = argument.split()
