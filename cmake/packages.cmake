@@ -13,17 +13,24 @@ install(FILES examples/grid/Hello.ice examples/grid/hello.xml examples/grid/mach
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
 install(PROGRAMS examples/grid/client.py examples/grid/server.py
         DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples/grid COMPONENT runtime)
-install(FILES packaging/prometheus/alerts.yml DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
+install(FILES packaging/prometheus/alerts.yml packaging/muster-agent.default packaging/needrestart.conf
+        DESTINATION ${CMAKE_INSTALL_DATADIR}/muster COMPONENT runtime)
 install(FILES packaging/completion/muster DESTINATION ${CMAKE_INSTALL_DATADIR}/bash-completion/completions COMPONENT runtime)
 install(FILES packaging/completion/_muster DESTINATION ${CMAKE_INSTALL_DATADIR}/zsh/vendor-completions COMPONENT runtime)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
-install(FILES packaging/icegridregistry.md packaging/icegridnode.md docs/grid/openapi.yaml
-        DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+# The manual lies as in the sources, so that its links hold. Releases have installed openapi.yaml beside it.
+file(GLOB_RECURSE openapi CONFIGURE_DEPENDS docs/openapi.yaml)
+install(FILES README.md CHANGELOG.md ${openapi} DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime)
+install(DIRECTORY docs DESTINATION ${CMAKE_INSTALL_DOCDIR} COMPONENT runtime PATTERN Doxyfile EXCLUDE)
 install(FILES packaging/muster-agent.service packaging/muster-registry@.service packaging/muster-node@.service
+              packaging/muster-cleanup@.service
         DESTINATION lib/systemd/system COMPONENT runtime)
+# The units name it without a path, as they name muster. systemd finds both below /usr and /usr/local.
+install(PROGRAMS packaging/muster-systemd DESTINATION ${CMAKE_INSTALL_SBINDIR} COMPONENT runtime)
 
 set(CPACK_GENERATOR DEB)
 set(CPACK_PROJECT_CONFIG_FILE ${PROJECT_SOURCE_DIR}/packaging/cpack.cmake)
+set(CPACK_PRE_BUILD_SCRIPTS ${PROJECT_SOURCE_DIR}/packaging/debian_layout.cmake)
 set(CPACK_PACKAGING_INSTALL_PREFIX /usr)
 set(CPACK_STRIP_FILES ON)
 set(CPACK_PACKAGE_CONTACT "The Muster authors")
@@ -36,7 +43,7 @@ set(CPACK_DEBIAN_PACKAGE_SECTION net)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_NAME muster)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SHLIBDEPS ON)
 set(CPACK_DEBIAN_RUNTIME_PACKAGE_SUGGESTS zeroc-ice-utils)
-set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA postinst prerm postrm)
+set(CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA conffiles postinst prerm postrm)
 list(TRANSFORM CPACK_DEBIAN_RUNTIME_PACKAGE_CONTROL_EXTRA PREPEND ${PROJECT_SOURCE_DIR}/packaging/)
 set(CPACK_DEBIAN_DEV_PACKAGE_NAME libmuster-dev)
 set(CPACK_DEBIAN_DEV_PACKAGE_SECTION libdevel)
@@ -50,7 +57,8 @@ set(dev_recommends
 list(JOIN dev_depends ", " CPACK_DEBIAN_DEV_PACKAGE_DEPENDS)
 list(JOIN dev_recommends ", " CPACK_DEBIAN_DEV_PACKAGE_RECOMMENDS)
 set(CPACK_COMPONENT_RUNTIME_DESCRIPTION
-    "A registry for Ice: a master and replicas that answer locate requests of unmodified Ice 3.7 clients.
-Its nodes start and watch servers.")
+    "A master and its replicas tell programs where services are: over DNS, Consul's
+HTTP interface, and the locator of Ice 3.7. Agents and nodes start and watch
+the programs.")
 set(CPACK_COMPONENT_DEV_DESCRIPTION "Static libraries, headers and Slice of Muster.")
 include(CPack)

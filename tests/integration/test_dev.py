@@ -257,6 +257,12 @@ class SmallProjectTest(DevTest):
             self.assertEqual(sorted(re.findall(r"integration\.(\w+) \.+ +Passed", result.stdout)), expected)
             self.assertNotIn("\x1b", result.stderr, "only a terminal gets the progress")
 
+    def test_the_tests_that_need_root_and_a_debian_tree_run_only_with_all(self):
+        self.make_project("add_test(integration.locate true)\nadd_test(integration.debian_13 true)\n"
+                          "add_test(integration.systemd true)")
+        result = self.run_tests()
+        self.assertEqual((result.returncode, re.findall(r"integration\.(\w+) \.+", result.stdout)), (0, ["locate"]))
+
     def test_a_build_shows_its_steps_and_its_time_on_a_terminal(self):
         gate = pathlib.Path(self.data, "gate")
         script = self.make_project(f"add_custom_target(first COMMAND true)\nadd_test(unit true)\n"

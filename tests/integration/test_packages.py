@@ -1,8 +1,9 @@
-"""The packages that `cpack` makes from a release build: their files, their dependencies, and a program that is built
-with them. The tests only unpack the packages, and do not install them."""
+"""What `./dev package` makes from a release build: the files, dependencies and licences, and a program that is built
+with the packages. These tests only unpack them; test_debian_13.py and test_systemd.py install them."""
 
 import glob
 import os
+import pathlib
 import re
 import socket
 import subprocess
@@ -12,6 +13,7 @@ import unittest
 SOURCES = os.path.dirname(os.path.dirname(os.path.dirname(os.path.abspath(__file__))))
 BUILD = os.environ["MUSTER_BUILD"]
 CPACK = ["cpack", "--config", os.path.join(BUILD, "CPackConfig.cmake")]
+TARBALL = f"muster-0.4.0-linux-{os.uname().machine}"
 # The tests build this program against the package libmuster-dev. It is small, so it compiles quickly. It still needs a
 # static library and headers from the package, and every header that these headers include.
 CONSUMER = """#include <muster/base/error.hpp>
@@ -30,7 +32,7 @@ WITHOUT_REGISTRY_DEPENDENCIES = [f"-DCMAKE_DISABLE_FIND_PACKAGE_{name}=ON"
 
 def run(*command, **options):
     """Runs a command and returns its standard output. If the command fails, raises an AssertionError."""
-    result = subprocess.run(command, capture_output=True, text=True, timeout=120, check=False, **options)
+    result = subprocess.run(command, capture_output=True, text=True, timeout=600, check=False, **options)
     if result.returncode != 0:
         raise AssertionError(
             f"{command} ended with {result.returncode}: {result.stdout[-3000:]}{result.stderr[-3000:]}")
@@ -47,8 +49,11 @@ class BuildTest(unittest.TestCase):
 class PackagesTest(unittest.TestCase):
     @classmethod
     def setUpClass(cls):
-        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-packages-"))
-        run(*CPACK, "-B", cls.folder)
+        cls.folder = cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-packages-")) + "/packages"
+        run(os.path.join(SOURCES, "packaging/make-all"), BUILD, cls.folder)
+        cls.products = set(os.listdir(cls.folder))
+        run("tar", "-xf", TARBALL + ".tar.gz", cwd=cls.folder)
+        cls.tarball = pathlib.Path(cls.folder, TARBALL)
         cls.root = os.path.join(cls.folder, "root")
         cls.packages = {}
         for package in glob.glob(os.path.join(cls.folder, "*.deb")):
@@ -80,11 +85,18 @@ class PackagesTest(unittest.TestCase):
                          {name: f"{name}_0.4.0_{architecture}.deb" for name in ("muster", "libmuster-dev")})
 
     def test_muster_has_the_program_a_man_page_systemd_units_and_examples(self):
-        self.assertEqual(self.files("muster"), {
+        files = {path: mode for path, mode in self.files("muster").items() if "/muster/docs/" not in path}
+        self.assertEqual(files, {
+            "/etc/needrestart/conf.d/muster.conf": "-rw-r--r--",
             "/usr/bin/muster": "-rwxr-xr-x",
+            "/usr/sbin/muster-systemd": "-rwxr-xr-x",
             "/usr/lib/systemd/system/muster-agent.service": "-rw-r--r--",
+            "/usr/lib/systemd/system/muster-cleanup@.service": "-rw-r--r--",
             "/usr/lib/systemd/system/muster-node@.service": "-rw-r--r--",
             "/usr/lib/systemd/system/muster-registry@.service": "-rw-r--r--",
+            "/usr/share/doc/muster/CHANGELOG.md": "-rw-r--r--",
+            "/usr/share/doc/muster/README.md": "-rw-r--r--",
+            "/usr/share/doc/muster/changelog.gz": "-rw-r--r--",
             "/usr/share/doc/muster/copyright": "-rw-r--r--",
             "/usr/share/doc/muster/examples/grid/Hello.ice": "-rw-r--r--",
             "/usr/share/doc/muster/examples/grid/client.py": "-rwxr-xr-x",
@@ -95,33 +107,64 @@ class PackagesTest(unittest.TestCase):
             "/usr/share/doc/muster/examples/node.conf": "-rw-r--r--",
             "/usr/share/doc/muster/examples/slave.conf": "-rw-r--r--",
             "/usr/share/doc/muster/examples/web": "-rwxr-xr-x",
-            "/usr/share/doc/muster/icegridnode.md": "-rw-r--r--",
-            "/usr/share/doc/muster/icegridregistry.md": "-rw-r--r--",
             "/usr/share/doc/muster/openapi.yaml": "-rw-r--r--",
-            "/usr/share/man/man1/muster.1": "-rw-r--r--",
+            "/usr/share/man/man1/muster.1.gz": "-rw-r--r--",
             "/usr/share/muster/alerts.yml": "-rw-r--r--",
+            "/usr/share/muster/muster-agent.default": "-rw-r--r--",
+            "/usr/share/muster/needrestart.conf": "-rw-r--r--",
             "/usr/share/bash-completion/completions/muster": "-rw-r--r--",
             "/usr/share/zsh/vendor-completions/_muster": "-rw-r--r--",
         })
         self.assertIn("muster 0.4.0", run(self.root + "/usr/bin/muster", "--version"))
 
+    def test_muster_has_the_whole_manual(self):
+        run("diff", "--recursive", "--exclude=Doxyfile", SOURCES + "/docs", self.root + "/usr/share/doc/muster/docs")
+
+    def test_the_checksums_cover_both_packages_and_the_tarball(self):
+        expected = {*map(os.path.basename, self.packages.values()), TARBALL + ".tar.gz"}
+        self.assertEqual(self.products, expected | {"SHA256SUMS"})
+        self.assertEqual(set(run("sha256sum", "--check", "SHA256SUMS", cwd=self.folder).splitlines()),
+                         {f"{name}: OK" for name in expected})
+
+    def test_lintian_finds_no_error_but_the_maintainers_missing_address(self):
+        report = run("lintian", "--fail-on", "none", *self.packages.values())
+        self.assertEqual(set(re.findall(r"(?m)^E: \S+ (\S+)", report)), {"malformed-contact"}, report)
+
+    def test_the_tarball_has_all_that_the_package_has_below_usr(self):
+        paths = {re.sub(r"^/usr/|\.gz$", "", path) for path in self.files("muster") if path.startswith("/usr/")}
+        self.assertEqual({path for path in paths if not (self.tarball / path).exists()}, {"share/doc/muster/changelog"})
+
+    def test_the_tarball_has_the_licence_and_names_the_source_of_each_library(self):
+        licences = self.tarball / "share/doc/muster/licences"
+        summary = (licences / "README.md").read_text("utf-8")
+        self.assertIn("So the program as a whole is under\n[the GPL, version 2]", summary)
+        packages = dict(re.findall(r"(?m)^\| \[(\S+)\]\S+ \| `(\S+=\S+)` \|$", summary))
+        self.assertLessEqual({"libcli11-dev", "libexpected-dev", "node-react", "node-react-dom"}, set(packages))
+        self.assertNotIn("libc6", packages)
+        licensed = {os.path.basename(path) for path in run("dpkg-query", "--listfiles", *packages).splitlines()}
+        self.assertEqual(set(os.listdir(self.tarball / "lib/muster")) - licensed, set())
+        for package in packages:
+            for name in re.findall(r"/usr/share/common-licenses/([\w.-]*\w)", (licences / package).read_text("utf-8")):
+                self.assertTrue((licences / "common-licenses" / name).is_file(), f"{package} names {name}")
+
     def test_an_upgrade_reloads_systemd_and_a_removal_stops_the_units(self):
         folder = tempfile.mkdtemp(dir=self.folder)
         run("dpkg-deb", "--control", self.packages["muster"], folder + "/control")
         os.makedirs(folder + "/run/systemd/system")
+        os.symlink(self.root + "/usr", folder + "/usr")
         with open(folder + "/systemctl", "w", encoding="utf-8") as file:
             file.write('#!/bin/sh\necho "$2 $3"\n')
         os.chmod(folder + "/systemctl", 0o755)
 
         def calls(script, action, root=folder):
-            output = run(f"{folder}/control/{script}", action, env={"PATH": folder, "DPKG_ROOT": root})
+            output = run(f"{folder}/control/{script}", action, env={"PATH": f"{folder}:/usr/bin", "DPKG_ROOT": root})
             return [line.strip() for line in output.splitlines()]
 
         self.assertEqual(calls("prerm", "upgrade") + calls("postrm", "upgrade"), [])
         self.assertEqual(calls("postinst", "configure"), ["daemon-reload"])
         self.assertEqual(calls("prerm", "remove") + calls("postrm", "remove"),
-                         ["stop muster-node@*.service", "stop muster-agent.service", "stop muster-registry@*.service",
-                          "daemon-reload"])
+                         ["stop muster-node@*.service", "stop muster-agent.service", "stop muster-cleanup@*.service",
+                          "stop muster-registry@*.service", "daemon-reload"])
         self.assertEqual(calls("prerm", "remove", root=folder + "/without-systemd"), [])
 
     def test_the_examples_do_not_open_the_internal_endpoints_to_all_interfaces(self):

@@ -1,0 +1,26 @@
+# cpack runs this file between installing the files and packing them. It does what only a Debian package needs.
+cmake_policy(VERSION 3.25)
+if(NOT CPACK_GENERATOR STREQUAL "DEB")
+  return()
+endif()
+
+function(compress)
+  execute_process(COMMAND gzip --best --no-name ${ARGN} COMMAND_ERROR_IS_FATAL ANY)
+endfunction()
+
+string(TIMESTAMP date "%a, %d %b %Y %H:%M:%S +0000" UTC)
+foreach(component IN LISTS CPACK_COMPONENTS_ALL)
+  string(TOUPPER ${component} key)
+  set(changelog ${CPACK_TEMPORARY_DIRECTORY}/${component}/usr/share/doc/${CPACK_DEBIAN_${key}_PACKAGE_NAME}/changelog)
+  file(WRITE ${changelog} "muster (${CPACK_PACKAGE_VERSION}) unstable; urgency=medium\n\n"
+       "  * See /usr/share/doc/muster/CHANGELOG.md.\n\n -- ${CPACK_PACKAGE_CONTACT}  ${date}\n")
+  file(CHMOD ${changelog} PERMISSIONS OWNER_READ OWNER_WRITE GROUP_READ WORLD_READ)
+  compress(${changelog})
+endforeach()
+
+if("runtime" IN_LIST CPACK_COMPONENTS_ALL)
+  set(root ${CPACK_TEMPORARY_DIRECTORY}/runtime)
+  compress(--recursive ${root}/usr/share/man)
+  execute_process(COMMAND install -D -m 644 ${CMAKE_CURRENT_LIST_DIR}/needrestart.conf
+                          ${root}/etc/needrestart/conf.d/muster.conf COMMAND_ERROR_IS_FATAL ANY)
+endif()

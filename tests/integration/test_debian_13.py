@@ -1,0 +1,146 @@
+"""On a bare Debian 13, an ordinary user runs the tarball, and ./dev finds its packages."""
+
+import json
+import pathlib
+import re
+import shutil
+import tempfile
+import types
+import unittest
+
+from support.certificates import Authority
+from support.debian import BUILD, copy_debian, in_tree, run, write_files
+from support.grid import wait_until
+from support.privileges import IS_ROOT
+from support.shell import Shell, check_step, steps_of
+
+SOURCES = pathlib.Path(__file__).resolve().parents[2]
+HOME = "/home/user"
+UNPACKED = f"{HOME}/any folder"
+# The shell is process 1 of the machine, so all that it has started ends with it.
+ENTER = 'ip link set lo up; mount -t proc proc "$0/proc"; mount --rbind /dev "$0/dev"; exec "$@"'
+# What the tests themselves call: the README's example and `dig`, and a server and a client for checks with TLS.
+TOOLS = ("python3", "bind9-dnsutils", "ca-certificates", "curl")
+
+
+@unittest.skipUnless(IS_ROOT, "only root can make the machine")
+class Debian13Test(unittest.TestCase):
+    @classmethod
+    def setUpClass(cls):
+        folder = pathlib.Path(cls.enterClassContext(tempfile.TemporaryDirectory(prefix="muster-tarball-")))
+        run(SOURCES / "packaging/make-tarball", BUILD, folder)
+        [cls.tarball] = folder.iterdir()
+
+    def setUp(self):
+        self.root = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="muster-debian-13-")), "root")
+        self.home = self.root / HOME[1:]
+
+    def log_in(self, packages=()):
+        """Makes the machine, which has only loopback, and unpacks the tarball in a user's shell."""
+        copy_debian(13, self.root, packages)
+        write_files(self.root / "etc", {"hosts": "127.0.0.1 localhost\n"})
+        in_tree(self.root, "useradd", "--create-home", "user")
+        shutil.copy(self.tarball, self.home)
+        prefix = ["unshare", "--mount", "--net", "--pid", "--fork", "sh", "-ec", ENTER, str(self.root),
+                  "chroot", "--userspec=user:user", str(self.root),
+                  "env", "-i", f"--chdir={HOME}", f"HOME={HOME}", f"PATH={UNPACKED}/bin:/usr/bin"]
+        self.shell = self.enterContext(Shell(types.SimpleNamespace(prefix=prefix), self.home))
+        self.type(f"tar -xf muster-*.tar.gz && mv muster-*/ '{UNPACKED}'")
+
+    def type(self, line):
+        status, output = self.shell.run(line)
+        self.assertEqual(status, 0, f"{line}\n{output}")
+        return output.rpartition("\n")[0].strip()
+
+    def start_agent(self, options):
+        self.type(f"muster agent {options} >agent.log 2>&1 &")
+        wait_until(lambda: self.type("cat agent.log; grep -q serving agent.log"), "the agent serves")
+
+    def test_the_readmes_agent_runs_a_program(self):
+        self.log_in(TOOLS)
+        self.type(f"cd '{UNPACKED}/share/doc/muster'")
+        terminal = re.search(r"(?s)```console\n\$ muster agent --dev.*?```", (SOURCES / "README.md").read_text("utf-8"))
+        for _, command, lines in steps_of(terminal[0]):
+            check_step(self, self.shell, command, lines)
+
+    def test_an_agent_with_tls_and_plugins_loads_only_glibc_from_the_machine(self):
+        self.log_in()
+        shutil.copy(BUILD / "bin/libcurrency_filter++11.so.37", self.home)
+        self.type("muster tls authority ca && muster tls certificate a --server --ca ca --out tls")
+        self.start_agent(f"--server --tls tls --run-programs --Ice.Plugin.Currency={HOME}/currency_filter:create "
+                         "--Ice.Plugin.IceLocatorDiscovery=1 --IceLocatorDiscovery.Interface=127.0.0.1")
+        self.type("muster run idle --check none -- sleep infinity")
+        loaded = set(re.findall(r"(?m) (/.*\.so[.\d]*)$", self.type("cat /proc/$!/maps")))
+        own = {path for path in loaded if path.startswith(HOME)}
+        self.assertLessEqual({f"{UNPACKED}/lib/muster/lib{name}++11.so.37"
+                              for name in ("IceSSL", "IceLocatorDiscovery", "IceGrid")}, own)
+        self.assertEqual(loaded - own - set(self.type("dpkg-query --listfiles libc6").split()), set())
+
+    def environment_of_a_program(self):
+        self.type("muster run idle --check none -- sh -c 'env >part; mv part env.txt; exec sleep infinity'")
+        return wait_until((self.home / "env.txt").read_text, "the program has written its environment")
+
+    def test_programs_get_no_variable_that_points_into_the_tarball(self):
+        self.log_in()
+        self.type("export LD_LIBRARY_PATH=/opt/mine")
+        self.start_agent("--dev")
+        found = re.findall(f"(?m)^(?:LD_|SSL_).*|^[A-Z].*{UNPACKED}.*", self.environment_of_a_program())
+        self.assertCountEqual(found, ["LD_LIBRARY_PATH=/opt/mine", f"PATH={UNPACKED}/bin:/usr/bin"])
+
+    def assert_trusts_only(self, install):
+        """Checks two servers with TLS. `install` gets the certificate of the authority of one."""
+        self.log_in(TOOLS)
+        services = []
+        for port, name in enumerate(("trusted", "stranger"), 4443):
+            authority = Authority(self.root.parent, name)
+            for path, suffix in zip(authority.issue_for_hosts(name, "IP:127.0.0.1"), ("pem", "key")):
+                write_files(self.home, {f"{name}.{suffix}": pathlib.Path(path).read_text("utf-8")})
+            if name == "trusted":
+                install(pathlib.Path(authority.path("ca.pem")).read_text("utf-8"))
+            self.type(f"openssl s_server -quiet -www -accept {port} -cert {name}.pem -key {name}.key >/dev/null 2>&1 &")
+            services.append({"name": name, "check": {"http": f"https://127.0.0.1:{port}/", "interval": "1s"}})
+        write_files(self.home / "services", {"both.json": json.dumps({"services": services})})
+        self.start_agent("--server --run-programs --services services")
+
+        def has_judged_both():
+            found = json.loads(self.type("curl -sS 127.0.0.1:8500/v1/agent/checks"))
+            self.assertEqual(found["service:trusted"]["Status"], "passing", found)
+            self.assertIn("certificate", found["service:stranger"]["Output"])
+            return found["service:stranger"]["Status"] == "critical"
+        wait_until(has_judged_both, "only the trusted server passes")
+
+    def test_checks_trust_the_machines_authorities(self):
+        def install(certificate):
+            write_files(self.root / "usr/local/share/ca-certificates", {"test.crt": certificate})
+            in_tree(self.root, "update-ca-certificates")
+        self.assert_trusts_only(install)
+
+    def test_checks_trust_authorities_in_red_hats_place_and_programs_notice_nothing(self):
+        def install(certificate):
+            for folder in ("usr/lib/ssl", "etc/ssl"):
+                shutil.rmtree(self.root / folder)
+            write_files(self.root / "etc/pki/ca-trust/extracted/pem", {"tls-ca-bundle.pem": certificate})
+        self.assert_trusts_only(install)
+        self.type("kill -USR2 $!")
+        wait_until(lambda: self.type("test $(grep -c 'serving agent=' agent.log) = 2") == "", "the agent has reloaded")
+        self.assertNotIn("SSL_CERT", self.environment_of_a_program())
+
+    def test_dev_finds_each_package_under_its_name(self):
+        copy_debian(13, self.root)
+        shutil.copytree(SOURCES / "tools", self.root / "muster/tools")
+        shutil.copy(SOURCES / "dev", self.root / "muster")
+        in_tree(self.root, "apt-get", "update")
+        write_files(self.root / "etc/apt/apt.conf.d", {"simulate": 'APT::Get::Simulate "true";\n'})
+        text = re.sub("#.*", "", (SOURCES / "tools/packages.txt").read_text("utf-8"))
+        in_tree(self.root, "/muster/dev", "setup", *re.findall(r"\[(.*)\]", text))
+        # apt also takes a name that another package provides. But ./dev would then try to install it in each run.
+        chosen = re.findall(r"(?m)^Inst (\S+)", (self.root / "muster/build/log/setup.log").read_text("utf-8"))
+        present = {*chosen, *in_tree(self.root, "dpkg-query", "--show", "--showformat", "${Package} ").split()}
+        rows = [set(row.split()) for row in re.sub(r"\[.*\]", "", text).splitlines() if row.strip()]
+        self.assertEqual([row for row in rows if not row & present], [])
+        for package in re.findall(r"(?m)^ +need_unpacked \S+ (\S+)$", (SOURCES / "dev").read_text("utf-8")):
+            self.assertIn(f"Package: {package}\n", in_tree(self.root, "apt-cache", "show", package))
+
+
+if __name__ == "__main__":
+    unittest.main()
