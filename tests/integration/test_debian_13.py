@@ -138,7 +138,7 @@ class Debian13Test(unittest.TestCase):
         present = {*chosen, *in_tree(self.root, "dpkg-query", "--show", "--showformat", "${Package} ").split()}
         rows = [set(row.split()) for row in re.sub(r"\[.*\]", "", text).splitlines() if row.strip()]
         self.assertEqual([row for row in rows if not row & present], [])
-        for package in re.findall(r"(?m)^ +need_unpacked \S+ (\S+)$", (SOURCES / "dev").read_text("utf-8")):
+        for package in re.findall(r"(?m)^ +need_unpacked \S+ (\S+)", (SOURCES / "dev").read_text("utf-8")):
             self.assertIn(f"Package: {package}\n", in_tree(self.root, "apt-cache", "show", package))
 
 

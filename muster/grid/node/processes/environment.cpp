@@ -43,8 +43,7 @@ environment environment::inherited() {
        {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
     out.variables_.erase(name);
   }
-  if (const auto private_name = out.variables_.extract(private_name_variable))
-    out.variables_.erase(private_name.mapped());
+  if (const auto entry = out.variables_.extract(private_name_variable)) out.variables_.erase(entry.mapped());
   return out;
 }
 
