@@ -7,7 +7,9 @@
 
 #include <fmt/format.h>
 
+#include "apps/common/trusted_certificates.hpp"
 #include "apps/subcommands.hpp"
+#include "muster/grid/node/processes/output_copier.hpp"
 
 namespace muster::apps {
 
@@ -26,6 +28,7 @@ static int run_program(const std::string& program, const std::vector<std::string
   // When started through a symlink with one of these names, `muster` acts as IceGrid's program of that name.
   if (program == "icegridregistry") return run_registry(program, arguments);
   if (program == "icegridnode") return run_node(program, arguments);
+  if (program == os::output_copier_name) return os::copy_output();
   const auto command = config::parse_command_line(arguments);
   if (!command) {
     print_error("muster", command.error().message);
@@ -38,6 +41,7 @@ static int run_program(const std::string& program, const std::vector<std::string
 
 int main(int argc, char** argv) {
   const auto program = std::filesystem::path{argc > 0 ? argv[0] : "muster"}.filename().string();
+  muster::apps::find_trusted_certificates();
   try {
     const int status = muster::apps::run_program(program, {argv + (argc > 0 ? 1 : 0), argv + argc});
     if (std::fflush(stdout) == 0) return status;

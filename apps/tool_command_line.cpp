@@ -80,6 +80,7 @@ std::unique_ptr<verb_parser> command_tree() {
   declare_muster(*muster);
   command_group{*muster, "Run programs"}
       .add("run", declare_run)
+      .add("logs", declare_operate)
       .add("remove", declare_remove)
       .add("app", declare_app)
       .add("servers", declare_operate);

@@ -153,6 +153,7 @@ TEST(command_tree, singular_and_plural_are_the_same_command) {
                                                         {"node list", "nodes list"},
                                                         {"node drain", "nodes drain"},
                                                         {"event", "events"},
+                                                        {"log", "logs"},
                                                         {"cluster member", "cluster members"}}) {
     EXPECT_THAT(outcome_of("muster " + other + " --help"), HasSubstr("USAGE\n  muster " + name + " "));
   }

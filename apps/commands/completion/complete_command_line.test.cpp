@@ -68,6 +68,7 @@ TEST(completion, asks_for_names_of_the_right_kind) {
   for (const std::string line : {"run", "run web --port", "token create", "nodes drain a", "nodes list"}) {
     EXPECT_THAT(plan_for("muster " + line + " ").kinds, IsEmpty()) << line;
   }
+  EXPECT_THAT(plan_for("muster logs ").kinds, ElementsAre(application, group, server));
   EXPECT_THAT(offers("muster token create a --right ", "re"), ElementsAre("read", "register"));
 }
 

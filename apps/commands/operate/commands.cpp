@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <deque>
 #include <future>
+#include <tuple>
 
 #include <boost/json/serialize.hpp>
 
@@ -54,6 +55,15 @@ json::array in_restart_order(const command_line& line, const json::array& server
   return out;
 }
 
+void warn_of_next_start(const command_line& line, const json::value& server) {
+  const auto activation = field(server, "activation");
+  if (field(server, "enabled") != "true" || (activation != "always" && activation != "on-demand")) return;
+  std::ignore = std::fflush(stdout);
+  print_warning(line.program,
+                fmt::format("{0} will start again {1}; to keep it stopped, first run: muster servers disable {0}",
+                            printable(field(server, "id")), activation == "always" ? "at once" : "on demand"));
+}
+
 /// Returns the answers of the servers for which the verb has succeeded.
 json::array apply_to_servers(const command_line& line, const api_client& registry, const json::array& servers) {
   const bool describes = line.verb == "describe";
@@ -82,9 +92,26 @@ json::array apply_to_servers(const command_line& line, const api_client& registr
     }
     if (!line.writes_json && describes) fmt::print("{}{}", i == 0 ? "" : "\n", detail_view(*answer));
     if (!line.writes_json && !describes) fmt::print("{}: {}\n", id, printable(state_text(*answer)));
+    if (line.verb == "stop") warn_of_next_start(line, *answer);
     answers.push_back(*std::move(answer));
   }
   return answers;
+}
+
+/// `muster run web` names its servers web-1 and so on, so a user may well give `web` as an id. Returns the only id of
+/// the line if an application has that name, or else an empty text.
+std::string application_given_as_id(const command_line& line, const api_client& registry) {
+  if (line.selection.size() != 1 || line.selection.front().first != "id") return {};
+  const auto& name = line.selection.front().second;
+  return registry.call("GET", {"servers"}, {{"app", name}}) ? name : "";
+}
+
+/// After a selection was refused. Only the logs are shown for the application; a change must be asked for exactly.
+result<int> try_application(command_line line, const api_client& registry, const error& refusal) {
+  line.name = refusal.code == errc::conflict ? application_given_as_id(line, registry) : "";
+  if (line.name.empty()) return fail(refusal);
+  if (line.verb == "logs") return show_logs_by_name(std::move(line), registry);
+  return fail(errc::not_found, "{}; did you mean --app {}?", refusal.message, line.name);
 }
 
 }  // namespace
@@ -160,7 +187,7 @@ result<int> forget_member(const command_line& line, const api_client& registry) 
 
 result<int> command_servers(const command_line& line, const api_client& registry) {
   const auto selected = registry.call("GET", {"servers"}, line.selection);
-  if (!selected) return fail(selected.error());
+  if (!selected) return try_application(line, registry, selected.error());
   const auto servers = line.verb == "restart" ? in_restart_order(line, selected->as_array()) : selected->as_array();
   if (servers.empty()) return fail(errc::not_found, "no server matches");
   if (line.verb == "logs") return show_logs(line, registry, servers);

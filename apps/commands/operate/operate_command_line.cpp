@@ -38,6 +38,8 @@ struct operate_row {
 constexpr auto operate_rows = std::to_array<operate_row>({
     {"status", "", "Show the grid's problems, replicas, nodes and servers.", "--watch",
      "It shows the problems first, and then any rollout."},
+    {"logs", "", "Show the output of all copies of a program.", "web -f",
+     "With --follow it also shows the copies that start later.", "log"},
     {"servers", "list", "List servers with their state, uptime, restarts and last failure.", "--node node1"},
     {"servers", "describe", "Show all that is known about servers.", "shop-1"},
     {"servers", "start", "Start servers, and wait until they are active.", "'shop-*'"},
@@ -216,6 +218,11 @@ void declare_operate_verb(verb_parser& parser, const operate_row& row, operate_c
     parser.manual.exit_status =
         "0 no problem; 1 failed (standard error says why); 2 wrong usage; 3 the grid has a problem.";
     parser.add_flag("-w,--watch", line.follows, "Keep running, and show each change.");
+  }
+  if (row.noun == "logs") {
+    parser.add_operand("NAME", line.name, "An application, a deployed service, a replica group or a server.")
+        ->type_name("APP|GROUP|SERVER");
+    add_log_options(parser, line);
   }
   if (row.noun == "servers") add_server_options(parser, row, line, words);
   if (row.noun == "services") add_service_options(parser, row, line);

@@ -25,6 +25,8 @@ constexpr const char* run_examples = R"({program} web --copies 3 --check /health
 # Start at the first DNS query:
 {program} reports --on-demand -- ./reports --port '{port}'
 
+# Stop all copies and keep the service, or remove it:
+{program} web --copies 0
 muster remove web)";
 
 std::string check_service_name(const std::string& name) {
@@ -45,9 +47,17 @@ std::string check_grace(const std::string& text) {
   return is_valid ? "" : "expected a time from 100ms to 1h";
 }
 
+std::string check_stop_timeout(const std::string& text) {
+  const auto timeout = check_delay(text).empty() ? parse_duration(text) : std::nullopt;
+  const bool is_valid = timeout && *timeout >= std::chrono::seconds{1} && *timeout <= std::chrono::hours{1};
+  return is_valid ? "" : "expected a time from 1s to 1h";
+}
+
 void add_placement_options(verb_parser& verb, deploy_program& out) {
-  verb.add_value("--copies", "N", out.copies, "How many copies to run, from 1 to 1000. Default: 1.")
-      ->check(CLI::Range(1, 1000).description(""));
+  verb.add_value("--copies", "N", out.copies,
+                 "How many copies to run, from 0 to 1000. 0 stops the service and keeps it. Without a program, only "
+                 "this number changes. Default: 1.")
+      ->check(CLI::Range(0, 1000).description(""));
   verb.add_value("--on", "NODE,...", out.nodes, "Use only these nodes. Default: all that run programs.")
       ->delimiter(',');
   verb.add_flag("--on-demand", out.is_on_demand, "Start a copy only when a caller asks for the service.");
@@ -77,17 +87,28 @@ void add_health_options(verb_parser& verb, deploy_program& out) {
   verb.add_value("--grace", "TIME", out.grace,
                  "How long a copy may take to pass its check, from 100ms to 1h. Default: 30s.")
       ->check(check_grace);
+}
+
+void add_update_options(verb_parser& verb, deploy_program& out) {
+  verb.add_flag("--start-first", out.starts_first,
+                "In an update, start the new copies before the old ones stop. It excludes --port.");
   verb.add_value("--delay", "TIME", out.delay,
                  "How long a copy is out of DNS before an update stops it, up to 24h. Default: 1s.")
       ->check(check_delay);
+  verb.add_value("--stop-signal", "SIGNAL", out.stop_signal,
+                 "The signal that asks a copy to end: TERM, INT, QUIT, HUP, USR1, USR2, WINCH or KILL. Default: TERM.");
+  verb.add_value("--stop-timeout", "TIME", out.stop_timeout,
+                 "How long a copy may take to end before it is killed, from 1s to 1h. Default: 60s.")
+      ->check(check_stop_timeout);
 }
 
 }  // namespace
 
 void declare_run(verb_parser& verb, run_command& parsed) {
   verb.description("Run copies of any program as a service, or update them.");
-  verb.manual = {
-      .description = run_help, .usage = {"NAME [OPTIONS] -- PROGRAM [ARGUMENT...]"}, .examples = run_examples};
+  verb.manual = {.description = run_help,
+                 .usage = {"NAME [OPTIONS] -- PROGRAM [ARGUMENT...]", "NAME --copies N [OPTIONS]"},
+                 .examples = run_examples};
   auto& out = verb.values_for<deploy_program>(parsed);
   verb.add_operand("NAME", out.name,
                    "The name of the service, and of its application: up to 63 letters, digits, hyphens and "
@@ -96,7 +117,9 @@ void declare_run(verb_parser& verb, run_command& parsed) {
   add_placement_options(verb, out);
   add_program_options(verb, out);
   add_health_options(verb, out);
+  add_update_options(verb, out);
   verb.add_flag("--print", out.prints, "Print the application's descriptor, and change nothing.");
+  add_json_option(verb, out.writes_json);
   add_connection_options(verb, out.properties);
   verb.accept_properties(out.properties);
 }
@@ -104,11 +127,14 @@ void declare_run(verb_parser& verb, run_command& parsed) {
 result<run_command> parse_run(std::span<const std::string> arguments) {
   const auto separator = std::ranges::find(arguments, "--");
   const std::span own{arguments.begin(), separator};
-  if (std::ranges::none_of(own, asks_for_help) && (arguments.end() - separator < 2 || separator[1].empty())) {
+  const bool only_scales = separator == arguments.end() &&
+                           std::ranges::any_of(own, [](const auto& word) { return word.starts_with("--copies"); });
+  const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
+  if (std::ranges::none_of(own, asks_for_help) && !has_program && !only_scales) {
     return fail(errc::invalid_argument, "muster run: the program must follow `--`, as in: muster run web -- ./web");
   }
   auto parsed = parse_verb("muster run", declare_run, own);
-  if (auto* out = parsed ? std::get_if<deploy_program>(&*parsed) : nullptr) {
+  if (auto* out = parsed && has_program ? std::get_if<deploy_program>(&*parsed) : nullptr) {
     out->command.assign(separator + 1, arguments.end());
   }
   return parsed;

@@ -4,9 +4,13 @@
 
 #include <algorithm>
 #include <cctype>
+#include <cstdlib>
 
 namespace muster::os {
 namespace {
+
+/// Its value is the name of the private variable.
+constexpr const char* private_name_variable = "MUSTER_PRIVATE_VARIABLE";
 
 /// `$NAME` or `${NAME}`.
 struct variable_reference {
@@ -39,7 +43,13 @@ environment environment::inherited() {
        {"NOTIFY_SOCKET", "WATCHDOG_PID", "WATCHDOG_USEC", "LISTEN_PID", "LISTEN_FDS", "LISTEN_FDNAMES"}) {
     out.variables_.erase(name);
   }
+  if (const auto entry = out.variables_.extract(private_name_variable)) out.variables_.erase(entry.mapped());
   return out;
+}
+
+void environment::set_private_variable(const char* name, const char* value) {
+  ::setenv(private_name_variable, name, /*replace=*/1);
+  ::setenv(name, value, /*replace=*/1);
 }
 
 environment environment::with_changes(std::span<const std::string> changes, values kind) const {
@@ -52,6 +62,32 @@ environment environment::with_changes(std::span<const std::string> changes, valu
       out.variables_.erase(change);
     }
   }
+  return out;
+}
+
+environment environment::without(std::initializer_list<std::string_view> names) const {
+  environment out = *this;
+  std::erase_if(out.variables_, [&](const auto& variable) {
+    return std::ranges::any_of(names, [&](std::string_view name) {
+      return name.ends_with('_') ? variable.first.starts_with(name) : variable.first == name;
+    });
+  });
+  return out;
+}
+
+environment environment::without_secrets() const {
+  return without({"MUSTER_TOKEN", "CONSUL_HTTP_TOKEN", "CONSUL_HTTP_TOKEN_FILE", "CREDENTIALS_DIRECTORY"});
+}
+
+environment environment::without_user() const {
+  return without({"HOME", "USER", "LOGNAME", "SHELL", "MAIL", "SUDO_", "SSH_", "XAUTHORITY", "DBUS_SESSION_BUS_ADDRESS",
+                  "XDG_RUNTIME_DIR", "XDG_SESSION_", "XDG_CACHE_HOME", "XDG_CONFIG_HOME", "XDG_DATA_HOME",
+                  "XDG_STATE_HOME"});
+}
+
+environment environment::with_user(const account& user) const {
+  environment out = *this;
+  out.variables_.insert({{"HOME", user.home}, {"USER", user.name}, {"LOGNAME", user.name}, {"SHELL", user.shell}});
   return out;
 }
 
