@@ -111,12 +111,6 @@ std::unique_ptr<verb_parser> command_tree() {
   return muster;
 }
 
-template <typename Variant>
-result<command> as_command(const result<Variant>& parsed) {
-  if (!parsed) return fail(parsed.error());
-  return std::visit([](const auto& alternative) { return command{alternative}; }, *parsed);
-}
-
 command show_help(const verb_parser& verb) { return show_text{help_text(page_of(verb))}; }
 
 result<command> parse_help(const verb_parser& muster, std::span<const std::string> words) {
@@ -136,6 +130,13 @@ std::vector<std::string> after_word(const std::string& word, std::span<const std
 result<command> parse_command(const verb_parser& verb, std::span<const std::string> arguments) {
   const std::string& name = verb.get_name();
   const auto rest = arguments.subspan(1);
+  // These commands are parsed before they run, so their errors do not begin with their names yet.
+  const auto as_command = [&](const auto& parsed) -> result<command> {
+    if (parsed) return std::visit([](const auto& alternative) { return command{alternative}; }, *parsed);
+    auto words = rest;
+    const auto& named = verb.needs_verb() ? verb.descend(words) : verb;
+    return fail(parsed.error().code, "{}: {}", named.full_name(), parsed.error().message);
+  };
   if (name == "node" && !rest.empty() && !rest.front().starts_with('-') && !verb.verbs_like(rest.front()).empty()) {
     return run_operate{after_word("nodes", rest)};
   }

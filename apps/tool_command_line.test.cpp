@@ -110,8 +110,9 @@ TEST(command_line, explains_each_verb_with_an_example) {
 
 TEST(command_line, names_a_missing_or_unexpected_argument) {
   EXPECT_EQ(refusal_of({"serve"}), "serve: no such verb; did you mean `muster servers`?");
-  EXPECT_EQ(refusal_of({"db", "drop"}), "drop: no such verb; muster db --help lists the verbs");
-  EXPECT_EQ(refusal_of({"db", "backup", "a"}), "FOLDER is required; muster db backup --help shows what is allowed");
+  EXPECT_EQ(refusal_of({"db", "drop"}), "muster db: drop: no such verb; muster db --help lists the verbs");
+  EXPECT_EQ(refusal_of({"db", "backup", "a"}),
+            "muster db backup: FOLDER is required; muster db backup --help shows what is allowed");
   EXPECT_THAT(refusal_of({"db", "stat", "a", "b"}), HasSubstr("muster db stat --help explains it"));
 }
 

@@ -179,7 +179,8 @@ TEST(command_tree, a_typo_gets_a_suggestion) {
     EXPECT_THAT(outcome_of("muster " + line), HasSubstr("; did you mean " + meant + "?"));
   }
   EXPECT_EQ(outcome_of("muster xyzzy"), "refused: xyzzy: no such verb; muster --help lists the verbs");
-  EXPECT_EQ(outcome_of("muster ping --x"), "refused: --x: no such option; muster ping --help lists the options");
+  EXPECT_EQ(outcome_of("muster ping --x"),
+            "refused: muster ping: --x: no such option; muster ping --help lists the options");
 }
 
 TEST(command_tree, a_manual_page_keeps_what_roff_would_change) {

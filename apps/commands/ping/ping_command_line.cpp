@@ -12,11 +12,9 @@ namespace {
 result<void> check_ping_locator(const std::string& locator) {
   constexpr std::string_view advice = "expected <instance>/Locator:<endpoints>; muster ping --help explains it";
   const auto proxy = parse_proxy(locator);
-  if (!proxy) {
-    return fail(errc::invalid_argument, "muster ping: --locator '{}': {}; {}", locator, proxy.error().message, advice);
-  }
+  if (!proxy) return fail(errc::invalid_argument, "--locator '{}': {}; {}", locator, proxy.error().message, advice);
   if (proxy->endpoints.empty()) {
-    return fail(errc::invalid_argument, "muster ping: --locator '{}': it has no endpoint; {}", locator, advice);
+    return fail(errc::invalid_argument, "--locator '{}': it has no endpoint; {}", locator, advice);
   }
   return {};
 }

@@ -131,7 +131,7 @@ result<run_command> parse_run(std::span<const std::string> arguments) {
                            std::ranges::any_of(own, [](const auto& word) { return word.starts_with("--copies"); });
   const bool has_program = arguments.end() - separator >= 2 && !separator[1].empty();
   if (std::ranges::none_of(own, asks_for_help) && !has_program && !only_scales) {
-    return fail(errc::invalid_argument, "muster run: the program must follow `--`, as in: muster run web -- ./web");
+    return fail(errc::invalid_argument, "the program must follow `--`, as in: muster run web -- ./web");
   }
   auto parsed = parse_verb("muster run", declare_run, own);
   if (auto* out = parsed && has_program ? std::get_if<deploy_program>(&*parsed) : nullptr) {
