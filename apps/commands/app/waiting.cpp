@@ -1,5 +1,6 @@
 // What `muster app` does while the master waits for servers or drives a rollout.
 
+#include <algorithm>
 #include <future>
 
 #include "apps/commands/app/commands.hpp"
@@ -45,7 +46,9 @@ result<void> with_progress(const std::function<result<boost::json::value>()>& li
   if (!listed && listed.error().code == errc::outcome_unknown) {
     return fail(errc::outcome_unknown, "the master does not answer any more; see `muster status`");
   }
-  return fail(outcome.error().code, "{}", operate::printable(outcome.error().message));  // it may quote a server
+  auto message = outcome.error().message;
+  std::ranges::replace(message, '\n', ' ');  // the master gives each server that has failed a line
+  return fail(outcome.error().code, "{}", operate::printable(message));  // it may quote a server
 }
 
 boost::json::object unfinished_rollouts(const grid_connection& grid) {

@@ -235,9 +235,7 @@ int run(const config::deploy_program& command) {
       program.and_then(std::bind_front(command.prints ? print_descriptor : deploy, std::cref(command)));
   if (outcome) return 0;
   std::fflush(stdout);
-  auto message = outcome.error().message;
-  std::ranges::replace(message, '\n', ' ');  // the master gives each node that has failed a line
-  print_error("muster run", operate::printable(message));
+  print_error("muster run", operate::printable(outcome.error().message));
   return program ? 1 : 2;
 }
 
