@@ -58,7 +58,7 @@ result<successor> examine_successor(const daemon_description& description, const
 /// The text for the service manager. packaging/muster-systemd reads the outcome of a reload from it, and needs the time
 /// to tell that from the outcome of the one before.
 std::string service_status(const daemon_description& description, std::string_view reload_outcome) {
-  const auto serves = fmt::format("{} {} serves", description.kind, description.name);
+  auto serves = fmt::format("{} {} serves", description.kind, description.name);
   if (reload_outcome.empty()) return serves;
   return fmt::format("{}; at {} the reload {}", serves, api::to_time_text(os::wall_clock_ms()), reload_outcome);
 }

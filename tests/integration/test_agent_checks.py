@@ -66,8 +66,9 @@ class ScriptTest(AgentCheckTest):
         wait_equal(lambda: self.checks("Status"), {"who": "warning"})
 
     def test_a_script_that_hangs_is_killed_with_its_children(self):
-        self.file.write_text(json.dumps({"check": {"name": "slow", "args": ["sh", "-c", "setsid sleep 600 & echo $!; wait"],
-                                                   "interval": "1h", "timeout": "2s"}}))
+        command = ["sh", "-c", "setsid sleep 600 & echo $!; wait"]
+        check = {"name": "slow", "args": command, "interval": "1h", "timeout": "2s"}
+        self.file.write_text(json.dumps({"check": check}))
         self.agent.start()
         cause, child = wait_until(lambda: self.checks("Output")["slow"], "it has timed out").split(": ")
         self.assertEqual((cause, self.checks("Status")), ("no result within 2s", {"slow": "critical"}))

@@ -154,8 +154,8 @@ class SurroundingsTest(RunTest):
             env={"MUSTER_TOKEN": "secret", "HOME": "/root", "XDG_RUNTIME_DIR": "/run/user/0", "COLOUR": "red"})
         self.muster("run", "web", "--check", "tcp", "--", "./web")
         variables, nobody = ask(*self.ports())["environment"], pwd.getpwnam("nobody")
-        self.assertEqual([variables.get(name) for name in ("MUSTER_TOKEN", "XDG_RUNTIME_DIR", "COLOUR", "HOME", "USER")],
-                         [None, None, "red", nobody.pw_dir, "nobody"])
+        names = ("MUSTER_TOKEN", "XDG_RUNTIME_DIR", "COLOUR", "HOME", "USER")
+        self.assertEqual([variables.get(name) for name in names], [None, None, "red", nobody.pw_dir, "nobody"])
 
     def test_a_restart_follows_a_link_that_has_moved(self):
         self.start_server()

@@ -91,8 +91,8 @@ result<spawned_process> server_launcher::launch(const descriptor::server_plan& p
     // Two pipes into one file would lose the order of the lines.
     const auto value_of = descriptor::properties_of(plan);
     const bool shares_file = *output && value_of("Ice.StdOut") == value_of("Ice.StdErr");
-    *output = copier_.pipe_to(*std::move(output));
-    *errors = shares_file ? copy_of(*output) : copier_.pipe_to(*std::move(errors));
+    *output = copier_.pipe_to(std::move(*output));
+    *errors = shares_file ? copy_of(*output) : copier_.pipe_to(std::move(*errors));
   }
   const environment variables = uses_ice ? environment_.with_changes(plan.environment)
                                          : environment_of_program(user, plan.working_directory)
