@@ -4,6 +4,10 @@ include(CMakePackageConfigHelpers)
 
 # Both packages include the licence, and a note on the consequences of linking with Ice.
 file(READ LICENSE MUSTER_LICENSE)
+set(MUSTER_CLI11_LICENSE "It is under the BSD licence with three clauses.\n")
+if(EXISTS /usr/share/doc/libcli11-dev/copyright)
+  file(READ /usr/share/doc/libcli11-dev/copyright MUSTER_CLI11_LICENSE)
+endif()
 configure_file(packaging/copyright.in packaging/copyright @ONLY)
 install(FILES ${PROJECT_BINARY_DIR}/packaging/copyright
         DESTINATION ${CMAKE_INSTALL_DATAROOTDIR}/doc/libmuster-dev COMPONENT dev)

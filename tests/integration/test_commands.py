@@ -1,5 +1,6 @@
 """The tree of commands as a user meets it: help, manual pages, guesses, `--json`, and completion in real shells."""
 
+import itertools
 import json
 import os
 import re
@@ -141,6 +142,20 @@ class AgentTest(RunTest):
                              {"name": "web", "copies": 2, "passing": 2, "asleep": 0, "changed": is_changed})
         self.assertEqual(deploy("--print", *WEB),
                          {"name": "web", "descriptor": self.muster("run", "web", "--print", *WEB)})
+
+    def test_a_registered_tag_does_not_become_code_in_the_shell(self):
+        self.agent.consul.register("a", Tags=["v$(touch hit)", "w';touch hit;'", "x`touch hit`"])
+        variables = (f"PATH={os.path.dirname(MUSTER)}:{os.environ['PATH']}", f"MUSTER_ADDR={self.agent.address}",
+                     "HISTFILE=/dev/null")
+        for shell, option, setup in (("bash", "--norc", ""), ("zsh", "-f", "autoload compinit; compinit -uD;")):
+            with Terminal("env", *variables, shell, option, cwd=self.folder) as terminal:
+                terminal.type(f'{setup} source <(muster completion {shell}); muster() {{ echo "$((6 * 7))<$*>"; }}\n')
+                for quote, start in itertools.product(("", "'", '"'), "vwx"):
+                    # Bash offers nothing after a quote, and so leaves it open. Zsh completes and closes it.
+                    closing = quote if shell == "bash" else ""
+                    terminal.type(f"muster services list --tag {quote}{start}\t{closing}\n")
+                    terminal.read_until("42<services list --tag " + start)
+        self.assertFalse((self.folder / "hit").exists())
 
     def test_bash_and_zsh_complete_live_names_of_the_right_kind(self):
         self.muster("run", "shop", "--tag", "blue", *WEB)

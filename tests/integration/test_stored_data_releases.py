@@ -24,6 +24,11 @@ DESCRIBE = ("object describe one", "object describe three", "object describe sho
             "application describe Shop", "application describe app", "server describe a")
 
 
+def with_new_fields(entries):
+    """The entries of health/service that a release has given, as this version writes them."""
+    return [entry | {"Node": entry["Node"] | {"CreateIndex": 0, "ModifyIndex": 0}} for entry in entries]
+
+
 class EachRelease:
     """The tests of the files that every release has."""
 
@@ -150,7 +155,7 @@ class Release020Test(EachRelease, OperatorTest):
     def test_the_services_are_listed_as_they_were_and_their_checks_go_on(self):
         agent = Agent(self.master.http_port, headers={"X-Consul-Token": self.start_with_tokens()["register"]})
         for name, entries in json.loads(self.text("services.json")).items():
-            self.assertEqual(agent.get(f"health/service/{name}"), entries)
+            self.assertEqual(agent.get(f"health/service/{name}"), with_new_fields(entries))
         self.assertEqual([check["CheckID"] for check in agent.get("health/checks/db")], ["db-http", "db-tcp"])
         agent.put("check/fail/service:web-1")
         agent.put("check/pass/service:web-2")
@@ -219,7 +224,7 @@ class Release030Test(EachRelease, OperatorTest):
     def test_the_services_and_the_external_host_are_listed_as_they_were_and_take_changes(self):
         for replica in self.start_both():
             for name, entries in json.loads(self.text("services.json")).items():
-                self.assertEqual(self.client_of(replica).get(f"health/service/{name}"), entries)
+                self.assertEqual(self.client_of(replica).get(f"health/service/{name}"), with_new_fields(entries))
         agent = self.client_of(self.master)
         agent.put("check/fail/service:web-1")
         agent.put("check/pass/service:web-2")

@@ -124,7 +124,7 @@ void declare_app(verb_parser& app, app_command_line& line) {
 
 void declare_remove(verb_parser& verb, app_command_line& line) {
   declare_app_verb(verb, *std::ranges::find(app_verbs, app_verb::remove, &app_verb_row::verb), line);
-  verb.description("Stop and remove a program that `run` has deployed.");
+  verb.description("Stop and delete a program of `run`, or any application.");
   verb.manual.description =
       "It is short for `muster app remove`, so it removes any application. The nodes stop its servers and delete their "
       "data.";

@@ -13,8 +13,12 @@ constexpr const char* bash_completion = R"sh(_muster() {
   {
     read -r kind
     while IFS= read -r word; do
-      # After an opening quote, a word needs no backslashes.
-      [[ $head == *[\'\"] ]] || printf -v word %q "$word"
+      # Backslashes do not protect a word after a quote, so only harmless names are offered there.
+      if [[ $head != *[\'\"] ]]; then
+        printf -v word %q "$word"
+      elif [[ $word == *[^[:alnum:]_.:/@=,+\ -]* ]]; then
+        continue
+      fi
       COMPREPLY+=("$word")
     done
   } < <(timeout 2 "${1/#\~/$HOME}" __complete "$head" "$2" 2>/dev/null)

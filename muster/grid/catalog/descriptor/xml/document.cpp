@@ -15,6 +15,17 @@
 namespace muster::descriptor::xml {
 namespace {
 
+// Expat 2.9 deprecates these functions, because their results have only 32 bits on some platforms.
+#if XML_MAJOR_VERSION * 100 + XML_MINOR_VERSION >= 209
+constexpr auto current_line_of = XML_GetCurrentLineNumber64;
+constexpr auto current_column_of = XML_GetCurrentColumnNumber64;
+constexpr auto current_byte_of = XML_GetCurrentByteIndex64;
+#else
+constexpr auto current_line_of = XML_GetCurrentLineNumber;
+constexpr auto current_column_of = XML_GetCurrentColumnNumber;
+constexpr auto current_byte_of = XML_GetCurrentByteIndex;
+#endif
+
 // `tree_builder` puts this line before the file's text. Without `standalone`, expat would silently drop undefined
 // entities from a file that names an external DTD.
 constexpr std::string_view standalone_declaration = "<?xml version='1.0' standalone='yes'?>\n";
@@ -72,7 +83,7 @@ class tree_builder {
 
   /// Expat counts `standalone_declaration` as a line, and counts columns from 0.
   [[nodiscard]] position current_position() const {
-    return {XML_GetCurrentLineNumber(parser_.get()) - 1, XML_GetCurrentColumnNumber(parser_.get()) + 1};
+    return {current_line_of(parser_.get()) - 1, current_column_of(parser_.get()) + 1};
   }
 
   void refuse(std::string_view message) {
@@ -122,7 +133,7 @@ class tree_builder {
   }
 
   [[nodiscard]] std::string explain_error() const {
-    const auto index = XML_GetCurrentByteIndex(parser_.get()) - std::ssize(standalone_declaration);
+    const auto index = current_byte_of(parser_.get()) - std::ssize(standalone_declaration);
     const std::string_view before = text_.substr(0, static_cast<std::size_t>(std::max<XML_Index>(index, 0)));
     const std::string innermost =
         fmt::format("<{}> of line {}", excerpt(open_elements_.back().name), open_elements_.back().start.line);
