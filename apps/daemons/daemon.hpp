@@ -89,6 +89,9 @@ struct daemon_description {
 /// before any other thread is started.
 [[nodiscard]] int run_daemon(const daemon_description& description);
 
+/// A reload keeps the command line, but must not repeat `--force` or `--initdb-from-replica`: the grid has moved on.
+void drop_recovery_after_reload(config::start_options& start);
+
 /// Prints why a daemon does not start, and returns the exit code.
 [[nodiscard]] int fail_start(std::string_view program, const error& cause);
 

@@ -96,6 +96,7 @@ int run_agent(std::string_view program, const std::vector<std::string>& argument
     case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
     case action::run: break;
   }
+  drop_recovery_after_reload(line->start);
 
   auto plan = await_plan(program, *line);
   if (!plan) return fail_start(program, plan.error());

@@ -19,6 +19,7 @@ int run_node(std::string_view program, const std::vector<std::string>& arguments
     case action::list_properties: fmt::print("{}", config::node_property_reference()); return 0;
     case action::run: break;
   }
+  drop_recovery_after_reload(line->start);
 
   const auto loaded = load_daemon_configuration(line->properties, config::daemon_kind::node, line->start);
   if (!loaded) return fail_start(program, loaded.error());

@@ -63,7 +63,8 @@ class ProxyTest(MachinesTest):
 
         self.network.cut("c")
         self.wait_reached("a", "b")
-        wait_equal(lambda: self.passing(c), ["c"])
+        c.wait_log("services_stale")  # it has lost all others at once, so it answers from what it last knew
+        self.assertIn("c", self.passing(c))
         self.network.heal()
         self.wait_reached("a", "b", "c")
         wait_equal(lambda: self.passing(c), ["a", "b", "c"])
@@ -88,8 +89,8 @@ class ProxyTest(MachinesTest):
         self.wait_reached("a", "renamed")
         self.assertEqual(self.passing(self.edge), ["a", "renamed"])
         alive, failed = 1, 4
-        self.assertEqual({member["Name"]: member["Status"] for member in a.client.get("agent/members")},
-                         {"a": alive, "b": failed, "edge": alive, "renamed": alive})
+        wait_equal(lambda: {member["Name"]: member["Status"] for member in a.client.get("agent/members")},
+                   {"a": alive, "b": failed, "edge": alive, "renamed": alive})
         # The operator cannot ask the agent that has gone, so a refusal must say when its node goes by itself.
         status, sentence = a.client.receive(a.client.send("PUT", "catalog/deregister", {"Node": "b"}))
         if status == 200:

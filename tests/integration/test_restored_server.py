@@ -5,6 +5,7 @@ import unittest
 
 from support.commands import muster
 from support.founded_grid import FoundedGridTest
+from support.grid import wait_until
 from support.nodes import is_alive
 
 
@@ -45,6 +46,14 @@ class RestoredServerTest(FoundedGridTest):
         self.founder.start("--force")
         self.agent.wait_for(lambda: not is_alive(self.later_pid), "has stopped the program that the backup lacks")
         self.assertTrue(is_alive(self.pid))
+
+    def test_a_reload_does_not_force_a_server_to_be_the_master_again(self):
+        self.founder.stop()
+        self.founder.start("--force")
+        wait_until(lambda: self.slave.muster("replicas", "promote", "b", token=self.token), "b is the master")
+        self.founder.reload()
+        roles = {replica["name"]: replica["role"] for replica in self.founder.api().get("/replicas")}
+        self.assertEqual(roles, {"a": "slave", "b": "master"})
 
     def test_a_forced_start_on_a_backup_writes_a_token(self):
         for machine in (self.founder, self.slave):

@@ -44,13 +44,13 @@ std::string check_variable(const std::string& entry) {
 std::string check_grace(const std::string& text) {
   const auto grace = check_delay(text).empty() ? parse_duration(text) : std::nullopt;
   const bool is_valid = grace && *grace >= std::chrono::milliseconds{100} && *grace <= std::chrono::hours{1};
-  return is_valid ? "" : "expected a time from 100ms to 1h";
+  return is_valid ? "" : "expected a time with a unit, from 100ms to 1h";
 }
 
 std::string check_stop_timeout(const std::string& text) {
   const auto timeout = check_delay(text).empty() ? parse_duration(text) : std::nullopt;
   const bool is_valid = timeout && *timeout >= std::chrono::seconds{1} && *timeout <= std::chrono::hours{1};
-  return is_valid ? "" : "expected a time from 1s to 1h";
+  return is_valid ? "" : "expected a time with a unit, from 1s to 1h";
 }
 
 void add_placement_options(verb_parser& verb, deploy_program& out) {

@@ -63,7 +63,7 @@ std::optional<std::string> read_last_line(int pipe, instant deadline) {
 
 }  // namespace
 
-own_program::own_program() : is_successor_{std::getenv(successor_variable) != nullptr} {
+own_program::own_program() : is_successor_{has_predecessor()} {
   ::unsetenv(successor_variable);
   std::error_code ignored;
   directory_ = std::filesystem::current_path(ignored);
@@ -79,6 +79,8 @@ bool own_program::is_in_first_directory() const {
   std::error_code ignored;
   return std::filesystem::current_path(ignored) == directory_;
 }
+
+bool own_program::has_predecessor() { return std::getenv(successor_variable) != nullptr; }
 
 bool own_program::is_on_trial() { return std::getenv(trial_variable) != nullptr; }
 

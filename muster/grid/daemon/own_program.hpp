@@ -23,6 +23,8 @@ class own_program {
   [[nodiscard]] bool is_in_first_directory() const;
   /// Whether `ask` has started this program with `question::configuration`. Call it before the constructor.
   [[nodiscard]] static bool is_on_trial();
+  /// Whether `replace` or `ask` has started this program. Call it before the constructor.
+  [[nodiscard]] static bool has_predecessor();
 
   enum class question : std::uint8_t {
     version,
