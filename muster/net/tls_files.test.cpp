@@ -200,7 +200,7 @@ TEST_F(renewed_tls_files, are_refused_if_one_is_cut_short) {
 
 TEST_F(renewed_tls_files, are_refused_if_the_certificate_has_expired) {
   watch(tls_use::https);
-  sign_again("-days -1");
+  sign_again("-days 0");  // newer versions of openssl refuse a negative number
   expect_refusal("has expired");
 }
 

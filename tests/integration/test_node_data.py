@@ -26,7 +26,7 @@ def surviving_data(node: Node) -> set[str]:
 
 
 def directories(node: Node) -> set[Path]:
-    return {path.relative_to(node.data) for path in node.data.glob("servers/**")}
+    return {path.relative_to(node.data) for path in node.data.glob("servers/**/")}
 
 
 class DataTest(NodeTest):

@@ -1,6 +1,5 @@
 """The databases that commit d0d1d53 wrote open whole. tests/released/d0d1d53/README.md says what they hold."""
 
-import subprocess
 import unittest
 from pathlib import Path
 
@@ -10,6 +9,7 @@ from support.commands import muster
 from support.ice_client import IceGrid
 from support.nodes import NodeGrid
 from support.objects import wait_active_slaves
+from support.stored import load_dump
 
 STORED = Path(__file__).resolve().parents[1] / "released/d0d1d53"
 DESCRIBE = ("object describe one", "object describe three", "object describe shop", "adapter endpoints dynamic",
@@ -24,7 +24,7 @@ class StoredDataTest(unittest.TestCase):
     def restore(self, name):
         replica = self.grid.add(name)
         Path(replica.database).mkdir()
-        subprocess.run(["mdb_load", "-f", STORED / f"{name}.dump", replica.database], check=True, capture_output=True)
+        load_dump(replica.database, (STORED / f"{name}.dump").read_text("ascii"))
         return replica
 
     def applications(self, replica):

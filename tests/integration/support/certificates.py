@@ -2,8 +2,11 @@
 
 import os
 import subprocess
+import time
+from pathlib import Path
 
 from support.commands import muster
+from support.grid import wait_until
 
 
 def _openssl(*arguments):
@@ -26,7 +29,9 @@ class Authority:
         os.makedirs(self.directory)
         self._new_key("ca")
         _openssl("req", "-x509", "-new", "-key", self.path("ca.key"), "-subj", f"/O=Test/CN={name}", "-days", "2",
-                 "-out", self.path("ca.pem"))
+                 "-addext", "keyUsage=critical,keyCertSign,cRLSign", "-out", self.path("ca.pem"))
+        # Python 3.13 refuses a certificate that does not name the key of its authority.
+        Path(self.path("extensions")).write_text("authorityKeyIdentifier=keyid\n", "ascii")
 
     def path(self, name):
         return os.path.join(self.directory, name)
@@ -41,7 +46,11 @@ class Authority:
         _openssl("req", "-new", "-key", self.path(f"{common_name}.key"), "-subj", f"/O=Test/CN={common_name}",
                  "-out", request)
         _openssl("x509", "-req", "-in", request, "-CA", self.path("ca.pem"), "-CAkey", self.path("ca.key"),
-                 "-CAcreateserial", "-days", str(days), "-out", self.path(f"{common_name}.pem"))
+                 "-CAcreateserial", "-days", str(max(days, 0)), "-extfile", self.path("extensions"),
+                 "-out", self.path(f"{common_name}.pem"))
+        if days < 0:  # newer versions of openssl refuse a negative number
+            last_second = int(time.time())
+            wait_until(lambda: time.time() >= last_second + 1, "the certificate has expired")
         return {
             **self.trust(),
             "IceSSL.CertFile": self.path(f"{common_name}.pem"),

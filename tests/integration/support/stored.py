@@ -1,6 +1,7 @@
 """Puts the files of tests/released in place. The README.md of each release says what they hold."""
 
 import json
+import re
 import struct
 import subprocess
 from collections.abc import Mapping
@@ -13,8 +14,10 @@ from support.nodes import Node
 RELEASES = Path(__file__).resolve().parents[2] / "released"
 
 
-def _load(database: str | Path, dump: str) -> None:
-    subprocess.run(["mdb_load", database], input=dump, text=True, check=True, capture_output=True)
+def load_dump(database: str | Path, dump: str) -> None:
+    # The mdb_load of LMDB 0.9.31 forgets the flags of the first table, so an empty section for the unnamed one leads.
+    lead = re.sub(r"(?m)^(database|integerkey)=.*\n", "", dump.partition("HEADER=END\n")[0]) + "HEADER=END\nDATA=END\n"
+    subprocess.run(["mdb_load", database], input=lead + dump, text=True, check=True, capture_output=True)
 
 
 def _replaced(text: str, replacements: Mapping[str, str]) -> str:
@@ -26,7 +29,7 @@ def _replaced(text: str, replacements: Mapping[str, str]) -> str:
 def put_record(database: str | Path, key: bytes, value: bytes, table: str = "") -> None:
     """Writes one record, by default to the unnamed table."""
     header = f"database={table}\n" if table else ""
-    _load(database, f"VERSION=3\nformat=bytevalue\n{header}type=btree\nHEADER=END\n"
+    load_dump(database, f"VERSION=3\nformat=bytevalue\n{header}type=btree\nHEADER=END\n"
                     f" {key.hex()}\n {value.hex()}\nDATA=END\n")
 
 
@@ -46,7 +49,7 @@ def restore(grid: Grid, release: str, name: str) -> Replica:
     """Adds a replica with its stored database."""
     replica = grid.add(name)
     Path(replica.database).mkdir()
-    _load(replica.database, (RELEASES / release / f"{name}.dump").read_text("ascii"))
+    load_dump(replica.database, (RELEASES / release / f"{name}.dump").read_text("ascii"))
     make_original(replica.database)
     return replica
 
@@ -66,7 +69,7 @@ def restore_folder(folder: Path, release: str, name: str, ports: Mapping[int, in
         if "lines" in entry:
             path.write_text(_replaced("".join(entry["lines"]), addresses), "utf-8")
         elif "dump" in entry:
-            _load(path.parent, _replaced((RELEASES / release / entry["dump"]).read_text("ascii"), in_hex))
+            load_dump(path.parent, _replaced((RELEASES / release / entry["dump"]).read_text("ascii"), in_hex))
         else:
             path.mkdir()
         path.chmod(int(entry["mode"], 8))
