@@ -1,4 +1,10 @@
 cmake_minimum_required(VERSION 3.25)
+# Newer versions of CMake warn unless these are set. Boost then finds itself, and a keyword may lack its value.
+foreach(policy CMP0167 CMP0174)
+  if(POLICY ${policy})
+    cmake_policy(SET ${policy} NEW)
+  endif()
+endforeach()
 if(NOT DEFINED CMAKE_PROJECT_VERSION)
   set(whole_has_no_version ON)
 endif()

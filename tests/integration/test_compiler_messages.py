@@ -119,7 +119,9 @@ class CompilerMessages(unittest.TestCase):
         self.assert_errors(PLACEMENT, "an entity's constructor must take its key")
 
     def test_temporaries_references_and_captures_in_coroutines(self) -> None:
-        self.assert_errors(COROUTINES, "co_await takes a variable", "conver.*void",
+        version = subprocess.check_output([COMPILERS[0], "-dumpversion"], text=True)
+        only_for_12 = ["co_await takes a variable"] if int(version.split(".")[0]) <= 12 else []
+        self.assert_errors(COROUTINES, *only_for_12, "conver.*void",
                            "must take all parameters after the context by value", "so it cannot capture")
 
     def test_each_likely_mistake_gives_one_sentence_and_no_template_error(self) -> None:
