@@ -97,7 +97,8 @@ class DnsTest(ServiceTest):
             backend b{number}
               server-template s 5 {name} resolvers muster init-addr none\n""" for number, name in enumerate(names)))
         haproxy = self.enterContext(Program("/usr/sbin/haproxy", "-f", str(file)))
-        wait_until(lambda: len(set(re.findall(r"(b\d/s\d)(?: changed its IP|:? IP changed)", str(haproxy.errors)))) == 5 * len(names),
+        change = r"(b\d/s\d)(?: changed its IP|:? IP changed)"  # the words of HAProxy 2.6 and of 3.0
+        wait_until(lambda: len(set(re.findall(change, str(haproxy.errors)))) == 5 * len(names),
                    "each server has an address")
 
     def test_an_alias_of_another_service_resolves(self):

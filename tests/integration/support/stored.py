@@ -30,7 +30,7 @@ def put_record(database: str | Path, key: bytes, value: bytes, table: str = "") 
     """Writes one record, by default to the unnamed table."""
     header = f"database={table}\n" if table else ""
     load_dump(database, f"VERSION=3\nformat=bytevalue\n{header}type=btree\nHEADER=END\n"
-                    f" {key.hex()}\n {value.hex()}\nDATA=END\n")
+                        f" {key.hex()}\n {value.hex()}\nDATA=END\n")
 
 
 def make_original(database: str | Path) -> None:
