@@ -160,7 +160,9 @@ class PackageTest(UnitTests, MachineTest):
     def setUpClass(cls):
         folder = cls.make_folder()
         dependencies = set()
-        for name, build in (("new", BUILD), ("old", pathlib.Path(os.environ["MUSTER_RELEASED"]).parents[1])):
+        released = {version: pathlib.Path(os.environ[variable]).parents[1]
+                    for version, variable in (("0.3.0", "MUSTER_RELEASED_0_3"), ("0.4.0", "MUSTER_RELEASED"))}
+        for name, build in {"new": BUILD, **released}.items():
             run("cpack", "--config", build / "CPackConfig.cmake", "-B", folder / name,
                 "-D", "CPACK_COMPONENTS_ALL=runtime")
             [package] = (folder / name).glob("*.deb")
@@ -192,16 +194,22 @@ class PackageTest(UnitTests, MachineTest):
             self.assertEqual(self.pids(unit), pids)
             self.machine.run(f"systemctl stop {unit}")
 
-    def test_an_upgrade_from_0_3_0_keeps_all_pids(self):
-        self.machine.run("dpkg --purge muster; dpkg --install /root/old.deb")
+    def check_that_an_upgrade_keeps_all_pids(self, version):
+        self.machine.run(f"dpkg --purge muster; dpkg --install /root/{version}.deb")
         pids = self.start_agent()
-        self.assertIn("0.3.0", self.machine.run("muster nodes list"))
+        self.assertIn(version, self.machine.run("muster nodes list"))
         self.install_unattended("/root/new.deb")
         self.machine.run(f"systemctl reload {AGENT}")
-        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), "muster 0.4.0")
+        self.assertEqual(self.machine.run(f"/proc/{pids[0]}/exe --version"), "muster 0.5.0")
         wait_until(lambda: self.machine.run("muster servers list").count(" active ") == 2, "the agent has them again")
         self.assertEqual(self.pids(), pids)
         self.assertEqual(self.machine.run(f"cat /etc/default/{AGENT}"), f"OPTIONS={OPTIONS}")
+
+    def test_an_upgrade_from_0_3_0_keeps_all_pids(self):
+        self.check_that_an_upgrade_keeps_all_pids("0.3.0")
+
+    def test_an_upgrade_from_0_4_0_keeps_all_pids(self):
+        self.check_that_an_upgrade_keeps_all_pids("0.4.0")
 
     def test_a_purge_ends_the_programs_of_a_dead_agent(self):
         self.start_agent()

@@ -10,7 +10,7 @@ from support.grid import MUSTER, wait_until
 from support.nodes import is_alive
 from support.run_test import PLAIN, RunTest, ask
 from support.services import Agent, Web, ttl, wait_equal
-from test_upgrade import RELEASED, version_of
+from test_upgrade import RELEASED, RELEASED_0_3, version_of
 
 TAGGED = {"wan": {"Address": "192.0.2.1", "Port": 443}}
 
@@ -193,11 +193,13 @@ class ReleasedCommandsTest(EachCommand, AgentsTest):
 
 
 class RollingUpgradeTest(AgentsTest):
+    released = RELEASED
+
     def setUp(self):
         super().setUp()
-        self.start_pair(RELEASED, RELEASED)
+        self.start_pair(self.released, self.released)
         self.target = self.enterContext(Web())
-        self.command_of(RELEASED, "run", "web", "--copies", 2, "--check", "/health", "--", "./web")
+        self.command_of(self.released, "run", "web", "--copies", 2, "--check", "/health", "--", "./web")
         for agent in self.grid.agents:
             agent.consul.register("renewed", Name="db", Tags=["v1"], TaggedAddresses=TAGGED, Check=ttl())
             agent.consul.put("check/warn/service:renewed")
@@ -246,6 +248,26 @@ class RollingUpgradeTest(AgentsTest):
             agent.kill()
             agent.start()
         self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+class ServerOf030Test(ReleasedServerTest):
+    server_program = RELEASED_0_3
+
+
+class PlainAgentOf030Test(ReleasedPlainAgentTest):
+    plain_program = RELEASED_0_3
+
+
+class CurrentCommandsWith030Test(CurrentCommandsTest):
+    agent_program = RELEASED_0_3
+
+
+class CommandsOf030Test(ReleasedCommandsTest):
+    program = RELEASED_0_3
+
+
+class RollingUpgradeFrom030Test(RollingUpgradeTest):
+    released = RELEASED_0_3
 
 
 if __name__ == "__main__":

@@ -9,7 +9,7 @@ from support.grid import MUSTER
 from support.objects import wait_active_slaves
 from support.ports import free_port
 from support.services import Agent, ServiceTest, Web, plain_server, ttl, wait_equal
-from test_upgrade import RELEASED, RELEASED_0_2, version_of
+from test_upgrade import RELEASED, RELEASED_0_2, RELEASED_0_3, version_of
 
 
 class MixedReplicas(ServiceTest):
@@ -64,7 +64,9 @@ class MixedServicesTest(MixedReplicas):
         self.check_services_across_a_handover(MUSTER, self.released)
 
 
-class LatestReleaseTest(MixedReplicas):
+class LaterRequestsTest(MixedReplicas):
+    released = RELEASED
+
     def check_that_requests_of_0_3_are_replicated(self, master_program, slave_program):
         self.start_mixed(master_program, slave_program)
         tagged = {"wan": {"Address": "192.0.2.1", "Port": 443}}
@@ -80,10 +82,18 @@ class LatestReleaseTest(MixedReplicas):
             self.assertEqual(Api(replica, f"Bearer {token}").get("/caller")["name"], "ci")
 
     def test_a_released_master_stores_tokens_tagged_addresses_and_external_hosts_for_a_current_slave(self):
-        self.check_that_requests_of_0_3_are_replicated(RELEASED, MUSTER)
+        self.check_that_requests_of_0_3_are_replicated(self.released, MUSTER)
 
     def test_a_current_master_stores_tokens_tagged_addresses_and_external_hosts_for_a_released_slave(self):
-        self.check_that_requests_of_0_3_are_replicated(MUSTER, RELEASED)
+        self.check_that_requests_of_0_3_are_replicated(MUSTER, self.released)
+
+
+class MixedServicesWith030Test(MixedServicesTest):
+    released = RELEASED_0_3
+
+
+class LaterRequestsWith030Test(LaterRequestsTest):
+    released = RELEASED_0_3
 
 
 class MixedServicesWith020Test(MixedServicesTest):
