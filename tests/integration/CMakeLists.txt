@@ -55,14 +55,14 @@ target_compile_options(test_arbiter PRIVATE ${MUSTER_TEST_OPTIONS})
 #
 # Only a release build without sanitizers runs the tests of packages, of ./dev run and of programs that use Muster.
 # The same goes for the console, the proxies, the resolvers and the peers, whose requests other tests also make.
-# Packages are made only from such a build. ./dev run is a script, so one kind of build is enough to test it. Sanitizer
+# Packages are made only from such a build. ./dev and .ci/run are scripts, so one kind of build is enough. Sanitizer
 # builds also leave out the tests of compiler errors, installed files, refused settings and IceStorm. In those builds,
 # the unit tests in muster/config still cover refused settings, and the other tests of nodes cover all code that the
 # IceStorm test runs.
 if(TARGET muster)
   file(GLOB scripts CONFIGURE_DEPENDS test_*.py)
   if(NOT CMAKE_BUILD_TYPE STREQUAL "Release" OR MUSTER_SANITIZE)
-    list(FILTER scripts EXCLUDE REGEX "/test_(packages|debian_13|systemd|dev|left_out|subproject|released_programs|without_ice|console|nginx|haproxy|resolvers|peers_.*)\\.py$")
+    list(FILTER scripts EXCLUDE REGEX "/test_(packages|debian_13|systemd|dev|stages|left_out|subproject|released_programs|without_ice|console|nginx|haproxy|resolvers|peers_.*)\\.py$")
   endif()
   if(MUSTER_SANITIZE)
     list(FILTER scripts EXCLUDE REGEX "/test_(cluster_key|compiler_messages|config|install|node_icestorm)\\.py$")

@@ -239,8 +239,10 @@ class SmallProjectTest(DevTest):
         return os.path.join(self.data, "dev")
 
     def run_tests(self, *options):
+        environment = {name: value for name, value in os.environ.items() if not name.startswith("MUSTER_RELEASED")}
         return subprocess.run([os.path.join(self.data, "dev"), "test", "release", *options], capture_output=True,
-                              env={**os.environ, "MUSTER_RELEASED": ""}, text=True, timeout=PATIENCE_S, check=False)
+                              env={**environment, "XDG_CACHE_HOME": os.path.join(self.data, "cache")}, text=True,
+                              timeout=PATIENCE_S, check=False)
 
     def test_without_the_released_commit_the_upgrade_tests_fail(self):
         self.make_project("add_test(integration.upgrade true)")
@@ -248,13 +250,27 @@ class SmallProjectTest(DevTest):
         self.assertEqual(result.returncode, 1)
         self.assertIn("the upgrade tests need the released commit", result.stderr)
 
-    def test_the_tests_that_build_again_run_only_with_all(self):
+    def test_the_released_programs_in_the_cache_are_not_built_again(self):
+        self.make_project('add_test(integration.upgrade sh -c "$MUSTER_RELEASED && $MUSTER_RELEASED_0_2")')
+        cache = pathlib.Path(self.data, "cache/muster/released")
+        # Each run fails at the next release that the cache lacks, because this project has no history.
+        for _ in range(3):
+            self.assertEqual(self.run_tests("--all").returncode, 1)
+            [folder] = [folder for folder in cache.iterdir() if not (folder / "built").exists()]
+            (folder / "build/release/bin").mkdir(parents=True)
+            (folder / "build/release/bin/muster").symlink_to(shutil.which("true"))
+            (folder / "built").touch()
+        self.assertRegex(self.run_tests("--all").stdout, r"integration\.upgrade \.+ +Passed")
+
+    def test_the_long_tests_run_only_with_all_or_with_their_group(self):
         self.make_project("add_test(integration.locate true)\nadd_test(integration.subproject true)\n"
-                          "file(TOUCH ${PROJECT_BINARY_DIR}/test-targets.tsv)")
-        for options, expected in (([], ["locate"]), (["--all"], ["locate", "subproject"]),
-                                  (["--all", "--added"], ["subproject"])):
+                          "add_test(sim.more_seeds_of_nodes true)\nfile(TOUCH ${PROJECT_BINARY_DIR}/test-targets.tsv)")
+        long_tests = ["more_seeds_of_nodes", "subproject"]
+        for options, expected in (([], ["locate"]), (["--all"], ["locate", *long_tests]),
+                                  (["--all", "--added"], long_tests), (["seeds", "subprojects"], long_tests),
+                                  (["subprojects"], ["subproject"])):
             result = self.run_tests(*options)
-            self.assertEqual(sorted(re.findall(r"integration\.(\w+) \.+ +Passed", result.stdout)), expected)
+            self.assertEqual(sorted(re.findall(r"\.(\w+) \.+ +Passed", result.stdout)), expected)
             self.assertNotIn("\x1b", result.stderr, "only a terminal gets the progress")
 
     def test_the_tests_that_need_root_and_a_debian_tree_run_only_with_all(self):

@@ -1,0 +1,125 @@
+# "./dev test": selects, builds and runs the tests. ./dev sources this file.
+
+help_test() {
+  cat <<'TXT'
+./dev test [--all] [--peers] [--filter REGEX] [GROUP...] [PRESET...] [--full] [--no-skips] [--as-user]
+
+Installs what is missing, builds the preset release, runs its tests, and prints one summary. Tests that need root's
+privileges run in a user namespace. If the machine forbids that, the summary names each test that was left out.
+
+  GROUP            runs only these groups of long tests, which are otherwise left out:
+                     seeds         some hundred more seeds of each simulation
+                     upgrades      this build beside the released programs. Each is built once from the git history, and
+                                   kept in ~/.cache/muster
+                     peers         Consul, Traefik, Prometheus and Kubernetes from conda-forge; it needs micromamba
+                     subprojects   the library as a part of another project, and built without Ice
+                     packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
+  --all            adds all groups but peers, and two builds: asan (address and undefined behaviour sanitizers) runs most
+                   tests, and tsan (thread sanitizer) those that start threads without Ice's run time.
+                   ".ci/run --all" runs the same tests in stages, and goes on after an interruption
+  --peers          adds the group peers. With --all it also adds the build library: muster::actors alone, with
+                   conda-forge's newest g++, fmt and Boost
+  --added          with --all, runs only what --all and --peers add
+  --filter REGEX   builds and runs only the tests whose name matches, such as 'catalog\.', 'integration\.upgrade' or
+                   'asan:.*promotion'. With asan, tsan and library the names are those of whole suites, because a suite's tests
+                   run in one process
+  PRESET           tests these presets instead: release, debug, dev, asan, tsan or library
+  --full           also runs the 10,000 seeds of ./dev sim
+  --no-skips       fails if a test was left out
+  --as-user        for root: runs the integration tests of the release build as an ordinary user, without those that
+                   --all and --peers add. It leaves no account on the machine
+TXT
+}
+
+# The tests that a plain ./dev test leaves out, by the name of their group. Each group is a stage of .ci/run.
+declare -A tests_of=(
+  [seeds]='sim\.more_seeds_'
+  [upgrades]='integration\.upgrade'
+  [peers]='integration\.peers'
+  [subprojects]='integration\.(subproject|without_ice)$'
+  [packages]='integration\.(packages|debian_13|systemd)$'
+)
+tests_with_released="${tests_of[upgrades]}|integration\.systemd$"
+
+any_of() { local IFS='|'; echo "$*"; } # any_of REGEX...
+
+# build_tests PRESET FILTER: builds what the matching tests need, or everything if FILTER is empty.
+build_tests() {
+  local targets=''
+  configure "$1"
+  if [ -n "$2" ]; then
+    targets=$(tools/test-targets "build/$1" "$2")
+    [ -n "$targets" ] || return 0
+  fi
+  # shellcheck disable=SC2086 # one word for each target
+  compile "$1" $targets
+}
+
+verb_test() {
+  local presets=() groups=() filter='' all='' peers='' added='' full='' no_skips='' as_user='' preset group selection=()
+  while [ $# -gt 0 ]; do
+    case $1 in
+      release | debug | dev | asan | tsan | library) presets+=("$1"); shift ;;
+      --all) all=yes; shift ;;
+      --peers) peers=yes; shift ;;
+      --added) added=yes; shift ;;
+      --filter) need_value "$@"; filter=$2; shift 2 ;;
+      --full) full=yes; shift ;;
+      --no-skips) no_skips=yes; shift ;;
+      --as-user) as_user=yes; shift ;;
+      *)
+        [[ -n $1 && -n ${tests_of[$1]:-} ]] || usage_error "unknown argument \"$1\""
+        [ "$1" != peers ] || peers=yes
+        groups+=("${tests_of[$1]}"); shift ;;
+    esac
+  done
+  if [ ${#groups[@]} -gt 0 ]; then
+    [ -z "$all$filter$as_user" ] || usage_error "a group goes without --all, --filter and --as-user"
+    filter=$(any_of "${groups[@]}")
+  fi
+  if [ -n "$added" ]; then
+    [[ -n $all && -z $filter ]] || usage_error "--added goes with --all, and without --filter"
+    filter=$(any_of '^[at]san:' '^library:' "${tests_of[@]}")
+  fi
+  if [ -n "$as_user" ]; then
+    [[ $EUID = 0 && -z $all$peers${presets[*]} ]] || usage_error "--as-user is for root, without --all, --peers or a preset"
+    presets=(release) filter=${filter:-'^integration\.'}
+  fi
+  if [ ${#presets[@]} -eq 0 ]; then
+    presets=(release)
+    for preset in asan tsan; do [[ -z $all && $filter != *$preset:* ]] || presets+=("$preset"); done
+    [[ -z $all || -z $peers ]] || presets+=(library)
+  fi
+  local excluded=()
+  [ -z "$filter" ] || excluded+=(NOT_BUILT) # ctest has a failing test of that name for each program that is not built
+  for group in "${!tests_of[@]}"; do
+    [[ $group = peers || (-z $as_user && -n $all$filter) ]] || excluded+=("${tests_of[$group]}")
+  done
+  if [ -n "$peers" ]; then need_peers; else excluded+=("${tests_of[peers]}"); fi
+  selection=(-R "${filter:-.}" -E "$(any_of "${excluded[@]:-^$}")")
+
+  setup build test
+  need_unpacked prometheus prometheus
+  need_unpacked etcd etcd-server
+  need_unpacked nginx nginx
+  need_unpacked systemd-resolved systemd-resolved systemd/systemd-resolved
+  [[ ${presets[*]} != *san* ]] || setup clang
+  [[ ${presets[*]} != *library* ]] || need_newest_toolchain
+  for preset in "${presets[@]}"; do build_tests "$preset" "$filter"; done
+  [ -z "$full" ] || verb_sim --seeds 10000
+
+  # One run of ctest over all builds, so that there is one summary.
+  mkdir -p build/test
+  for preset in "${presets[@]}"; do echo "subdirs(\"$PWD/build/$preset\")"; done >build/test/CTestTestfile.cmake
+  local selected
+  selected=$(ctest --test-dir build/test -N "${selection[@]}")
+  ! grep -qE "${tests_of[packages]}" <<<"$selected" || setup package package-test
+  ! grep -qE "$tests_with_released" <<<"$selected" || need_released_programs
+  step "Testing ${presets[*]}${as_user:+ as an ordinary user}"
+  export ASAN_OPTIONS=${ASAN_OPTIONS:-detect_stack_use_after_return=1}
+  export UBSAN_OPTIONS=${UBSAN_OPTIONS:-print_stacktrace=1}
+  export TSAN_OPTIONS=${TSAN_OPTIONS:-halt_on_error=1}
+  # Three slots for each processor. cmake/testing.cmake says how many a test takes.
+  ${as_user:+tools/as-ordinary-user} tools/run-ctest ${no_skips:+--no-skips} build/test \
+    -j "$((3 * $(nproc)))" --output-on-failure --no-tests=error "${selection[@]}"
+}
