@@ -1,5 +1,5 @@
 # Builds each whole program in the README and in the first two guides as bin/sample-<page>-<number>.
-# samples.py and test_tutorial.py in tests/integration run them.
+# samples.py and test_tutorial.py in tests/integration run them. The README's is bin/greeter, which ./dev run builds.
 add_custom_target(muster_samples)
 foreach(page README docs/guide/receptionist docs/guide/actors)
   set(path ${PROJECT_SOURCE_DIR}/${page}.md)
@@ -19,6 +19,9 @@ foreach(page README docs/guide/receptionist docs/guide/actors)
       string(REGEX REPLACE "auto ([a-z]+) = co_await ([^;]*);" "auto \\1 = \\2; co_await \\1;" source "${source}")
     endif()
     set(target sample-${page_name}-${number})
+    if(target STREQUAL "sample-README-1")
+      set(target greeter)
+    endif()
     file(CONFIGURE OUTPUT samples/${target}.cpp CONTENT "@source@" @ONLY)
     add_executable(${target} ${CMAKE_CURRENT_BINARY_DIR}/samples/${target}.cpp)
     target_link_libraries(${target} PRIVATE muster::actors muster_warnings)

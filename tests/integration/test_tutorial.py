@@ -14,48 +14,57 @@ from support.privileges import needs_namespaces
 from support.shell import Shell, check_step, steps_of
 
 SOURCES = Path(__file__).resolve().parents[2]
+README = (SOURCES / "README.md").read_text("utf-8")
 
 
 @needs_namespaces
 class TerminalsTest(unittest.TestCase):
-    def follow(self, page, machines, section="", prepare=lambda shell, home: None):
-        network = self.enterContext(Namespaces())
+    def setUp(self):
+        self.network = self.enterContext(Namespaces())
         # The programs may run as the user `nobody`.
-        folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        folder.chmod(0o755)
-        web = shutil.copy(SOURCES / "examples/web", folder)
-        text = re.sub("(/usr/share/doc/muster/)?examples/web", web, (SOURCES / page).read_text("utf-8"))
+        self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
+        self.folder.chmod(0o755)
+
+    def test_the_readmes_terminals_work_in_their_order_beside_dev_run(self):
+        """The checkout has the programs of the tested build in place of its own, and the PATH has none of them."""
+        self.network.add(machine := Machine("a"))
+        shutil.copy(SOURCES / "dev", self.folder)
+        for name in ("tools", "examples"):
+            shutil.copytree(SOURCES / name, self.folder / name)
+        (programs := self.folder / "build/release/bin").mkdir(parents=True)
+        for name in ("muster", "greeter"):
+            (programs / name).symlink_to(Path(MUSTER).with_name(name))
+        first, second = (self.enterContext(Shell(machine, self.folder, os.defpath)) for _ in range(2))
+        first.run("MUSTER_BIN=build/release/bin ./dev run >log &")
+        wait_until(lambda: "things to try" in (self.folder / "log").read_text(), "the grid runs")
+        for _, command, lines in steps_of(README):
+            check_step(self, second, command, lines)
+        wait_until(lambda: not second.run("jobs -r")[1].split()[:-2], "no program is left")
+
+    def test_the_tutorial_leads_to_three_machines_with_tls(self):
+        text = (SOURCES / "docs/tutorial.md").read_text("utf-8")
+        text = re.sub("(/usr/share/doc/muster/)?examples/web", shutil.copy(SOURCES / "examples/web", self.folder), text)
         text = text.replace("/usr/share/doc/muster/examples/grid",
-                            str(shutil.copytree(SOURCES / "examples/grid", folder / "grid")))
-        text = re.search(f"(?s)## {section}\n.*?\n## ", text)[0] if section else text
+                            str(shutil.copytree(SOURCES / "examples/grid", self.folder / "grid")))
         shells = {}
-        for name in machines:
-            network.add(machine := Machine(name))
-            (folder / machine.host).mkdir()
-            shells[name] = self.enterContext(Shell(machine, folder / machine.host))
-            prepare(shells[name], folder / machine.host)
+        for name in "abc":
+            self.network.add(machine := Machine(name))
+            (self.folder / machine.host).mkdir()
+            shells[name] = self.enterContext(Shell(machine, self.folder / machine.host))
         steps = steps_of(text.replace("10.0.0.", machine.host.rpartition(".")[0] + "."))
-        self.assertEqual({name for name, _, _ in steps}, set(machines))
+        self.assertEqual({name for name, _, _ in steps}, set(shells))
         for name, command, lines in steps:
             check_step(self, shells[name], command, lines)
 
-    def test_the_readmes_listing_changes_when_a_node_dies(self):
-        def link_program(_, home):
-            (home / "greeter").symlink_to(Path(os.environ["MUSTER_CLIENTS"], "sample-README-1"))
-        self.follow("README.md", "a", "The receptionist", link_program)
 
-    def test_the_readmes_slave_starts_a_server_without_its_master(self):
-        def run_grid(shell, home):
-            (home / "examples").symlink_to(SOURCES / "examples")
-            shell.run(f"MUSTER_BIN={os.path.dirname(MUSTER)} {SOURCES}/dev run --replicas 3 --data {home}/var >log &")
-            wait_until(lambda: "things to try" in (home / "log").read_text(), "the grid runs")
-        self.follow("README.md", "a", "The replicated registry", run_grid)
-
-    def test_the_readmes_agent_runs_a_program(self):
-        self.follow("README.md", "a", "Programs in any language")
-
-    def test_the_tutorial_leads_to_three_machines_with_tls(self):
-        self.follow("docs/tutorial.md", "abc")
+class FiguresTest(unittest.TestCase):
+    def test_the_readmes_ratios_are_those_of_the_page_on_performance(self):
+        page = (SOURCES / "docs/internals/performance.md").read_text("utf-8")
+        rows = (r"locate a well-known object \| 1/s", r"change, no slave, 16 in flight \| 1/s",
+                "reads through the agent, per second")
+        # A ratio that varied much between the rounds has a mark, and does not match.
+        ratios = [re.search(rf"\| {row} \| [\d,]+ \| [\d,]+ \| ([\d.]+) \|", page)[1] for row in rows]
+        self.assertEqual(re.findall(r"\| ([\d.]+) times", README), [f"{float(ratio):.0f}" for ratio in ratios])
 
 
 if __name__ == "__main__":

@@ -22,13 +22,8 @@ run_cluster() { # run_cluster NODES PORT
   done
   last_node=${names[-1]}
 
-  if [ -n "${MUSTER_BIN:-}" ]; then
-    programs muster
-  else
-    setup build
-    programs muster muster_examples
-  fi
-  muster=$bin/muster
+  [ -n "${MUSTER_BIN:-}" ] || setup build
+  programs muster_examples
   data=$data/cluster
   mkdir -p "$data" || die "cannot make the folder $data"
   data=$(readlink -f "$data")

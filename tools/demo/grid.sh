@@ -95,8 +95,7 @@ run_registry() { # run_registry REPLICAS PORT
   done
 
   [ -n "${MUSTER_BIN:-}" ] || setup build run
-  programs muster
-  muster=$bin/muster
+  programs
   mkdir -p "$data" || die "cannot make the folder $data"
   data=$(readlink -f "$data")
 

@@ -1,18 +1,13 @@
 # Starts, follows and stops the programs of a demonstration. ./dev sources this file.
 
-# programs TARGET...: builds the release programs, and all that cpack and "cmake --install" need, and sets $bin to their
-# folder. If MUSTER_BIN is set, builds nothing and sets $bin to the folder that it names.
+# programs [TARGET...]: builds all that cpack and "cmake --install" need, the README's program and these targets, and
+# sets $muster to the path of the program muster. If MUSTER_BIN is set, builds nothing and takes muster from that folder.
 programs() {
-  if [ -z "${MUSTER_BIN:-}" ]; then
-    build release installable "$@"
-    bin=$PWD/build/release/bin
-    return
-  fi
-  local name
-  bin=$(readlink -m "$MUSTER_BIN")
-  for name in "$@"; do
-    [ -x "$bin/$name" ] || die "there is no program $name in the folder $bin, which MUSTER_BIN names"
-  done
+  local bin
+  [ -n "${MUSTER_BIN:-}" ] || build release installable greeter "$@"
+  bin=$(readlink -m "${MUSTER_BIN:-build/release/bin}")
+  muster=$bin/muster
+  [ -x "$muster" ] || die "there is no program muster in the folder $bin, which MUSTER_BIN names"
 }
 
 port_in_use() { (exec 3<>"/dev/tcp/127.0.0.1/$1") 2>/dev/null; }

@@ -10,7 +10,7 @@ from support.grid import MUSTER, wait_until
 from support.program import Program
 
 # A reader repeats these until the grid has caught up. Every other command must work at its first attempt.
-READS = re.compile(r"dig |curl |tail |muster \w+ list")
+READS = re.compile(r"dig |curl |tail |\S*muster \w+ list")
 # The folder of each machine is named after its address.
 SCP = 'scp() { cp -r "${@: -2:1}" "../$(tr : / <<<"${@: -1}")"; }'
 
@@ -31,8 +31,8 @@ def pattern_of(lines):
 class Shell(Program):
     """A user's bash on a machine."""
 
-    def __init__(self, machine, home):
-        path = f"{os.path.dirname(MUSTER)}:{os.environ['PATH']}"
+    def __init__(self, machine, home, path=None):
+        path = path or f"{os.path.dirname(MUSTER)}:{os.environ['PATH']}"
         super().__init__(*machine.prefix, "bash", cwd=home, start_new_session=True,
                          env={**os.environ, "HOME": str(home), "PATH": path, "MUSTER_ADDR": ""})
         self._numbers = itertools.count()
