@@ -208,6 +208,14 @@ TEST(membership_golden_file, holds_every_kind_of_message) {
       encode, [](const bytes& content) { return decode(content); });
 }
 
+TEST(membership_golden_file, holds_a_hello_that_is_a_search) {
+  const search lost{.lost_key = 0x21, .lost_name = 0x22, .seeds = {0x23, 0x24}};
+  const message sent{
+      .from = a_to_b, .body = hello{hello_purpose::join, 7, introduction_of_a, /*root=*/0x11, lost}, .news = {}};
+  tests::expect_golden<message>("membership-2", {{"search", sent}}, encode,
+                                [](const bytes& content) { return decode(content); });
+}
+
 TEST(message_bytes, the_hash_of_a_name_and_incarnation_is_the_same_in_every_build) {
   EXPECT_EQ(identity_key("node-1", incarnation{42}), identity_key("node-1", incarnation{42}));
   EXPECT_NE(identity_key("node-1", incarnation{42}), identity_key("node-1", incarnation{43}));

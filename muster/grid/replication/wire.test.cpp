@@ -9,6 +9,7 @@
 #include "muster/grid/replication/framing.hpp"
 #include "muster/grid/replication/message_codec.hpp"
 #include "muster/grid/replication/options.hpp"
+#include "muster/grid/replication/snapshot_sender.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::replication {
@@ -145,6 +146,67 @@ TEST(replication_golden_file, holds_every_kind_of_message) {
        {"snapshot_received", snapshot_received{session, /*next_index=*/4}},
        {"closed", closed{session, refusal::missed_bound, "why"}}},
       encode_version_1, [](const bytes& content) { return decode(content); });
+}
+
+self_description a_new_slave(const uuid& disk, const evidence& shown = {}) {
+  return {{1, 2}, "s", uuid_of(0xaa), role::slave, phase::searching, /*history=*/{}, {0xee}, disk, shown};
+}
+
+/// The only chunk that a sender makes of an empty state.
+message last_chunk_with(std::uint64_t digest) {
+  struct empty_source final : snapshot_source {
+    std::optional<bytes> next_chunk(std::size_t /*bytes_max*/) override { return std::nullopt; }
+  };
+  const options defaults;
+  snapshot_sender sender{std::make_unique<empty_source>(), /*position=*/{}, /*recent=*/{}, digest, defaults};
+  std::vector<message> chunks;
+  sender.poll_chunks(session_id{8}, instant{}, chunks);
+  return chunks.at(0);
+}
+
+TEST(replication_golden_file, holds_the_optional_fields) {
+  const uuid disk = uuid_of(0xdd);
+  const evidence whole{.has_active_slaves = true, .digest = 0x11, .last_change = 0x22};
+  tests::expect_golden<message>(
+      "replication-2",
+      {{"describe_with_disk", describe{/*round=*/7, a_new_slave(disk)}},
+       {"describe_with_names", describe{/*round=*/7, a_new_slave({}), /*remembered=*/{"m", "n"}}},
+       {"describe_with_evidence", describe{/*round=*/7, a_new_slave(disk, whole)}},
+       {"description_with_evidence", description{/*round=*/7, a_new_slave({}, {.digest = 0x11})}},
+       {"open_with_evidence",
+        open{/*attempt=*/9, open_purpose::follow, /*wants_snapshot=*/true, a_new_slave({}, {.last_change = 0x22})}},
+       {"refused_with_evidence", refused{/*attempt=*/9, refusal::split_brain, "why", a_new_slave(disk, whole)}},
+       {"last_chunk_with_digest", last_chunk_with(0x1122)}},
+      [](const message& content) { return encode(content, /*session_version=*/1); },
+      [](const bytes& content) { return decode(content); });
+}
+
+TEST(replication_golden_file, holds_a_whole_frame_and_the_parts_of_a_split_one) {
+  const auto file = tests::golden("replication-frames-1");
+  const bytes content{0x0a, 0x0b, 0x0c};
+  EXPECT_EQ(to_frames(content, /*number=*/300), std::vector<bytes>{file.at("whole")});
+  EXPECT_EQ(to_frames(content, /*number=*/300, /*payload_bytes_max=*/2),
+            (std::vector<bytes>{file.at("first_part"), file.at("second_part")}));
+  frame_assembly assembly;
+  EXPECT_EQ(assembly.add(file.at("whole")).value(), content);
+  EXPECT_EQ(assembly.add(file.at("first_part")).value(), std::nullopt);
+  EXPECT_EQ(assembly.add(file.at("second_part")).value(), content);
+}
+
+TEST(replication_golden_file, holds_the_later_versions_of_the_durable_meta) {
+  lineage one_term;
+  one_term.begin({.number = 1, .id = uuid_of(0xc1)}, serial{1});
+  durable_meta forced;
+  forced.previous_terms = one_term;
+  forced.abandoned = {.term = 3, .last = serial{4}};
+  durable_meta appointed;
+  appointed.appointed = {.name = "a", .role = role::slave};
+  appointed.disk = uuid_of(0xdd);
+  durable_meta damaged;
+  damaged.lost = {history{uuid_of(0xbb), one_term, serial{5}, serial{4}, serial{3}}};
+  tests::expect_golden<durable_meta>(
+      "durable-meta-2", {{"version_2", forced}, {"version_3", appointed}, {"version_4", damaged}},
+      [](const durable_meta& meta) { return encode(meta); }, [](const bytes& content) { return decode_meta(content); });
 }
 
 TEST(replication_golden_file, holds_the_durable_meta) {

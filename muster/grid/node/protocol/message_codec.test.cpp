@@ -137,10 +137,20 @@ TEST(wire, version_6_appends_the_terms_to_a_status) {
 TEST(wire, version_6_appends_warnings_to_a_report) {
   const report sent{
       {{.id = "s", .port = {300}, .warning = {"w"}}}, node_condition{}, /*runs_programs=*/true, /*has_warnings=*/true};
-  auto expected = tests::golden("nodes-5")["report"];
-  expected.insert(expected.end(), {1, 1, 'w'});
+  const auto expected = tests::golden("nodes-6-warnings")["report"];
   EXPECT_EQ(encode(sent), expected);
   EXPECT_EQ(std::get<report>(decode_to_replica(expected).value()).servers, sent.servers);
+}
+
+TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
+  const std::map<std::string, inspection> samples{
+      {"facet_call", facet_call{"f", "o", call_mode::idempotent, {{"k", "v"}}, {200}}},
+      {"file_read", file_read{file_kind::log, "l", file_position{{1}, 2, {3}}, 4, 5}}};
+  for (const auto& [name, sent] : samples) {
+    const auto expected = tests::golden("inspections-1").at(name);
+    EXPECT_EQ(tests::as_hex(encode_inspection(sent)), tests::as_hex(expected));
+    EXPECT_EQ(encode_inspection(decode_inspection(expected).value()), expected);
+  }
 }
 
 TEST(a_known_grid, is_stored_in_format_1) {

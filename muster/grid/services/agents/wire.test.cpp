@@ -177,6 +177,10 @@ TEST(agent_wire, the_messages_of_witnesses_have_the_bytes_of_version_2) {
   expect_golden_bytes<to_agent>("agents-2", golden_from_witness(), encode, decode_to_agent);
 }
 
+TEST(agent_wire, the_hash_of_a_name_in_an_attendance_is_the_same_in_every_release) {
+  EXPECT_EQ(hash_of_name("node-1"), 0x7a49fc358300ae44U);
+}
+
 TEST(agent_wire, stored_knowledge_has_the_bytes_of_format_1) {
   const stored_knowledge stored{.saved_at_ms = 300,
                                 .last_contact_ms = 2,
