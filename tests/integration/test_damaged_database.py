@@ -59,8 +59,14 @@ class DamagedDatabaseTest(unittest.TestCase):
             wait_until(lambda replica=replica: "slave1' has other data" in run(
                 MUSTER, "status", "--locator", self.grid.locator_of(replica)).stdout, "the problem is shown")
 
+    def test_the_checksums_of_a_released_database_show_its_damage(self):
+        master = stored.restore(self.grid, "0.4.0", "Master")
+        self.assertEqual(self.stat(master.database, "format"), "2")
+        spoil(master.database, "::Demo::Hello")
+        self.assertIn("checksum", muster("db", "check", master.database, status=1))
+
     def test_each_released_database_keeps_its_content_and_its_digest_matches_that_of_a_new_slave(self):
-        for release in ("d0d1d53", "0.1.0", "0.2.0", "0.3.0"):
+        for release in ("d0d1d53", "0.1.0", "0.2.0", "0.3.0", "0.4.0"):
             with self.subTest(release), NodeGrid() as grid:
                 master = stored.restore(grid, release, "Master")
                 before = muster("db", "export", master.database, "-")

@@ -1,59 +1,77 @@
-"""The agents' folders and the certificates of release 0.3.0 open whole. Its README.md says what they hold."""
+"""The agents' folders and the certificates of releases 0.3.0 and 0.4.0 open whole. Their README.md in tests/released
+says what they hold."""
 
 import json
+import shutil
+import socket
 import unittest
 import uuid
 from pathlib import Path
 
+import Ice
 from support.api import Api
 from support.commands import muster
-from support.grid import wait_until
+from support.grid import PATIENCE_S, wait_until
 from support.grpc_health import SERVING, GrpcHealth
+from support.ice_client import communicator, locator_of
+from support.nodes import BINARIES
+from support.privileges import needs_namespaces
 from support.run_test import RunTest, ask
 from support.services import Agent, Web, wait_equal
-from support.stored import RELEASES, make_original, put_record, restore_folder
+from support.stored import RELEASES, has_checksums, make_original, put_record, restore_folder
+from test_local_locator import ask as ask_ice_server
+from test_local_locator import kill_with_servers, printed_locator
 
-RELEASE = "0.3.0"
-STORED = RELEASES / RELEASE
-ANSWERS = json.loads((STORED / "agent-services.json").read_text("utf-8"))
-# The ports in the stored files, which the tests replace with their own.
-SERVER_PORT, WEB_PORT, GRPC_PORT = 10061, 10080, 10081
+# The ports in the stored files.
+SERVER_PORT, WEB_PORT, GRPC_PORT, TLS_PORT = 10061, 10080, 10081, 10082
 WEB_HEALTH = {"a/web-1": "passing", "n/web-1": "warning", "n/web-2": "critical"}
 
 
-class StoredAgentsTest(RunTest):
+class Release030Test(RunTest):
+    release = "0.3.0"
+
     def setUp(self):
         super().setUp()
-        self.target, self.grpc = self.enterContext(Web()), self.enterContext(GrpcHealth())
+        self.stored = RELEASES / self.release
+        self.answers = json.loads((self.stored / "agent-services.json").read_text("utf-8"))
         self.tls = Path(self.grid.directory, "tls")
-        restore_folder(self.tls, RELEASE, "tls")
+        restore_folder(self.tls, self.release, "tls")
         self.server = self.grid.add_server("a", "--tls", self.tls / "a")
         self.agent = self.grid.add_agent("n", self.server, "--tls", self.tls / "n")
-        ports = {SERVER_PORT: self.server.client_port, WEB_PORT: self.target.server_port,
-                 GRPC_PORT: int(self.grpc.address.rpartition(":")[2])}
+        ports = self.choose_ports()
         for agent in self.grid.agents:
-            restore_folder(agent.data, RELEASE, f"agent-{agent.name}", ports)
-            self.set_boot(agent, Path("/proc/sys/kernel/random/boot_id").read_text().strip())
-        make_original(self.server.data / "registry")
+            self.restore(agent, ports)
+        make_original(self.server.data / "registry", self.release)
+
+    def choose_ports(self):
+        """Starts the targets of the checks. Returns the replacement for each stored port."""
+        self.target, self.grpc = self.enterContext(Web()), self.enterContext(GrpcHealth())
+        return {SERVER_PORT: self.server.client_port, WEB_PORT: self.target.server_port,
+                GRPC_PORT: int(self.grpc.address.rpartition(":")[2])}
+
+    def restore(self, agent, ports=None):
+        restore_folder(agent.data, self.release, f"agent-{agent.name}", ports)
+        self.set_boot(agent, Path("/proc/sys/kernel/random/boot_id").read_text().strip())
 
     def set_boot(self, agent, boot_id):
         """An agent keeps the results of checks only if it has stored them since the machine's last boot."""
-        put_record(agent.data / "node/muster/services", b"boot", boot_id.encode())
+        put_record(agent.data / "node/muster/services", b"boot", boot_id.encode(),
+                   with_checksum=has_checksums(self.release))
 
-    def start(self, *agents):
+    def start(self, *agents, wait=True):
         for agent in agents or self.grid.agents:
-            agent.start("--run-programs", env={"PATH": f"{self.folder}:/usr/bin:/bin"})
+            agent.start("--run-programs", wait=wait, env={"PATH": f"{self.folder}:/usr/bin:/bin"})
 
     def test_the_registrations_and_the_results_of_their_checks_come_back(self):
         self.start()
         for agent in self.grid.agents:
-            stored = ANSWERS[agent.name]
+            stored = self.answers[agent.name]
             self.assertEqual(agent.consul.get("agent/services"), stored["services"])
             self.assertEqual(agent.consul.get("agent/self")["Config"]["NodeID"], stored["id"])
             checks = agent.consul.get("agent/checks")
             self.assertCountEqual(checks, stored["checks"])
             for name, check in stored["checks"].items():
-                if check["ServiceName"] not in ("db", "rpc"):  # their checks run again, at other ports
+                if check["ServiceName"] not in ("db", "rpc", "vault"):  # their checks run again
                     self.assertEqual(checks[name], check)
             agent.wait_health(WEB_HEALTH)
 
@@ -79,12 +97,12 @@ class StoredAgentsTest(RunTest):
     def test_after_a_reboot_the_registrations_come_back_but_their_checks_must_pass_again(self):
         self.set_boot(self.agent, str(uuid.uuid4()))
         self.start()
-        self.assertEqual(self.agent.consul.get("agent/services"), ANSWERS["n"]["services"])
+        self.assertEqual(self.agent.consul.get("agent/services"), self.answers["n"]["services"])
         self.server.wait_health(WEB_HEALTH | {"n/web-1": "critical"})
 
     def test_the_first_token_and_a_created_one_are_accepted(self):
         first_token = self.server.token
-        _, token = (STORED / "agent-secrets.txt").read_text("ascii").split()
+        _, token = (self.stored / "agent-secrets.txt").read_text("ascii").split()
         self.start()
         self.assertEqual(self.server.token, first_token)
         self.assertIn("deployer", self.server.muster("token", "list"))  # the command finds the token's file
@@ -122,6 +140,100 @@ class StoredAgentsTest(RunTest):
     def test_the_certificate_of_the_plain_agent_keeps_its_role(self):
         self.assertIn("made for an agent",
                       muster("agent", "--server", "--tls", self.tls / "n", "--print-config", status=1))
+
+
+@needs_namespaces
+class Release040Test(Release030Test):
+    """Checksums cover the stored ports, so each test has a network of its own, in which these ports are free."""
+
+    release = "0.4.0"
+
+    def setUp(self):
+        super().setUp()
+        self.last_answers = json.loads((self.stored / "agent-n-answers.json").read_text("utf-8"))
+        shutil.copy(BINARIES / "test_server", self.folder)
+        self.addCleanup(kill_with_servers, self.agent)
+
+    def choose_ports(self):
+        self.target, self.grpc = self.enterContext(Web(port=WEB_PORT)), self.enterContext(GrpcHealth(port=GRPC_PORT))
+        self.server.client_port, self.server.server_port, self.server.internal_port = range(SERVER_PORT, 10064)
+        return {}
+
+    def start_alone(self, agent):
+        self.start(agent, wait=False)
+        return agent.wait_listening()
+
+    def test_the_plain_agent_finds_the_server_that_it_has_noted(self):
+        # An agent that knows its grid takes another --join for the order to leave it.
+        (self.agent.data / "node/muster/grid").unlink()
+        super().test_the_plain_agent_finds_the_server_that_it_has_noted()
+
+    def test_without_a_replica_the_stored_plans_start_the_copy_at_its_last_port(self):
+        [port] = [entry["Service"]["Port"] for entry in self.last_answers["site"] if entry["Node"]["Node"] == "n"]
+        self.start_alone(self.agent)
+        copy = wait_until(lambda: ask(port), "the copy answers")
+        self.assertEqual((copy["arguments"], copy["environment"]["COLOUR"]), ([f"port={port}"], "red"))
+        self.start(self.server)
+        self.server.wait_health({"a/site-1": "passing", "n/site-2": "passing"}, "site")
+        self.assertEqual(ask(port)["pid"], copy["pid"])
+
+    def test_without_a_replica_the_last_knowledge_has_the_other_machine_and_the_tokens(self):
+        self.start_alone(self.agent).wait_health(WEB_HEALTH)
+        _, headers, text = self.agent.request("GET", "/v1/health/service/web")
+        self.assertIn("X-Muster-Stale", headers)
+        self.assertEqual(json.loads(text), self.last_answers["web"])
+        _, token = (self.stored / "agent-secrets.txt").read_text("ascii").split()
+        Agent(self.agent.http_port, headers={"X-Forwarded-For": "10.1.2.3", "X-Consul-Token": token}).register(
+            "w", Address="127.0.0.1")
+
+    def test_without_a_replica_the_local_locator_answers_at_its_chosen_port_from_what_it_has_stored(self):
+        self.assertEqual(printed_locator(self.start_alone(self.agent)), self.last_answers["locator"])
+        client = self.enterContext(communicator(self.last_answers["locator"], Ice__Override__CloseTimeout=100))
+        self.assertEqual(locator_of(client).findObjectById(Ice.Identity("far")).ice_getAdapterId(), "far.Hello")
+        # No program has asked for `near` before. It is known only as an object of the agent's own server.
+        self.assertEqual(wait_until(lambda: ask_ice_server(client, "near"), "the server starts on demand"), "near")
+
+    def test_the_plain_agent_does_not_follow_an_empty_grid_at_the_address_of_its_own(self):
+        muster("tls", "certificate", "z", "--server", "--ca", self.tls / "ca", "--out", self.tls / "z")
+        stranger = self.grid.add_server("z", "--tls", self.tls / "z")
+        stranger.client_port = SERVER_PORT
+        stranger.start()
+        self.start_alone(self.agent).wait_log("event=other_grid")
+        self.assertEqual(stranger.health(), {})
+        stranger.stop()
+        self.start(self.server)
+        self.server.wait_health(WEB_HEALTH)
+
+    def test_the_server_still_misses_the_agent_that_it_has_lost(self):
+        self.server.properties["Muster.Registry.Agents.ForgetAfter"] = 2**31 - 1  # the loss was long ago
+        self.start(self.server)
+        self.agent = self.server
+        wait_equal(lambda: [name for name in self.problems() if "agent_missing" in name], ["agent_missing lost"])
+
+    def test_the_check_with_tls_sends_its_server_name(self):
+        listener = self.enterContext(socket.create_server(("127.0.0.1", TLS_PORT)))
+        listener.settimeout(PATIENCE_S)
+        self.start_alone(self.agent)
+        with listener.accept()[0] as connection, connection.makefile("rb") as stream:
+            connection.settimeout(PATIENCE_S)
+            record_header = stream.read(5)  # RFC 8446, section 5.1: it ends with the length of the ClientHello
+            self.assertIn(b"vault.example.org", stream.read(int.from_bytes(record_header[3:])))
+
+    def start_third_agent(self, **properties):
+        agent = self.grid.add_agent("m", self.server, "--tls", self.tls / "m", **properties)
+        self.restore(agent)
+        return self.start_alone(agent)
+
+    def test_the_drained_agent_is_still_drained_and_drops_the_instance_of_a_file_that_is_gone(self):
+        agent = self.start_third_agent()
+        self.assertEqual(list(agent.consul.get("agent/services")), ["mail-1"])
+        self.start(self.server)
+        self.server.wait_health({"m/mail-1": "critical"}, "mail")
+        self.server.muster("nodes", "resume", "m", token=self.server.token)
+        self.server.wait_health({"m/mail-1": "passing"}, "mail")
+
+    def test_an_agent_knows_that_its_machine_has_had_the_address_that_it_lacks_now(self):
+        self.start_third_agent(Muster__Agent__Address="192.0.2.9").wait_log("event=address_lost address=192.0.2.9")
 
 
 if __name__ == "__main__":

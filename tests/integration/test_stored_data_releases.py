@@ -1,5 +1,6 @@
-"""What releases 0.1.0 to 0.3.0 stored opens whole. Their README.md in tests/released says what the files hold."""
+"""What releases 0.1.0 to 0.4.0 stored opens whole. Their README.md in tests/released says what the files hold."""
 
+import contextlib
 import json
 import os
 import shutil
@@ -16,9 +17,10 @@ from support.grid import wait_until
 from support.ice_client import IceGrid
 from support.node_test import State
 from support.operator_test import OperatorTest
+from support.privileges import needs_namespaces
 from support.run_test import PLAIN_WEB, ask
 from support.services import Agent, ttl, wait_equal
-from support.stored import RELEASES, restore, restore_directory
+from support.stored import RELEASES, make_original, restore, restore_directory, restore_folder
 
 DESCRIBE = ("object describe one", "object describe three", "object describe shop", "adapter endpoints dynamic",
             "application describe Shop", "application describe app", "server describe a")
@@ -190,6 +192,7 @@ class Release020Test(EachRelease, OperatorTest):
 
 class Release030Test(EachRelease, OperatorTest):
     release = "0.3.0"
+    further_run_options = ()
 
     def setUp(self):
         super().setUp()
@@ -242,8 +245,56 @@ class Release030Test(EachRelease, OperatorTest):
         self.assertEqual((copy["arguments"], copy["environment"]["COLOUR"]), ([f"port={port}"], "red"))
         self.assertIn("Nothing has changed",
                       muster("run", "site", "--locator", self.grid.locator, "--dir", "/", "--check", "/health",
-                             "--tag", "blue", "--env", "COLOUR=red", "--", "web", "port={port}"))
+                             "--tag", "blue", "--env", "COLOUR=red", *self.further_run_options,
+                             "--", "web", "port={port}"))
         self.assertEqual(ask(port)["pid"], copy["pid"])
+
+
+class Release040Test(Release030Test):
+    release = "0.4.0"
+    further_run_options = ("--restart-failing", "--start-first", "--stop-signal", "INT", "--stop-timeout", "7s")
+
+    def test_the_program_without_copies_is_not_changed_by_the_same_command(self):
+        self.master.start()
+        before = self.admin.getApplicationInfo("parked").descriptor
+        muster("run", "parked", "--locator", self.grid.locator, "--dir", "/", "--port", "10090", "--copies", "0",
+               "--", "web")
+        self.assertEqual(str(self.admin.getApplicationInfo("parked").descriptor), str(before))
+
+    def test_a_node_does_not_deploy_its_unchanged_file_over_a_later_change(self):
+        self.master.start()
+        node = restore_directory(self.grid.add_node("node1"), self.release)
+        node.start("--deploy", str(self.stored / "flags.xml"), IceGridAdmin__Username="test",
+                   IceGridAdmin__Password="any")
+        node.wait_log("not deployed again")
+        self.assertEqual(self.admin.getApplicationInfo("flags").descriptor.variables, {"colour": "blue"})
+
+    @needs_namespaces
+    def test_a_node_does_not_follow_an_empty_master_at_the_address_of_its_own(self):
+        self.master.client_port = 10002  # the node's stored grid has this port
+        self.master.database += "-empty"
+        self.master.start()
+        node = restore_directory(self.grid.add_node("node1"), self.release).start(wait=False)
+        node.wait_log("event=other_grid")
+        self.assertEqual(self.admin.getAllNodeNames(), [])
+
+    def test_a_server_that_was_disabled_at_the_import_from_icegrid_stays_so(self):
+        self.master.database += "-imported"
+        restore_folder(Path(self.master.database), self.release, "imported")
+        make_original(self.master.database, self.release)
+        self.master.start()
+        self.grid.add_node("node1").start()
+        wait_equal(lambda: [self.admin.isServerEnabled(name) for name in ("a", "off")], [True, False])
+        self.assertEqual(objects.object_names(self.master), {"one"})
+
+    def test_the_diverged_change_of_a_former_master_is_shown_and_applied(self):
+        restore_folder(self.grid.scratch, self.release, "diverged")
+        [tail] = self.grid.scratch.glob("diverged-*.tail")
+        with contextlib.chdir(tail.parent):
+            self.assertEqual(muster("db", "diverged", tail.name), self.text("diverged.txt"))
+        self.master.start()
+        muster("db", "diverged", tail, "--apply", f"--Ice.Default.Locator={self.grid.locator}")
+        self.assertEqual(objects.object_names(self.master), {"lost"})
 
 
 if __name__ == "__main__":

@@ -11,16 +11,16 @@ SERVING, NOT_SERVING = b"\x08\x01", b"\x08\x02"
 class GrpcHealth:
     """`responses` has a HealthCheckResponse for each known service. `tls` is a certificate's file and its key's."""
 
-    def __init__(self, tls=None):
+    def __init__(self, tls=None, port=0):
         self.responses = {"": SERVING}
         handler = grpc.method_handlers_generic_handler(
             "grpc.health.v1.Health", {"Check": grpc.unary_unary_rpc_method_handler(self._check)})
         self._server = grpc.server(concurrent.futures.ThreadPoolExecutor(4), [handler])
         if tls:
             certificate, key = (pathlib.Path(file).read_bytes() for file in tls)
-            port = self._server.add_secure_port("127.0.0.1:0", grpc.ssl_server_credentials([(key, certificate)]))
+            port = self._server.add_secure_port(f"127.0.0.1:{port}", grpc.ssl_server_credentials([(key, certificate)]))
         else:
-            port = self._server.add_insecure_port("127.0.0.1:0")
+            port = self._server.add_insecure_port(f"127.0.0.1:{port}")
         self.address = f"127.0.0.1:{port}"
 
     def _check(self, request, context):

@@ -83,8 +83,8 @@ class Web(http.server.ThreadingHTTPServer):
 
         do_POST = do_GET
 
-    def __init__(self, host="127.0.0.1", tls=None):
-        super().__init__((host, 0), self.Handler)
+    def __init__(self, host="127.0.0.1", tls=None, port=0):
+        super().__init__((host, port), self.Handler)
         if tls:
             self.socket = tls.wrap_socket(self.socket, server_side=True)
         self.url = f"{'https' if tls else 'http'}://{host}:{self.server_port}/"
