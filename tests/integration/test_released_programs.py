@@ -29,6 +29,8 @@ find_package(muster 0.2 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.2.0)
 find_package(muster 0.3 REQUIRED COMPONENTS arbiter registry)
 check_targets(0.3.0)
+find_package(muster 0.4 REQUIRED COMPONENTS arbiter registry)
+check_targets(0.4.0)
 add_executable(first ${RELEASED}/d0d1d53/program.cpp)
 add_executable(second ${RELEASED}/0.1.0/program.cpp)
 add_executable(chat ${RELEASED}/0.2.0/chat.cpp)
@@ -40,7 +42,11 @@ target_link_libraries(third PRIVATE muster::actors muster::arbiter muster::testi
 add_executable(fourth ${RELEASED}/0.3.0/program.cpp)
 target_link_libraries(fourth PRIVATE muster::actors muster::testing)
 add_executable(greeter ${RELEASED}/0.3.0/greeter.cpp)
-target_link_libraries(greeter PRIVATE muster::actors)
+add_executable(fifth ${RELEASED}/0.4.0/program.cpp)
+add_executable(watching_greeter ${RELEASED}/0.4.0/greeter.cpp)
+foreach(program greeter fifth watching_greeter)
+  target_link_libraries(${program} PRIVATE muster::actors)
+endforeach()
 """
 
 
@@ -77,6 +83,9 @@ class ReleasedProgramsTest(unittest.TestCase):
     def test_the_program_of_0_3_0_runs(self):
         self.assertEqual(run(self.built("fourth")), "done\n")
 
+    def test_the_program_of_0_4_0_runs(self):
+        self.assertEqual(run(self.built("fifth")), "done\n")
+
     def test_the_program_of_0_2_0_links_with_the_pkg_config_module_muster_arbiter(self):
         """test_packages.py links the other modules: muster-actors, muster and muster-registry."""
         self.built("third")
@@ -86,26 +95,19 @@ class ReleasedProgramsTest(unittest.TestCase):
         run(os.environ["MUSTER_CXX"], compiled, *flags, "-o", self.build / "by_pkg_config")
         self.assertEqual(run(self.build / "by_pkg_config"), "done\n")
 
-    def check_include_paths(self, release, unusable=()):
-        """The `unusable` headers could not be included in that release either, so they only have to exist."""
-        headers = (RELEASED / release / "headers.txt").read_text().split()
-        for header in unusable:
-            headers.remove(header)
-            self.assertTrue((self.prefix / "include" / header).is_file(), header)
+    def test_every_include_path_of_every_release_leads_to_a_header(self):
+        headers = {header for file in RELEASED.glob("*/headers.txt") for header in file.read_text().split()}
         source = self.build / "headers.cpp"
-        source.write_text("".join(f"#include <{header}>\n" for header in headers))
+        source.write_text("".join(f"#include <{header}>\n" for header in sorted(headers)))
         run(os.environ["MUSTER_CXX"], "-std=c++20", "-M", "-DICE_CPP11_MAPPING", f"-I{self.prefix}/include",
             f"-I{self.prefix}/include/muster/slice", source)
 
-    def test_every_include_path_of_0_1_0_leads_to_a_header(self):
-        self.check_include_paths("0.1.0")
-
-    def test_every_include_path_of_0_2_0_leads_to_a_header(self):
-        self.check_include_paths("0.2.0")
-
-    def test_every_include_path_of_0_3_0_leads_to_a_header(self):
-        # It includes muster/grid/dns_door/dns_door.hpp, which 0.3.0 did not install.
-        self.check_include_paths("0.3.0", unusable=["muster/grid/agent_runtime/dns_backend.hpp"])
+    def test_every_other_path_of_0_4_0_is_installed(self):
+        run("cmake", "--install", os.environ["MUSTER_BUILD"], "--prefix", self.prefix, "--component", "runtime")
+        [modules] = self.prefix.glob("**/pkgconfig")
+        libraries = str(modules.parent.relative_to(self.prefix))
+        paths = (RELEASED / "0.4.0/paths.txt").read_text().replace("LIBDIR", libraries).split()
+        self.assertEqual([path for path in paths if not (self.prefix / path).is_file()], [])
 
     def test_the_program_in_the_readme_of_0_2_0_finds_the_actor_of_another_node(self):
         chat = self.built("chat")
@@ -117,6 +119,14 @@ class ReleasedProgramsTest(unittest.TestCase):
         greeter, address = self.built("greeter"), f"127.0.0.1:{free_port()}"
         for option in ("--listen", "--seed"):
             self.enterContext(Program(greeter, option, address)).wait_line("^Hello, world$")
+
+    def test_the_program_in_the_readme_of_0_4_0_sees_another_node_come_and_go(self):
+        greeter, address = self.built("watching_greeter"), f"127.0.0.1:{free_port()}"
+        anna = self.enterContext(Program(greeter, "--name", "anna", "--listen", address))
+        bert = self.enterContext(Program(greeter, "--name", "bert", "--seed", address))
+        wait_until(lambda: bert.lines[-1] == "anna bert can greet", "bert lists both nodes")
+        anna.kill()
+        wait_until(lambda: bert.lines[-1] == "bert can greet", "bert lists only itself")
 
 
 if __name__ == "__main__":
