@@ -104,6 +104,13 @@ class ProblemTest(OperatorTest):
         self.grid.add_node("node1", **authority.issue("node1", days=3)).start()
         self.wait_problems("certificate_expiring slave1", "certificate_expiring node1")
 
+    def test_a_certificate_that_lasts_beyond_2049_is_not_called_expired(self):
+        authority = Authority(self.grid.directory, "authority")
+        master = self.grid.add("Master", **authority.issue("Master", days=36500)).start()
+        self.grid.add_node("node1", **authority.issue("node1", days=3)).start()
+        self.wait_problems("certificate_expiring node1")
+        self.assertNotIn("certificate_lapsed", master.log())
+
     @needs_prefix(*ONE_USER, "--mount")
     def test_a_disk_that_fills_shows(self):
         self.grid.add("Master").start()

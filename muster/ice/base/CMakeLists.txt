@@ -1,1 +1,1 @@
-muster_folder(TOGETHER DEPENDS config LIBRARIES muster_zeroc_ice PCH <Ice/Ice.h>)
+muster_folder(TOGETHER DEPENDS config LIBRARIES muster_zeroc_ice OpenSSL::SSL PCH <Ice/Ice.h>)

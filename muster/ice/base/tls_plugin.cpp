@@ -7,12 +7,35 @@
 #include <utility>
 
 #include <IceSSL/IceSSL.h>
+#include <IceSSL/OpenSSL.h>
 #include <fmt/chrono.h>
 #include <fmt/format.h>
+#include <openssl/x509.h>
 
 #include "muster/base/trim.hpp"
 
 namespace muster::ice {
+namespace {
+
+/// The times belong to the certificate.
+struct validity_period {
+  const ASN1_TIME* begin;
+  const ASN1_TIME* end;
+};
+
+/// IceSSL's own `getNotAfter` and `checkValidity` misread the form that dates have from the year 2050 on.
+validity_period validity_of(const IceSSL::Certificate& certificate) {
+  const X509* const native = dynamic_cast<const IceSSL::OpenSSL::Certificate&>(certificate).getCert();
+  return {X509_get0_notBefore(native), X509_get0_notAfter(native)};
+}
+
+std::tm utc_of(const ASN1_TIME* time) {
+  std::tm out{};
+  ASN1_TIME_to_tm(time, &out);
+  return out;
+}
+
+}  // namespace
 
 bool has_secure_endpoint(std::string_view endpoints) {
   // The transport is the first word of an endpoint.
@@ -78,23 +101,24 @@ std::shared_ptr<IceSSL::Certificate> own_certificate::current() const {
 std::string own_certificate::early_warning(std::int64_t wall_clock_ms) const {
   const auto certificate = current();
   if (auto lapsed = warning(); lapsed || !certificate) return lapsed.value_or("");
-  const auto end = certificate->getNotAfter();
-  if (end.time_since_epoch() - std::chrono::milliseconds{wall_clock_ms} > std::chrono::days{14}) return {};
+  const auto* const end = validity_of(*certificate).end;
+  const auto soon = std::chrono::milliseconds{wall_clock_ms} + std::chrono::days{14};
+  if (ASN1_TIME_cmp_time_t(end, soon / std::chrono::seconds{1}) > 0) return {};
   return fmt::format(
       "the certificate '{}' expires at {:%Y-%m-%d %H:%M} UTC; install a new one, and restart if Ice uses it", file_,
-      fmt::gmtime(std::chrono::system_clock::to_time_t(end)));
+      utc_of(end));
 }
 
 std::optional<std::string> own_certificate::warning() const {
   const auto certificate = current();
-  if (!certificate || certificate->checkValidity()) return std::nullopt;
-  const auto format_date = [](const auto& time_point) {
-    return fmt::format("{:%Y-%m-%d}", fmt::gmtime(std::chrono::system_clock::to_time_t(time_point)));
-  };
+  if (!certificate) return std::nullopt;
+  const auto [begin, end] = validity_of(*certificate);
+  if (X509_cmp_current_time(begin) < 0 && X509_cmp_current_time(end) > 0) return std::nullopt;
+  const auto format_date = [](const ASN1_TIME* time) { return fmt::format("{:%Y-%m-%d}", utc_of(time)); };
   return fmt::format(
       "IceSSL.CertFile={}: the certificate has expired or is not valid yet (it is valid from {} to {}); "
       "install a valid one, because other replicas and clients refuse connections with this one",
-      file_, format_date(certificate->getNotBefore()), format_date(certificate->getNotAfter()));
+      file_, format_date(begin), format_date(end));
 }
 
 }  // namespace muster::ice
