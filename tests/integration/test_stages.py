@@ -102,10 +102,21 @@ class StagesTest(unittest.TestCase):
         self.assertEqual(self.run_stages("--status", status=1)["asan"], "passed")
 
     def test_a_stage_during_which_a_file_changes_counts_for_neither_content(self):
-        (self.checkout / "build/asan").write_text("touch edited.cpp")
-        self.assertEqual(self.run_stages("asan")["asan"], "due")
-        (self.checkout / "edited.cpp").unlink()
+        (self.checkout / "build/asan").write_text("touch new.cpp")
+        self.assertEqual(self.run_stages("asan", status=1)["asan"], "due")
+        (self.checkout / "new.cpp").unlink()
         self.assertEqual(self.run_stages("--status", status=1)["asan"], "due")
+
+    def test_a_change_that_is_taken_back_during_a_stage_is_no_success(self):
+        (self.checkout / "old.cpp").write_text("old")
+        os.utime(self.checkout / "old.cpp", (1, 1))
+        (self.checkout / "build/asan").write_text("printf new >old.cpp; printf old >old.cpp")
+        self.assertEqual(self.run_stages("asan", status=1)["asan"], "due")
+
+    def test_runs_in_one_checkout_do_not_abort_each_other(self):
+        for process in [self.start("docs") for _ in range(5)]:
+            self.assertNotIn("fatal", process.communicate(timeout=PATIENCE_S)[0])
+        self.assertEqual(self.run_stages("--status", status=1)["docs"], "passed")
 
     def test_an_unknown_stage_gets_one_line_before_any_runs(self):
         for arguments in (["docs", "asna"], ["asan tsan"], ["--all", "docs"], [""]):
