@@ -52,6 +52,9 @@ bool fit_text(std::string& text, std::size_t bytes_max) {
   return used > bytes_max;
 }
 
+tl::unexpected<error> position_lost() { return fail(errc::not_found, "the file does not lead to the position"); }
+bool has_lost_position(const result<file_chunk>& chunk) { return !chunk && chunk.error().code == errc::not_found; }
+
 class text_file {
  public:
   static result<text_file> open(const std::filesystem::path& path) {
@@ -70,12 +73,6 @@ class text_file {
   [[nodiscard]] bytes identity() const { return file_identity(fd_.get()); }
   [[nodiscard]] bool is_empty() const noexcept { return size_ == 0; }
 
-  /// Whether the file has the bytes that preceded the position, whichever file that was in.
-  [[nodiscard]] bool leads_to(const file_position& position) const {
-    const auto own = position_at(std::min(position.offset, size_));
-    return own && own->offset == position.offset && own->preceding == position.preceding;
-  }
-
   [[nodiscard]] result<file_position> find_last_lines(std::int32_t count, std::uint64_t not_before = 0) const {
     const auto first = not_before <= size_ ? not_before : 0;
     if (count < 0 || is_empty()) return position_at(first);
@@ -93,16 +90,26 @@ class text_file {
     return position_at(first);
   }
 
-  /// Reads at the position `from`. If the file has been truncated or replaced since that position was recorded, reads
-  /// from the beginning instead.
+  /// Reads at the position `from`, whichever file that was in. Fails with `not_found` unless this file has the bytes
+  /// that preceded it. One read gets these bytes and the text, because the file may be truncated between two reads.
+  [[nodiscard]] result<file_chunk> read_after(const file_position& from, std::uint32_t bytes_max) const {
+    const std::size_t known = from.preceding.size();
+    if (from.offset > size_ || known != std::min(from.offset, preceding_bytes_max)) return position_lost();
+    const auto content = read(from.offset - known, known + std::min<std::uint64_t>(bytes_max, size_ - from.offset));
+    if (!content) return fail(content.error());
+    if (!content->starts_with(std::string(from.preceding.begin(), from.preceding.end()))) return position_lost();
+    auto text = content->substr(known);
+    const bool is_chunk_full = fit_text(text, bytes_max);
+    const std::size_t end = known + text.size();
+    const auto last = std::string_view{*content}.substr(0, end).substr(end - std::min(end, preceding_bytes_max));
+    file_position next{identity(), from.offset + text.size(), bytes(last.begin(), last.end())};
+    return file_chunk{std::move(text), std::move(next), /*is_at_end=*/!is_chunk_full};
+  }
+
+  /// Like `read_after`, but reads from the beginning if the file has been truncated since the position was recorded.
   [[nodiscard]] result<file_chunk> read_from(const file_position& from, std::uint32_t bytes_max) const {
-    const std::uint64_t offset = identity() == from.file && leads_to(from) ? from.offset : 0;
-    auto text = read(offset, std::min<std::uint64_t>(bytes_max, size_ - offset));
-    if (!text) return fail(text.error());
-    const bool is_chunk_full = fit_text(*text, bytes_max);
-    auto next = position_at(offset + text->size());
-    if (!next) return fail(next.error());
-    return file_chunk{*std::move(text), *std::move(next), /*is_at_end=*/!is_chunk_full};
+    auto chunk = read_after(from, bytes_max);
+    return has_lost_position(chunk) ? read_after({}, bytes_max) : chunk;
   }
 
  private:
@@ -155,12 +162,11 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
   const auto& from = *request.from;
   const auto bytes_max = std::clamp(request.bytes_max, node_protocol::chunk_bytes_min, node_protocol::chunk_bytes_max);
   if (file && file->identity() == from.file) {
-    if (file->leads_to(from)) return file->read_from(from, bytes_max);
+    if (auto chunk = file->read_after(from, bytes_max); !has_lost_position(chunk)) return chunk;
     const auto copy = text_file::open(path.string() + ".1");
-    if (!copy || !copy->leads_to(from)) return file->read_from(from, bytes_max);
-    auto rest = copy->read_from({copy->identity(), from.offset, from.preceding}, bytes_max);
+    auto rest = copy ? copy->read_after(from, bytes_max) : fail(copy.error());
     if (rest) rest->is_at_end = false;
-    return rest && !rest->text.empty() ? rest : file->read_from(from, bytes_max);
+    return rest && !rest->text.empty() ? rest : file->read_after({}, bytes_max);
   }
 
   if (const auto rotated = find_rotated(path, from.file)) {
@@ -171,7 +177,7 @@ result<file_chunk> read_chunk(const std::filesystem::path& path, const node_prot
     if (!rest->text.empty()) return rest;
   }
   if (!file) return fail(file.error());
-  return file->read_from(from, bytes_max);
+  return file->read_after({}, bytes_max);
 }
 
 result<file_chunk> read_last_lines(const std::filesystem::path& path, std::uint64_t not_before) {

@@ -3,6 +3,7 @@
 #include <gtest/gtest.h>
 
 #include <fstream>
+#include <future>
 
 #include "muster/base/utf8.hpp"
 #include "tests/support/scratch_directory.hpp"
@@ -72,6 +73,23 @@ TEST_F(followed_file, begins_again_after_a_truncation_even_if_it_has_grown_since
   for (const auto* text : {"2\n", "longer than before\n"}) {
     std::ofstream{path_} << text;
     EXPECT_EQ(read_rest(), text);
+  }
+}
+
+TEST_F(followed_file, loses_no_line_if_it_is_emptied_in_the_middle_of_a_read) {
+  std::string content;
+  for (int line = 0; line < 20'000; ++line) content += std::to_string(line) + "\n";
+  append(path_.string() + ".1", "first\n" + content);
+  for (int round = 0; round < 50; ++round) {
+    append(path_, "first\n");
+    seek(/*last_lines=*/0);
+    append(path_, content);
+    auto reading = std::async(std::launch::async, [this] { return read_rest(/*bytes_max=*/20'000); });
+    // Each round empties it a little later.
+    (void)reading.wait_for(std::chrono::microseconds{20 * round});
+    std::filesystem::resize_file(path_, 0);
+    const auto text = reading.get();
+    ASSERT_TRUE(text + read_rest() == content) << round;
   }
 }
 
