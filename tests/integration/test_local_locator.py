@@ -275,6 +275,14 @@ class RegistrationTest(LocatorTest):
             with self.subTest(name):
                 self.assertEqual(ask(self.client, f"any@{name}.Hello"), name)
 
+    def test_a_server_in_the_background_is_not_refused_while_the_node_has_yet_to_notice_the_end_of_its_script(self):
+        self.agent.kill()
+        # The node needs this system call to watch the script, and then the server.
+        self.agent.start(prefix=["strace", "-Dfo", "/dev/null", "--seccomp-bpf", "--trace=pidfd_open",
+                                 "--inject=pidfd_open:delay_enter=1s"])
+        self.deploy(server("s", **started_by('(while [ -e /proc/$$ ]; do sleep 0.01; done; exec "$0" "$@") &')))
+        self.assertEqual(ask(self.client, "any@s.Hello"), "s")
+
     def test_a_flood_of_foreign_registrations_does_not_keep_a_server_from_starting(self):
         self.deploy(server("s", {"Test.StartGate": GATE}, activation="always"))
         self.wait_started("s")

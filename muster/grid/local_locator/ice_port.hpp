@@ -14,10 +14,16 @@ namespace muster::local_locator {
 
 class ice_connection;
 
+enum class caller_relation : std::uint8_t {
+  own,
+  foreign,
+  unknown,  ///< the server's process has ended, or the node knows none
+};
+
 /// The other end of a connection.
 struct ice_caller {
   boost::asio::ip::tcp::endpoint endpoint;
-  std::map<int, bool> belongs_to;  ///< by the process id of a server, as far as that has been examined
+  std::map<int, caller_relation> relations;  ///< by the process id of a server, as far as that has been examined
 };
 
 /// One request that awaits its answer. Only the port's thread may call `answer`.

@@ -7,6 +7,7 @@
 #include "muster/grid/locator/replies.hpp"
 #include "muster/grid/locator/requests.hpp"
 #include "muster/grid/node/processes/listening_process.hpp"
+#include "muster/grid/node/processes/process_list.hpp"
 
 namespace muster::local_locator {
 
@@ -52,6 +53,14 @@ catalog::encoded_proxy active_proxy(const std::vector<grid_node::own_server>& se
     }
   }
   return found;
+}
+
+caller_relation relation_of(const os::local_connection& connection, int server_pid) {
+  if (server_pid == 0) return caller_relation::unknown;
+  if (os::belongs_to_server(connection, server_pid)) return caller_relation::own;
+  // This comes second, because a process that ends during the search is no longer the parent of its children.
+  const auto process = os::read_process(server_pid);
+  return process && !process->has_ended ? caller_relation::foreign : caller_relation::unknown;
 }
 
 }  // namespace
@@ -120,21 +129,21 @@ void own_servers::find_owner(const call_pointer& call, const registration& wante
 
 void own_servers::check_caller(const call_pointer& call, const registration& wanted,
                                const grid_node::own_server& owner) {
-  const auto& status = owner.status;
-  if (status.pid == 0 && status.state == node_protocol::server_state::activating && call->is_open()) {
-    // The program is faster than the news of its start.
+  using node_protocol::server_state;
+  const bool should_run = owner.status.state == server_state::activating || owner.status.state == server_state::active;
+  const auto decide = [=, this, server = owner.status.id](caller_relation relation) {
+    if (relation == caller_relation::own) return carry_out(call, wanted, server);
+    if (relation == caller_relation::foreign || !should_run) {
+      return refuse(call, wanted,
+                    fmt::format("under TLS, only the processes of server '{}' may register '{}'", server, wanted.id));
+    }
+    // The program is faster than the news of its start, or of the end of the script that has started it.
     slow_work_.post([=, this] {
       slow_work_.at(slow_work_.now() + std::chrono::milliseconds{2},
                     [=, this] { inbox_->post([=, this] { find_owner(call, wanted, [] {}); }); });
     });
-    return;
-  }
-  checks_.push_back(
-      {call, status.pid, [=, this, server = status.id](bool is_own) {
-         if (is_own) return carry_out(call, wanted, server);
-         refuse(call, wanted,
-                fmt::format("under TLS, only the processes of server '{}' may register '{}'", server, wanted.id));
-       }});
+  };
+  checks_.push_back({call, owner.status.pid, decide});
   if (checks_.size() == 1) continue_checks();
 }
 
@@ -143,8 +152,8 @@ void own_servers::continue_checks() {
     const auto& [call, pid, done] = checks_.front();
     // Once the connection has ended, another program may have its port.
     if (!call->is_open()) continue;
-    const auto known = call->caller->belongs_to.find(pid);
-    if (known == call->caller->belongs_to.end()) break;
+    const auto known = call->caller->relations.find(pid);
+    if (known == call->caller->relations.end()) break;
     done(known->second);
   }
   if (checks_.empty()) return;
@@ -154,8 +163,8 @@ void own_servers::continue_checks() {
       (address.is_v4() ? make_address_v6(boost::asio::ip::v4_mapped, address.to_v4()) : address.to_v6()).to_bytes(),
       caller->endpoint.port(), port_};
   slow_work_.post([=, this, pid = checks_.front().pid] {
-    inbox_->post([=, this, is_own = pid != 0 && os::belongs_to_server(connection, pid)] {
-      caller->belongs_to.emplace(pid, is_own);
+    inbox_->post([=, this, relation = relation_of(connection, pid)] {
+      caller->relations.emplace(pid, relation);
       continue_checks();
     });
   });

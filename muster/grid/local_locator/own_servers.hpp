@@ -43,7 +43,7 @@ class own_servers {
   struct caller_check {
     call_pointer call;
     int pid{0};
-    std::function<void(bool is_own)> done;
+    std::function<void(caller_relation)> done;
   };
 
   void find(const std::string& adapter_or_group, std::function<void(std::vector<grid_node::own_server>)> done);
