@@ -93,6 +93,12 @@ class DnsTest(WakeTest):
         (self.folder / "database").touch()
         self.assertEqual(ask(self.resolve())["pid"], self.starts()[-1])
 
+    def test_a_start_that_takes_seconds_to_fail_is_a_problem_too(self):
+        self.run_asleep("gate=open", "exit=3")
+        self.assertEqual(self.dns_status("web.service.consul"), "SERVFAIL")  # after 3 s
+        (self.folder / "open").touch()
+        wait_until(lambda: "exit code 3" in self.problems()["server_start_failed web-1"], "the failure is a problem")
+
     def test_a_program_that_ends_with_0_before_it_has_passed_is_a_problem_and_is_not_started_in_a_loop(self):
         self.run_asleep("exit=0")
         self.assertIn("SERVFAIL", self.agent.dig("+tries=1", "web.service.consul"))

@@ -31,6 +31,7 @@ void server::judge_end(const process_ended& ended) {
                         (has_mode(descriptor::activation_mode::always) && ending_->time - start_time_ < start_period);
   if (ended.has_failed || (!ending_->was_expected && (is_early || !ended.has_exited_with_0))) {
     record_failure("it ended with " + ended.cause, ending_->time);
+    if (has_never_passed) condition_.fault = server_fault::fails_to_start;  // however long it has run
   } else {
     forgive_failures();
   }
