@@ -8,9 +8,9 @@ Installs what is missing, builds the preset release, runs its tests, and prints 
 privileges run in a user namespace. If the machine forbids that, the summary names each test that was left out.
 
   GROUP            runs only these groups of long tests, which are otherwise left out:
-                     seeds         some hundred more seeds of each simulation
-                     upgrades      this build beside the released programs. Each is built once from the git history, and
-                                   kept in ~/.cache/muster
+                     seeds         some hundred more seeds of each simulation, and the tests that plant defects in them
+                     upgrades      users' programs of earlier releases, and this build beside the released muster. That
+                                   is built once from the git history, and kept in ~/.cache/muster
                      peers         Consul, Traefik, Prometheus and Kubernetes from conda-forge; it needs micromamba
                      subprojects   the library as a part of another project, and built without Ice
                      packages      the Debian packages; and, for root, the tarball on Debian 13 and the units under systemd
@@ -33,13 +33,13 @@ TXT
 
 # The tests that a plain ./dev test leaves out, by the name of their group. Each group is a stage of .ci/run.
 declare -A tests_of=(
-  [seeds]='sim\.more_seeds_'
-  [upgrades]='integration\.upgrade'
+  [seeds]='sim\.(more_seeds_|simulat|every_kind/)'
+  [upgrades]='integration\.(upgrade|released_programs)'
   [peers]='integration\.peers'
   [subprojects]='integration\.(subproject|without_ice)$'
   [packages]='integration\.(packages|debian_13|systemd)$'
 )
-tests_with_released="${tests_of[upgrades]}|integration\.systemd$"
+tests_with_released='integration\.(upgrade|systemd$)'
 
 any_of() { local IFS='|'; echo "$*"; } # any_of REGEX...
 
