@@ -43,6 +43,10 @@ class MoveTest(NodeTest):
         self.node1, self.node2 = self.grid.nodes
         for node in self.grid.nodes:
             self.wait_servers(node, self.stock)
+        # A server that is still starting would fail when the stock master stops.
+        for other in others:
+            if other.activation == "always":
+                self.wait_state(other.id, State.Active, self.stock)
 
     def begin_move(self, *others: IceGrid.ServerDescriptor, **overrides: str) -> None:
         """Steps 1 to 3, in a grid without a slave."""
@@ -321,7 +325,6 @@ class ImportTest(MoveTest):
 
     def test_always_servers_do_not_arrive_disabled_when_their_stock_node_is_slow_to_stop(self) -> None:
         self.begin_move(server("slow", {"Test.StopGate": GATE}, activation="always"))
-        self.wait_state("slow", State.Active, self.stock)
         self.node1.process.terminate()
         # A stopping stock node tries to start an `always` server that has ended. That fails, so it disables the server.
         stock_admin = self.grid.admin(self.stock)
