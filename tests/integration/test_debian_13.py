@@ -59,7 +59,8 @@ class Debian13Test(unittest.TestCase):
     def test_the_readmes_agent_runs_a_program(self):
         self.log_in(TOOLS)
         self.type(f"cd '{UNPACKED}/share/doc/muster'")
-        terminal = re.search(r"(?s)```console\n\$ muster agent --dev.*?```", (SOURCES / "README.md").read_text("utf-8"))
+        readme = (SOURCES / "README.md").read_text("utf-8").replace("build/release/bin/", "")
+        terminal = re.search(r"(?s)```console\n\$ muster agent --dev.*?```", readme)
         for _, command, lines in steps_of(terminal[0]):
             check_step(self, self.shell, command, lines)
 
@@ -138,7 +139,8 @@ class Debian13Test(unittest.TestCase):
         present = {*chosen, *in_tree(self.root, "dpkg-query", "--show", "--showformat", "${Package} ").split()}
         rows = [set(row.split()) for row in re.sub(r"\[.*\]", "", text).splitlines() if row.strip()]
         self.assertEqual([row for row in rows if not row & present], [])
-        for package in re.findall(r"(?m)^ +need_unpacked \S+ (\S+)", (SOURCES / "dev").read_text("utf-8")):
+        scripts = "".join(path.read_text("utf-8") for path in (SOURCES / "dev", *SOURCES.glob("tools/*/*.sh")))
+        for package in set(re.findall(r"(?m)^ +need_unpacked \S+ (\S+)", scripts)):
             self.assertIn(f"Package: {package}\n", in_tree(self.root, "apt-cache", "show", package))
 
 
