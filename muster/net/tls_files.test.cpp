@@ -1,7 +1,6 @@
 #include "muster/net/tls_files.hpp"
 
 #include <gtest/gtest.h>
-#include <openssl/opensslv.h>
 
 #include <algorithm>
 #include <cstdlib>
@@ -201,8 +200,9 @@ TEST_F(renewed_tls_files, are_refused_if_one_is_cut_short) {
 
 TEST_F(renewed_tls_files, are_refused_if_the_certificate_has_expired) {
   watch(tls_use::https);
-  // OpenSSL 3.4 refuses a negative number of days, and takes dates instead.
-  sign_again(OPENSSL_VERSION_PREREQ(3, 4) ? "-not_before 20200101000000Z -not_after 20200102000000Z" : "-days -1");
+  // OpenSSL 3.4 refuses a negative number of days, and takes dates instead. The program may be older than the library.
+  const bool takes_dates = std::system("openssl x509 -help 2>&1 | grep -q not_after") == 0;
+  sign_again(takes_dates ? "-not_before 20200101000000Z -not_after 20200102000000Z" : "-days -1");
   expect_refusal("has expired");
 }
 
