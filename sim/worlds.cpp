@@ -3,6 +3,7 @@
 #include "sim/accidents/run.hpp"
 #include "sim/agents/run.hpp"
 #include "sim/allocations/run.hpp"
+#include "sim/load/run.hpp"
 #include "sim/messages/run.hpp"
 #include "sim/nodes/run.hpp"
 #include "sim/peers/run.hpp"
@@ -54,6 +55,7 @@ const std::vector<world>& worlds() {
       {"messages", "messages handled", messages::sabotage_names(), &messages::run_seed},
       {"placement", "messages handled", placement::sabotage_names(), &placement::run_seed},
       {"routing", "messages handled", routing::sabotage_names(), &routing::run_seed},
+      {"load", "requests answered", load::sabotage_names(), &load::run_seed},
       {"services", "requests taken", services::sabotage_names(), &services::run_seed},
       {"agents", "requests answered", agents::sabotage_names(), &agents::run_seed}};
   return all_worlds;

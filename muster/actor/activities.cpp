@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 
 namespace muster::actor_kernel {
 
@@ -13,11 +14,13 @@ cell::activities& cell::ensure_activities() {
 
 coroutine_set& cell::coroutines() {
   if (!has_coroutines_) {
-    ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_, deadline_);
+    ensure_activities().coroutines = std::make_unique<coroutine_set>(coroutines_max_, work_);
     has_coroutines_ = true;
   }
   return *activities_->coroutines;
 }
+
+bool cell::has_open_coroutines() const noexcept { return has_coroutines_ && !activities_->coroutines->empty(); }
 
 void cell::cancel_activities() noexcept {
   // Coroutines go first, because the destructors of their variables may use timers and watches.
@@ -36,21 +39,27 @@ void cell::cancel_activities() noexcept {
   }
 }
 
-bool cell::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
-  if (time.deadline == instant_never) return true;
-  const instant current = now();
-  if (current >= time.deadline) {
-    ensure_activities().calls.handle_expired(time, current);
-    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::expired);
+bool cell::try_begin(const request_ptr& request) {
+  admission_.handle_left(*request);
+  if (!request->try_take()) {
+    admission_.handle_missed(*request);
+    // Only an ask of this node withdraws its request, and it has noted the type.
+    kernel_->dead_letter_sink().publish(refs::any(this), *request->handled_type, dead_letter_reason::expired);
     return false;
   }
-  if (reply_to && activities_ && activities_->calls.refuses(time, current)) {
-    kernel_->dead_letter_sink().publish(refs::any(this), type, dead_letter_reason::overloaded);
-    refs::target(reply_to)->refuse_call({errc::limit_exceeded, fmt::format("{} is overloaded", address())});
-    return false;
-  }
-  deadline_ = time.deadline;
+  work_.request = request;
+  work_.ask_depth = deeper_than(request->depth);
   return true;
+}
+
+bool cell::admit_call(const request_time& time, const message_type& type, const any_ref& reply_to) {
+  // A node of 0.4.0 sends no record, but the time is also in the call.
+  if (!work_.request) work_.request = new request_record{/*ask_number=*/0, time, /*ask_depth=*/0};
+  const auto refusal = admission_.judge(*work_.request, type, executor_);
+  if (!refusal) return true;
+  kernel_->dead_letter_sink().publish(refs::any(this), type, *refusal);
+  if (reply_to) refs::target(reply_to)->refuse_call(error_of(*refusal, *this, type.log_name));
+  return false;
 }
 
 void cell::watch(const any_ref& target, std::unique_ptr<envelope> notification) {
@@ -81,7 +90,7 @@ void cell::deliver_terminated(const endpoint_ptr& stopped) {
 
 timer_id cell::set_timer(duration delay, duration period, std::unique_ptr<envelope> item) {
   const timer_key key{deadline_after(executor_.now(), delay), kernel_->next_unique_number()};
-  ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item)});
+  ensure_activities().timers.emplace(key.number, activities::timer{key, period, std::move(item), work_.generation});
   kernel_->timers().add(key, this);
   return timer_id{key.number};
 }
@@ -114,7 +123,7 @@ void cell::deliver_timer(std::uint64_t number) {
   if (found->second.period == duration{0}) {
     timers.erase(found);
   } else {
-    auto& [key, period, message] = found->second;
+    auto& [key, period, message, generation] = found->second;
     const instant now = executor_.now();
     key.due += period;
     if (key.due <= now) key.due += period * ((now - key.due) / period + 1);  // skip missed ticks

@@ -71,7 +71,7 @@ class actor_ref;
 namespace actor_kernel {
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal refusal_mode);
+tell_outcome accept_by_alternative(endpoint& to, M&& message, send_mode mode);
 
 /// Returns the function that passes messages of type M to `target`, or null if `target` does not accept them. M may
 /// also be a variant of several types that the actor accepts. Such a message is unpacked and sent as the alternative
@@ -89,10 +89,10 @@ template <typename M>
 }
 
 template <typename M>
-tell_outcome accept_by_alternative(endpoint& to, M&& message, on_refusal refusal_mode) {
+tell_outcome accept_by_alternative(endpoint& to, M&& message, send_mode mode) {
   return std::visit(
       [&]<typename A>(A&& alternative) {
-        return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(alternative), refusal_mode);
+        return acceptor_of<std::remove_cvref_t<A>>(to)(to, std::forward<A>(alternative), mode);
       },
       std::forward<M>(message));
 }
@@ -107,8 +107,8 @@ struct refs {
   }
   /// Like `actor_ref::tell`, and returns the outcome. The ref must not be null.
   template <typename M>
-  static tell_outcome tell(const actor_ref<M>& ref, std::type_identity_t<M>&& message) {
-    return ref.typed_acceptor()(*ref.target_, std::move(message), on_refusal::dead_letter);
+  static tell_outcome tell(const actor_ref<M>& ref, std::type_identity_t<M>&& message, send_mode mode = {}) {
+    return ref.typed_acceptor()(*ref.target_, std::move(message), mode);
   }
 };
 
@@ -137,7 +137,7 @@ class actor_ref : public any_ref {
   /// Moves the message into the actor's mailbox; a local message is never serialised. If the actor has stopped or its
   /// mailbox is full, the message becomes a dead letter. Does nothing on a null ref.
   void tell(M&& message) const {
-    if (target_) (void)typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::dead_letter);
+    if (target_) (void)typed_acceptor()(*target_, std::move(message), actor_kernel::send_mode{});
   }
   /// Sends a copy. This is a template so that M may be incomplete, as in `struct ping { actor_ref<ping> reply_to; }`.
   template <std::same_as<M> N>
@@ -151,7 +151,7 @@ class actor_ref : public any_ref {
   /// cannot be sent to another node) or `invalid_argument` (null ref).
   [[nodiscard]] result<void> try_tell(M message) const {  // NOLINT(performance-unnecessary-value-param): it is moved
     if (!target_) return fail(errc::invalid_argument, "cannot send a message to a null ref");
-    return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), actor_kernel::on_refusal::report),
+    return actor_kernel::to_result(typed_acceptor()(*target_, std::move(message), {actor_kernel::on_refusal::report}),
                                    *target_);
   }
 

@@ -154,7 +154,7 @@ class actor_system : public actor_kernel::spawning<actor_system> {
   /// 1. In a cluster, remove this node's actors from the receptionist. Wait until other nodes stop sending, but at most
   ///    for `cluster::options::drain_timeout`.
   /// 2. Let the actors finish their open requests and asks, and the messages that follow from them. This takes at most
-  ///    80% of the timeout. Requests of other nodes are refused meanwhile.
+  ///    80% of the timeout, and half of it for work that only waits. Requests of other nodes are refused meanwhile.
   /// 3. Stop the actors below /user, each after its queued messages and its children. From this step on, actors can
   ///    still spawn children, but no top-level actor can be spawned.
   /// 4. Stop the actors below /system, one at a time.

@@ -12,19 +12,23 @@ error stopped_system(const kernel_state& kernel) {
   return {errc::unavailable, fmt::format("the actor system '{}' has stopped", kernel.name())};
 }
 
+request_ptr make_record(std::uint64_t number, instant now, const pending_ask::terms& wanted) {
+  return new request_record{
+      number, {now, wanted.expires ? deadline_after(now, wanted.timeout) : instant_never}, wanted.depth};
+}
+
 }  // namespace
 
 std::uint64_t next_unique_number(kernel_state& kernel) { return kernel.next_unique_number(); }
 
 pending_ask::pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target,
-                         duration timeout)
-    : endpoint{numbered_path("/system/ask", "/", number), actor_incarnation{number},
-               local_hash(actor_incarnation{number})},
+                         const terms& wanted)
+    : endpoint{ask_path(number), actor_incarnation{number}, local_hash(actor_incarnation{number})},
       kernel_{std::move(kernel)},
       target_{std::move(target)},
-      timeout_{timeout},
-      start_{kernel_->executor().now()},
-      timer_{deadline_after(start_, timeout), number} {}
+      timeout_{wanted.timeout},
+      record_{make_record(number, kernel_->executor().now(), wanted)},
+      timer_{deadline_after(record_->time.start, timeout_), number} {}
 
 actor_node pending_ask::node() const { return kernel_->node(); }
 
@@ -35,6 +39,13 @@ void pending_ask::begin(cell* asker) {
   kernel_->timers().add(timer_, this);
   // Another thread may have ended the ask before we added the timer. Then we must remove it.
   if (is_stopped()) unregister();
+}
+
+void pending_ask::handle_sent(tell_outcome outcome) {
+  if (outcome == tell_outcome::accepted) return;
+  fail_with(target_ ? to_result(outcome, *target_).error()
+                    : error{errc::invalid_argument, "cannot send a message to a null ref"},
+            request_fate::not_delivered);
 }
 
 void pending_ask::unregister() {
@@ -137,9 +148,11 @@ void pending_ask::handle_timer(std::uint64_t) {
   if (is_answer_queued_ && asker_ != nullptr) return;
   const auto completing = end();
   if (!completing) return;
-  complete(
+  const request_fate fate = record_->try_withdraw() ? request_fate::not_delivered : request_fate::unknown;
+  complete(with_fate(
       {errc::timed_out, fmt::format("no answer from {} within {} ms", target_ ? target_->address() : actor_address{},
-                                    std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())});
+                                    std::chrono::duration_cast<std::chrono::milliseconds>(timeout_).count())},
+      fate));
 }
 
 void pending_ask::add_watcher(const endpoint_ptr& watcher) { watchers_.add(watcher, *this); }

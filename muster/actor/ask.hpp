@@ -7,6 +7,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "muster/actor/ask_origin.hpp"
 #include "muster/actor/request.hpp"
 #include "muster/actor/timer_key.hpp"
 #include "muster/actor/warnings.hpp"
@@ -25,6 +26,12 @@ namespace muster::actor_kernel {
 /// After the ask has ended, `reply_to` behaves like a ref to a stopped actor: a late answer is a dead letter.
 class pending_ask : public endpoint {
  public:
+  struct terms {
+    duration timeout;
+    bool expires;  ///< the request is not handled after the timeout
+    std::uint8_t depth;
+  };
+
   [[nodiscard]] actor_node node() const final;
   [[nodiscard]] const kernel_state& kernel() const noexcept final { return *kernel_; }
   [[nodiscard]] bool is_stopped() const noexcept final { return has_ended_.load(std::memory_order_acquire); }
@@ -39,10 +46,12 @@ class pending_ask : public endpoint {
   /// Starts the timer. The ask may already have ended when this returns. `asker` is the actor
   /// that asks, or null. It must live as long as this object.
   void begin(cell* asker);
-  [[nodiscard]] request_time time() const noexcept { return {start_, timer_.due}; }
+  [[nodiscard]] request_record& record() const noexcept { return *record_; }
   void set_request_type(const message_type& type) noexcept { request_type_ = &type; }
   /// True if the target is the singleton or entity with this path, and the request has this `message_name`.
   [[nodiscard]] bool asks_key(std::string_view key_path, std::string_view request_name) const;
+  /// Fails the ask unless its target has accepted the request.
+  void handle_sent(tell_outcome outcome);
   /// Fails the ask with this error, unless it has already ended.
   void fail_with(error cause, request_fate fate = request_fate::unknown);
   void handle_system_stopped();
@@ -57,7 +66,8 @@ class pending_ask : public endpoint {
   void release_holder();
   /// Called when another node has dropped its `reply_to` without answering.
   void handle_unanswered(std::string_view asked_path) final;
-  void handle_undelivered(const actor_address& to, const error& cause, request_fate fate) final;
+  /// Called when a message to this address, which holds its `reply_to`, was reported as lost.
+  void handle_undelivered(const actor_address& to, const error& cause, request_fate fate);
   /// Only a `reply_to` that has come back from another node points to this object.
   void handle_ref_sent() final { was_sent_again_ = true; }
   bool try_fail_ask(const error& cause) final {
@@ -67,7 +77,7 @@ class pending_ask : public endpoint {
   void refuse_call(const error& cause) final { fail_with(cause, request_fate::not_delivered); }
 
  protected:
-  pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout);
+  pending_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted);
 
   struct forget_ask {
     void operator()(pending_ask* ask) const noexcept;
@@ -89,7 +99,7 @@ class pending_ask : public endpoint {
   const std::shared_ptr<kernel_state> kernel_;
   const endpoint_ptr target_;  ///< null if the request went to a null ref
   const duration timeout_;
-  const instant start_;
+  const request_ptr record_;
   const timer_key timer_;
   cell* asker_{nullptr};
   std::atomic<const message_type*> request_type_{nullptr};
@@ -114,16 +124,16 @@ void forget_fate(result<T>& answer) noexcept {
 template <typename Reply, typename Complete>
 class typed_ask final : public pending_ask {
  public:
-  typed_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, duration timeout,
+  typed_ask(std::shared_ptr<kernel_state> kernel, std::uint64_t number, endpoint_ptr target, const terms& wanted,
             Complete complete)
-      : pending_ask{std::move(kernel), number, std::move(target), timeout}, complete_{std::move(complete)} {}
+      : pending_ask{std::move(kernel), number, std::move(target), wanted}, complete_{std::move(complete)} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
+  static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
     auto& self = static_cast<typed_ask&>(to);
     // The actor system drops its references to `self`, but the sender's ref keeps `self` alive.
     const auto completing = self.end();
-    if (!completing) return self.refuse_late_answer(type_of<A>, refusal_mode);
+    if (!completing) return self.refuse_late_answer(type_of<A>, mode.refusal);
     result<Reply> outcome{Reply(std::forward<A>(answer))};
     forget_fate(*outcome);
     self.complete_(std::move(outcome));
@@ -153,8 +163,8 @@ class reply_endpoint final : public endpoint {
   ~reply_endpoint() override { ask_->release_holder(); }
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& answer, on_refusal refusal_mode) {
-    return Ask::accept(*static_cast<reply_endpoint&>(to).ask_, std::forward<A>(answer), refusal_mode);
+  static tell_outcome accept(endpoint& to, A&& answer, send_mode mode) {
+    return Ask::accept(*static_cast<reply_endpoint&>(to).ask_, std::forward<A>(answer), mode);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<Reply, reply_endpoint>(type);
@@ -178,40 +188,50 @@ class reply_endpoint final : public endpoint {
 /// Wraps `kernel.next_unique_number()`, because `kernel_state` is incomplete in this header.
 [[nodiscard]] std::uint64_t next_unique_number(kernel_state& kernel);
 
+/// The `request_record::depth` of an ask that this thread makes now.
+[[nodiscard]] std::uint8_t ask_depth_here() noexcept;
+
 /// Sends `make_request(reply_to)` to `target`, and calls `complete(result<Reply>)` exactly once. `complete` may run on
 /// any thread, even before this function returns. `asker` is the actor that asks, if any; `complete` must hold a ref to
 /// it.
 template <typename Reply, typename Request, typename MakeRequest, typename Complete>
 void ask(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Request>& target, MakeRequest&& make_request,
-         duration timeout, Complete&& complete, cell* asker = nullptr) {
+         duration timeout, Complete&& complete, cell* asker = nullptr, std::uint8_t depth = ask_depth_here()) {
   if constexpr (request_message<Request>) {
     if constexpr (!std::is_convertible_v<actor_ref<Reply>, actor_ref<reply_of<Request>>>) {
       warn_of_reply_type<Reply, reply_of<Request>>();
     }
   }
   using ask_type = typed_ask<Reply, std::decay_t<Complete>>;
-  const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel, next_unique_number(*kernel), refs::target(target),
-                                                            timeout, std::forward<Complete>(complete)}};
+  const boost::intrusive_ptr<ask_type> pending{new ask_type{kernel,
+                                                            next_unique_number(*kernel),
+                                                            refs::target(target),
+                                                            {timeout, /*expires=*/is_call<Request>, depth},
+                                                            std::forward<Complete>(complete)}};
   pending->begin(asker);
   if (pending->is_stopped()) return;
   using reply_target = reply_endpoint<Reply, ask_type>;
   const auto reply_to =
       refs::typed<Reply>(endpoint_ptr{new reply_target{pending}}, &reply_target::template accept<Reply>);
   auto request = Request(std::forward<MakeRequest>(make_request)(reply_to));
-  if constexpr (is_call<Request>) request.time = pending->time();
-  pending->set_request_type(held_type(request));
-  if (auto sent = target.try_tell(std::move(request)); !sent) {
-    pending->fail_with(std::move(sent).error(), request_fate::not_delivered);
+  if constexpr (is_call<Request>) {
+    request.time = pending->record().time;
+    pending->record().handled_type = &type_of<decltype(Request::content)>;
   }
+  pending->set_request_type(held_type(request));
+  pending->handle_sent(target ? refs::tell(target, std::move(request), {on_refusal::report, &pending->record()})
+                              : tell_outcome::stopped);
 }
 
 /// Like `ask`, for a request of either kind (request.hpp).
 template <typename Target, askable Request, typename Complete>
 void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Target>& target, Request request,
-                 duration timeout, Complete complete, cell* asker = nullptr) {
+                 // NOLINTNEXTLINE(performance-unnecessary-value-param): `origin` is moved for one kind of request
+                 duration timeout, Complete complete, cell* asker = nullptr, ask_origin origin = ask_origin::here()) {
+  const std::uint8_t depth = origin.depth;
   using reply = answer_type<Request>;
   if constexpr (request_message<Request>) {
-    ask<reply>(kernel, target, with_reply_to(std::move(request)), timeout, std::move(complete), asker);
+    ask<reply>(kernel, target, with_reply_to(std::move(request)), timeout, std::move(complete), asker, depth);
   } else {
     static_assert(accepts_message<Target, Request>, "the actor does not accept this request");
     const auto callee = target.template as<call<Request>>();
@@ -219,8 +239,14 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
       const error cause = unanswerable(*refs::target(target), type_of<Request>);
       return complete(result<reply>{fail(with_fate(cause, request_fate::not_delivered))});
     }
-    auto unwrap = [complete = std::move(complete)](result<call_reply<Request>> answer) mutable {
-      if (!answer) return complete(result<reply>{fail(std::move(answer).error())});
+    origin.handle_call_sent();
+    auto unwrap = [complete = std::move(complete),
+                   origin = std::move(origin)](result<call_reply<Request>> answer) mutable {
+      if (!answer) {
+        origin.handle_call_failed(answer.error());
+        return complete(result<reply>{fail(std::move(answer).error())});
+      }
+      origin.handle_call_ended(answer->queued_time);
       if constexpr (std::is_void_v<reply>) {
         complete(result<void>{});
       } else {
@@ -229,7 +255,7 @@ void ask_request(const std::shared_ptr<kernel_state>& kernel, const actor_ref<Ta
     };
     const auto make_call = [&](const auto& reply_to) { return call<Request>{std::move(request), reply_to}; };
     ask<call_reply<Request>>(kernel, callee.value_or(actor_ref<call<Request>>{}), make_call, timeout, std::move(unwrap),
-                             asker);
+                             asker, depth);
   }
 }
 

@@ -1,25 +1,53 @@
 #include "muster/actor/backlog.hpp"
 
 #include <algorithm>
-
-#include "muster/actor/timer_key.hpp"
+#include <utility>
 
 namespace muster::actor_kernel {
 
-void backlog::handle_expired(const request_time& time, instant now) noexcept {
-  if (now >= until_) *this = {};
-  if (load_ == load::catching_up) load_ = load::overloaded;
-  timeout_ = std::max(timeout_, time.deadline - time.start);
-  until_ = deadline_after(now, timeout_);
+duration wait_limit::of(const request_record& request, instant now) const noexcept {
+  const duration left = request.time.deadline - now;
+  // A caller that is far more patient than those who have given up can still be served.
+  const bool is_strict = request.time.timeout() / 2 <= missed_timeout_.load(std::memory_order_relaxed);
+  // New work is refused before the requests that accepted work waits for.
+  if (request.is_nested()) return is_strict ? left - left / 4 : left;
+  return is_strict ? left / overloaded_divisor_ : left - left / 16;
 }
 
-bool backlog::refuses(const request_time& time, instant now) noexcept {
-  if (now >= until_) return false;
-  if (load_ == load::stalled) load_ = load::catching_up;
-  const duration timeout = time.deadline - time.start;
-  if (load_ != load::overloaded || timeout / 2 > timeout_ || now - time.start <= timeout / 4) return false;
-  until_ = deadline_after(now, timeout_);
-  return true;
+void wait_limit::handle_missed(const request_record& request) noexcept {
+  missed_timeout_.store(std::max(missed_timeout_.load(std::memory_order_relaxed), request.time.timeout()),
+                        std::memory_order_relaxed);
+}
+
+bool backlog::refuses(const request_record& request, instant now) const noexcept {
+  const std::uint32_t ahead = count_.load(std::memory_order_relaxed);
+  return ahead != 0 && pace_.load(std::memory_order_relaxed) * ahead > limit_.of(request, now);
+}
+
+bool backlog::is_stale(const request_record& request, instant now) const noexcept {
+  const instant start = request.time.start;
+  return is_overloaded() && now - start > limit_.of(request, start) && refuses(request, start);
+}
+
+void backlog::handle_missed(const request_record& request) noexcept {
+  if (count_.load(std::memory_order_relaxed) == 0) return;
+  if (!is_overloaded()) {
+    // The pace is measured anew, because one long stall may have caused the miss.
+    pace_.store(duration{0}, std::memory_order_relaxed);
+    pace_samples_ = 0;
+    last_begun_at_ = instant_never;
+  }
+  limit_.handle_missed(request);
+}
+
+void backlog::handle_begun(instant now) noexcept {
+  constexpr std::uint32_t pace_samples_max = 128;
+  if (!is_overloaded()) return;
+  const instant previous = std::exchange(last_begun_at_, now);
+  if (previous == instant_never) return;
+  pace_samples_ = std::min(pace_samples_ + 1, pace_samples_max);
+  const duration pace = pace_.load(std::memory_order_relaxed);
+  pace_.store(pace + (now - previous - pace) / pace_samples_, std::memory_order_relaxed);
 }
 
 }  // namespace muster::actor_kernel

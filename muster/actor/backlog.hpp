@@ -1,27 +1,60 @@
 #pragma once
 
-#include "muster/actor/request.hpp"
+#include <atomic>
+#include <cstdint>
 
+#include "muster/actor/request_record.hpp"
+
+/// The rule by which requests are refused under load; see docs/internals/adr/0035.
 namespace muster::actor_kernel {
 
-/// Decides which calls an actor refuses because it is overloaded. Dropping the expired ones is not enough, because each
-/// of the others would have nearly expired, and be answered too late. See docs/internals/adr/0035.
+/// Says how long a request may be expected to wait in one queue. Thread-safe.
 ///
-/// An actor is *overloaded* if a call expires although the actor has handled another since the last one expired. It
-/// then refuses the calls that have waited for a quarter of their time, until it has refused none for a whole timeout.
-/// Calls that may wait far longer than those that have expired are spared.
-class backlog {
+/// Normally that is nearly all of its remaining time. But a queue that is *overloaded* would then answer each request
+/// just too late, so it allows less. A queue is overloaded from the moment at which it has been too slow for a request
+/// until it is empty. Refusals do not prolong that, so the state ends with the load.
+class wait_limit {
  public:
-  void handle_expired(const request_time& time, instant now) noexcept;
-  /// If the result is false, the actor handles the call.
-  [[nodiscard]] bool refuses(const request_time& time, instant now) noexcept;
+  /// While the queue is overloaded, new work may wait for its remaining time divided by `overloaded_divisor`.
+  explicit wait_limit(std::uint8_t overloaded_divisor) noexcept : overloaded_divisor_{overloaded_divisor} {}
+
+  [[nodiscard]] bool is_overloaded() const noexcept {
+    return missed_timeout_.load(std::memory_order_relaxed) != duration{0};
+  }
+  [[nodiscard]] duration of(const request_record& request, instant now) const noexcept;
+
+  void handle_missed(const request_record& request) noexcept;
+  void handle_empty() noexcept { missed_timeout_.store(duration{0}, std::memory_order_relaxed); }
 
  private:
-  enum class load : std::uint8_t { stalled, catching_up, overloaded };
+  std::atomic<duration> missed_timeout_{duration{0}};  // the longest that the queue has been too slow for
+  const std::uint8_t overloaded_divisor_;
+};
 
-  load load_{load::stalled};
-  duration timeout_{0};            // the longest of the calls that have expired
-  instant until_{instant::min()};  // the other members are void from then on
+/// The requests with a deadline that wait in one mailbox. While it is overloaded, it refuses those that would wait too
+/// long. The wait is the number of requests ahead times the pace at which the actor has begun them since.
+class backlog {
+ public:
+  // Any thread may call these four.
+  [[nodiscard]] bool is_overloaded() const noexcept { return limit_.is_overloaded(); }
+  [[nodiscard]] bool refuses(const request_record& request, instant now) const noexcept;
+  void handle_entered() noexcept { count_.fetch_add(1, std::memory_order_relaxed); }
+  void handle_left() noexcept {
+    if (count_.fetch_sub(1, std::memory_order_relaxed) == 1 && is_overloaded()) limit_.handle_empty();
+  }
+
+  // The actor's turns call these for a request that has left.
+  /// True if the request has waited too long, and so would those behind it. Refusing the oldest ends a backlog soonest.
+  [[nodiscard]] bool is_stale(const request_record& request, instant now) const noexcept;
+  void handle_missed(const request_record& request) noexcept;
+  void handle_begun(instant now) noexcept;
+
+ private:
+  wait_limit limit_{/*overloaded_divisor=*/2};
+  std::atomic<duration> pace_{duration{0}};
+  std::atomic<std::uint32_t> count_{0};
+  std::uint32_t pace_samples_{0};
+  instant last_begun_at_{instant_never};
 };
 
 }  // namespace muster::actor_kernel

@@ -6,6 +6,7 @@
 
 #include "muster/actor/activities.hpp"
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
 namespace muster::actor_kernel {
@@ -24,6 +25,29 @@ class stop_without_waiting_signal final : public envelope {
  public:
   void deliver(cell& to) override { to.deliver_stop_without_waiting(); }
   [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
+};
+
+/// Comes first as a signal, and then as the message of a timer.
+class stall_check final : public envelope {
+ public:
+  stall_check(const stop_schedule& times, bool is_timer) noexcept : times_{times}, is_timer_{is_timer} {}
+  void deliver(cell& to) override {
+    if (!to.has_open_coroutines()) return;
+    if (is_timer_ && to.coroutines().has_stalled(times_, to.now())) return to.deliver_stop_without_waiting();
+    // Even if the time is over, an ask may soon fail by itself, because its target stops too.
+    const duration delay = std::max(times_.patient_until - to.now(), times_.stall_time / 4);
+    to.set_timer(delay, /*period=*/duration{0}, std::make_unique<stall_check>(times_, /*is_timer=*/true));
+  }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
+
+ private:
+  const stop_schedule times_;
+  const bool is_timer_;
+};
+
+class wind_down_signal final : public envelope {
+ public:
+  void deliver(cell& to) override { to.deliver_wind_down(); }
 };
 
 class child_stopped_signal final : public envelope {
@@ -55,18 +79,18 @@ class timer_signal final : public envelope {
   const std::uint64_t number_;
 };
 
-thread_local actor_incarnation running_actor{0};
+thread_local cell* running_actor{nullptr};
 
 /// A turn may run inside another actor's `tell`.
 class running_scope {
  public:
-  explicit running_scope(actor_incarnation actor) noexcept : outer_{std::exchange(running_actor, actor)} {}
+  explicit running_scope(cell& actor) noexcept : outer_{std::exchange(running_actor, &actor)} {}
   running_scope(const running_scope&) = delete;
   running_scope& operator=(const running_scope&) = delete;
   ~running_scope() { running_actor = outer_; }
 
  private:
-  const actor_incarnation outer_;
+  cell* const outer_;
 };
 
 turn_kind turn_kind_of(const spawn_options& options, cell::level tree_level) noexcept {
@@ -90,11 +114,16 @@ cell::cell(init_args&& args)
       lease_{parent_ ? parent_->lease_ : args.run_lease},
       tree_level_{args.tree_level},
       renews_{args.renews},
+
       coroutines_max_{args.options.coroutines_max},
       supervision_{args.options.on_failure},
       capacity_{args.options.mailbox.capacity},
       batch_max_{args.options.batch_max != 0 ? args.options.batch_max : kernel_->batch_max()},
-      actor_type_{args.actor_type} {}
+      actor_type_{args.actor_type},
+      parent_generation_{parent_ ? parent_->generation() : 0},
+      admission_{args.options.sheds, std::move(args.history)} {
+  reset_work();
+}
 
 cell::~cell() {
   while (inbox_ != nullptr) {
@@ -113,7 +142,13 @@ const void* cell::this_thread() noexcept {
   return &marker;
 }
 
-actor_incarnation cell::running_here() noexcept { return running_actor; }
+actor_incarnation cell::running_here() noexcept {
+  return running_actor != nullptr ? running_actor->incarnation() : actor_incarnation{0};
+}
+
+std::uint8_t ask_depth_here() noexcept { return running_actor != nullptr ? running_actor->ask_depth() : 0; }
+
+ask_origin ask_origin::here() { return running_actor != nullptr ? running_actor->origin_of_asks() : ask_origin{}; }
 
 void cell::signal(std::unique_ptr<envelope> item) {
   if (is_decoding_here()) return put_next(std::move(item));
@@ -131,6 +166,7 @@ tell_outcome cell::offer(envelope& item) {
   if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_ && !item.has_credit()) {
     return refuse_full(*item.type(), on_refusal::report);
   }
+  if (item.request && !try_enter(*item.request)) return tell_outcome::overloaded;
   const mailbox::push_result outcome = mailbox_.push(item);
   if (outcome == mailbox::push_result::wake) executor_.execute(*this);
   return outcome == mailbox::push_result::closed ? tell_outcome::stopped : tell_outcome::accepted;
@@ -139,7 +175,7 @@ tell_outcome cell::offer(envelope& item) {
 tell_outcome cell::offer_undecoded(std::unique_ptr<undecoded_message>& message, cell& /*spare*/) {
   const tell_outcome outcome = offer(*message);
   if (outcome == tell_outcome::accepted) (void)message.release();
-  return outcome;
+  return outcome == tell_outcome::overloaded ? refuse_overloaded(*message) : outcome;
 }
 
 void cell::handle_stop(stop_when stop_mode) {
@@ -149,6 +185,12 @@ void cell::handle_stop(stop_when stop_mode) {
 }
 
 void cell::stop_without_waiting() { signal(std::make_unique<stop_without_waiting_signal>()); }
+
+void cell::stop_when_stalled(const stop_schedule& times) {
+  signal(std::make_unique<stall_check>(times, /*is_timer=*/false));
+}
+
+void cell::wind_down() { signal(std::make_unique<wind_down_signal>()); }
 
 void cell::handle_terminated(const endpoint_ptr& stopped) { signal(std::make_unique<terminated_signal>(stopped)); }
 
@@ -164,6 +206,17 @@ void cell::give_up() {
   discard_all(closed.waiting);
   // A turn that is running or scheduled notices the closed mailbox after its current message.
   if (closed.reader_was_idle) executor_.execute(*this);
+}
+
+bool cell::try_enter(request_record& request) {
+  if (admission_.try_enter(request, executor_)) return true;
+  if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+  return false;
+}
+
+tell_outcome cell::refuse_overloaded(const envelope& item) {
+  reject(*kernel_, *this, item, dead_letter_reason::overloaded);
+  return tell_outcome::accepted;
 }
 
 tell_outcome cell::refuse_full(const message_type& type, on_refusal refusal_mode) {
@@ -193,10 +246,10 @@ void cell::discard_all(envelope* list) noexcept {
 }
 
 void cell::discard(std::unique_ptr<envelope> item) noexcept {
-  const message_type* type = item->type();
-  if (type == nullptr) return;  // a signal
+  if (item->type() == nullptr) return;  // a signal
   if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
-  kernel_->dead_letter_sink().publish(refs::any(this), *type, dead_letter_reason::stopped);
+  if (item->request) admission_.handle_left(*item->request);
+  reject(*kernel_, *this, *item, dead_letter_reason::stopped);
   item->handle_discarded(*this);
 }
 
@@ -204,7 +257,7 @@ void cell::discard(std::unique_ptr<envelope> item) noexcept {
 
 // `return executor_.execute(*this)` yields: it ends this turn and schedules the next.
 void cell::run() noexcept {
-  const running_scope scope{incarnation()};
+  const running_scope scope{*this};
   const bool runs_inline = is_at_teller();
   std::size_t budget = runs_inline ? std::min(batch_max_, inline_batch_max) : batch_max_;
   while (true) {
@@ -231,6 +284,10 @@ void cell::run() noexcept {
       next = mailbox_.take();
       if (next == nullptr) {
         if (notify_drained()) continue;
+        if (is_winding_down_ && phase_ != phase::stopping && !has_open_coroutines()) {
+          stop_requested_ = true;
+          continue;
+        }
         // Touch no member after `try_go_idle` succeeds: a new turn on another thread may destroy the cell.
         if (mailbox_.try_go_idle()) return;
         if (mailbox_.closed()) {
@@ -261,7 +318,7 @@ void cell::run() noexcept {
 bool cell::has_lost_lease() const { return lease_ && lease_->has_expired(executor_); }
 
 bool cell::notify_drained() noexcept {
-  if (on_drained_countdown_ == 0 || (has_coroutines_ && coroutines().holds_back())) return false;
+  if (on_drained_countdown_ == 0 || lacks_instance_ || (has_coroutines_ && coroutines().holds_back())) return false;
   on_drained_countdown_ = 0;
   if (phase_ != phase::running || has_lost_lease()) return false;
   run_supervised("on_drained", [&] { call_on_drained(); });
@@ -270,11 +327,20 @@ bool cell::notify_drained() noexcept {
 
 void cell::handle(std::unique_ptr<envelope> item) noexcept {
   const bool is_message = item->type() != nullptr;
+  // Timers and messages to itself could keep an actor that winds down busy for ever.
+  const bool must_wait = lacks_instance_ || (is_winding_down_ && !item->outlives_instance);
+  if (must_wait && phase_ == phase::running && !item->overtakes(*this)) {
+    return was_asked_to_stop_ ? discard(std::move(item)) : stash_.push_back(std::move(item));
+  }
   if (is_message) {
     if (phase_ == phase::stopping && !may_renew()) return discard(std::move(item));
     if (phase_ != phase::running) return stash_.push_back(std::move(item));
     has_handled_message_ = true;
     if (capacity_ != 0) queued_count_.fetch_sub(1, std::memory_order_relaxed);
+    if (item->request && !try_begin(item->request)) return;
+    // A shallow message may have come along with a deep ask. If it kept `needed_depth` from rising, a steady stream of
+    // such pairs would keep the actor from ever moving.
+    if (is_winding_down_) work_.ask_depth = std::max(work_.ask_depth, deeper_than(needed_depth()));
   } else if (phase_ == phase::starting && item->waits_with_messages()) {
     return stash_.push_back(std::move(item));
   }
@@ -284,9 +350,15 @@ void cell::handle(std::unique_ptr<envelope> item) noexcept {
 void undecoded_message::deliver(cell& to) { to.decode_in_turn(*this, to); }
 
 void cell::decode_in_turn(undecoded_message& message, endpoint& receiver) noexcept {
+  const envelope* const former_next = next_link();
   decoding_thread_.store(this_thread(), std::memory_order_relaxed);
   message.decode_for(receiver);
   decoding_thread_.store(nullptr, std::memory_order_relaxed);
+  envelope* const decoded = next_link();
+  if (decoded == former_next || &receiver != this) return;
+  decoded->outlives_instance = message.outlives_instance;
+  decoded->request = message.request;
+  if (message.request) admission_.handle_decoded(*message.request);
 }
 
 envelope*& cell::next_link() noexcept { return has_coroutines_ ? coroutines().next_link(inbox_) : inbox_; }
@@ -298,21 +370,42 @@ void cell::put_next(std::unique_ptr<envelope> item) noexcept {
 }
 
 template <typename Function>
-void cell::run_supervised(std::string_view operation, Function&& function) noexcept {
+bool cell::is_interrupted(std::string_view operation, Function&& function) noexcept {
   try {
     function();
     if (has_coroutines_) resume_coroutines(operation);
+    return false;
   } catch (const std::exception& exception) {
-    handle_failure(operation, exception.what());
+    return handle_failure(operation, exception.what());
   } catch (...) {
-    handle_failure(operation, "an exception that is not a std::exception");
+    return handle_failure(operation, "an exception that is not a std::exception");
   }
-  deadline_ = instant_never;
+}
+
+template <typename Function>
+void cell::run_supervised(std::string_view operation, Function&& function) noexcept {
+  const auto recover = [this] {
+    reset_work();
+    try_replace_instance();
+  };
+  for (bool must_recover = is_interrupted(operation, std::forward<Function>(function)); must_recover;) {
+    must_recover = is_interrupted(operation, recover);
+  }
+  reset_work();
+}
+
+bool cell::try_continue(const work_context& origin) noexcept {
+  if (!is_running() || !has_generation(origin.generation)) return false;
+  work_ = origin;
+  return true;
 }
 
 void cell::resume_coroutines(std::string_view& operation) {
   coroutines().resume_woken(
       operation, [this] { return stop_requested_ || stop_now_.load(std::memory_order_relaxed) || has_lost_lease(); });
+  end_retired_instances();
+  // An actor whose requests do not interleave would serve no ask before its coroutine has ended anyway.
+  if (is_winding_down_ && coroutines_max_ > 1) needed_depth_ = coroutines().ask_depth_min();
   if (!coroutines().empty()) return;
   is_in_on_start_ = false;
   if (was_asked_to_stop_) stop_requested_ = true;
@@ -321,14 +414,18 @@ void cell::resume_coroutines(std::string_view& operation) {
 void cell::start() noexcept {
   phase_ = phase::running;
   has_handled_message_ = false;
-  has_failed_to_start_ = false;
+  has_failed_to_start_ = lacks_instance_ = false;
   is_in_on_start_ = true;
+  reset_work();
   run_supervised("its start", [&] {
     make_instance();
     is_in_on_start_ = has_coroutines_;
     if (has_coroutines_) coroutines().finish_first();
   });
-  if (phase_ != phase::running) return;
+  if (phase_ == phase::running) unstash();
+}
+
+void cell::unstash() noexcept {
   // Stashed messages are older than those in the inbox, so they go first.
   while (!stash_.empty()) {
     put_next(std::move(stash_.back()));
@@ -336,48 +433,28 @@ void cell::start() noexcept {
   }
 }
 
-void cell::handle_failure(std::string_view operation, std::string_view cause) {
-  const bool was_running = phase_ == phase::running;
-  const bool will_restart = was_running && !stop_requested_ && !was_asked_to_stop_ && may_restart();
-  kernel_->write(event{severity::error, "actor_failed"}
-                     .with("actor", address())
-                     .with("type", actor_type_)
-                     .with("doing", operation)
-                     .with("cause", cause)
-                     .with("then", will_restart ? "restart" : "stop"));
-  if (!was_running) return;
-  if (is_in_on_start_) has_failed_to_start_ = true;
-  if (!will_restart) {
-    stop_requested_ = true;
-    return;
-  }
-  cancel_activities();
-  drop_instance();
-  ++generation_;
-  on_drained_countdown_ = 0;
-  phase_ = phase::starting;
-  if (supervision_.backoff > duration{0}) {
-    backoff_timer_ = {deadline_after(executor_.now(), supervision_.backoff), kernel_->next_unique_number()};
-    kernel_->timers().add(backoff_timer_, this);
-  }
-}
-
-bool cell::may_restart() {
-  if (supervision_.on_failure != supervision::action::restart) return false;
-  const instant now = executor_.now();
-  std::erase_if(failure_times_, [&](instant failure) { return now - failure >= supervision_.window; });
-  failure_times_.push_back(now);
-  return failure_times_.size() <= supervision_.restarts_max;
-}
-
 void cell::begin_stop() noexcept {
   phase_ = phase::stopping;
+  needed_depth_ = 0;
+  if (has_open_coroutines()) report_lost_coroutines();
   cancel_activities();
   if (backoff_timer_ != timer_key{}) kernel_->timers().cancel(std::exchange(backoff_timer_, {}));
   if (may_renew()) return;
   for (auto& item : std::exchange(stash_, {})) {
     discard(std::move(item));
   }
+}
+
+void cell::report_lost_coroutines() noexcept {
+  if (!has_passed_on_stop_without_waiting_ && !has_lost_lease()) return;  // the program itself has ended them
+  if (!is_leased()) {
+    return write(
+        event{severity::warning, "coroutines_destroyed"}.with("name", path()).with("count", coroutines().size()));
+  }
+  // Thousands of entities may lose theirs at once, so their region reports the sum.
+  cell* placed = this;
+  while (placed->parent_) placed = placed->parent_.get();
+  placed->lost_coroutines_ += static_cast<std::uint32_t>(coroutines().size());
 }
 
 void cell::end_instance() noexcept {
@@ -387,20 +464,21 @@ void cell::end_instance() noexcept {
   drop_instance();
 }
 
-// An instance that stops before its first message would never empty the mailbox.
 bool cell::may_renew() const {
-  return renews_ && is_stopping_itself_ && has_handled_message_ && !stop_now_.load(std::memory_order_relaxed) &&
-         !has_lost_lease();
+  // An instance that ends before its first message would never empty the mailbox.
+  const bool wants_successor = is_stopping_itself_ ? renews_ && has_handled_message_
+                                                   : is_winding_down_ && !was_asked_to_stop_ && !has_failed_to_start_;
+  return wants_successor && !stop_now_.load(std::memory_order_relaxed) && !has_lost_lease();
 }
 
 bool cell::try_renew() noexcept {
   if (!may_renew()) return false;
-  bool has_work = std::ranges::any_of(stash_, [](const auto& item) { return item->outlives_instance(); });
+  bool has_work = std::ranges::any_of(stash_, [](const auto& item) { return item->outlives_instance; });
   envelope** link = &inbox_;
   while (!has_work) {
     if (*link == nullptr) *link = mailbox_.take();
     if (*link != nullptr) {
-      has_work = (*link)->outlives_instance();
+      has_work = (*link)->outlives_instance;
       link = &(*link)->next;
     } else if (mailbox_.try_close()) {
       return false;
@@ -456,6 +534,14 @@ void cell::deliver_stop_without_waiting() {
   if (may_renew()) stash_.push_back(std::make_unique<stop_without_waiting_signal>());
 }
 
-void cell::deliver_child_stopped(const endpoint_ptr& stopped) { children_.erase(static_cast<cell&>(*stopped)); }
+void cell::deliver_wind_down() {
+  is_winding_down_ = true;
+  if (phase_ == phase::starting) deliver_stop();  // the backoff may be long
+}
+
+void cell::deliver_child_stopped(const endpoint_ptr& stopped) {
+  children_.erase(static_cast<cell&>(*stopped));
+  try_replace_instance();
+}
 
 }  // namespace muster::actor_kernel

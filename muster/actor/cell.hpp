@@ -9,11 +9,13 @@
 #include <vector>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/admission.hpp"
 #include "muster/actor/cell_list.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/actor/lease.hpp"
 #include "muster/actor/mailbox.hpp"
 #include "muster/actor/spawn_options.hpp"
+#include "muster/actor/stop_schedule.hpp"
 #include "muster/actor/timer_key.hpp"
 #include "muster/actor/watcher_set.hpp"
 #include "muster/base/event.hpp"
@@ -26,7 +28,6 @@ using timer_id = strong<struct timer_id_tag, std::uint64_t>;
 namespace actor_kernel {
 
 class coroutine_set;
-struct request_time;
 
 /// Creates a T and returns it as a pointer to Base. `make_unique` would instantiate a `unique_ptr` for every T, and
 /// those instantiations would take a third of the compile time of code that spawns actors.
@@ -66,6 +67,7 @@ class cell : public endpoint, public runnable {
     std::shared_ptr<const lease> run_lease{};  ///< the actor stops when this expires; may be null
     /// If the actor stops itself while an envelope that `outlives_instance` waits, a new instance takes over.
     bool renews{false};
+    std::shared_ptr<handler_history> history{};  ///< of all actors of its kind; null if it has none to share
   };
 
   ~cell() override;
@@ -90,7 +92,7 @@ class cell : public endpoint, public runnable {
   /// Queues a signal, even if the mailbox is full. A closed mailbox drops the signal. Any thread may call this.
   void signal(std::unique_ptr<envelope> item);
   /// Queues a message that is already in an envelope. The cell takes ownership of `item` only if the outcome is
-  /// `accepted`. Any thread may call this.
+  /// `accepted`. It makes no dead letter, and runs no user code. Any thread may call this.
   [[nodiscard]] tell_outcome offer(envelope& item);
   /// Closes the mailbox because the actor system's shutdown has timed out. The actor stops as soon as it can run. Any
   /// thread may call this.
@@ -98,6 +100,17 @@ class cell : public endpoint, public runnable {
   /// Like `stop_when::drained`, but the actor stops as soon as it would have to wait for a coroutine. Any thread may
   /// call this.
   void stop_without_waiting();
+  /// After `times.patient_until`, stops the actor if all its coroutines have stalled. Any thread may call this.
+  void stop_when_stalled(const stop_schedule& times);
+  /// Makes a singleton or an entity stop as soon as it has neither a coroutine nor an envelope that
+  /// `outlives_instance`. It handles its queued messages, but of the later ones only those. Any thread may call this.
+  void wind_down();
+  /// While the actor winds down, its coroutines may need it to serve the asks of this depth and deeper ones. The result
+  /// is 0 if they need none. Any thread may call this.
+  [[nodiscard]] std::uint8_t needed_depth() const noexcept { return needed_depth_.load(std::memory_order_relaxed); }
+  /// How many coroutines of a singleton or an entity, and of its children, were destroyed because it had to leave this
+  /// node. Any thread may call this.
+  [[nodiscard]] std::size_t lost_coroutines() const noexcept { return lost_coroutines_; }
   /// False if the actor has neither messages nor a turn. It may still have coroutines. Any thread may call these two.
   [[nodiscard]] bool is_busy() const noexcept { return !mailbox_.is_idle(); }
   [[nodiscard]] bool may_have_coroutines() const noexcept { return has_coroutines_; }
@@ -135,16 +148,34 @@ class cell : public endpoint, public runnable {
   timer_id set_timer(duration delay, duration period, std::unique_ptr<envelope> item);
   bool cancel_timer(timer_id id);
   [[nodiscard]] coroutine_set& coroutines();
-  /// Returns false for a call that has expired or is refused (`backlog`), and makes it a dead letter.
+  [[nodiscard]] bool has_open_coroutines() const noexcept;
+  /// Returns false for a call that has expired or probably would, and makes it a dead letter.
   [[nodiscard]] bool admit_call(const request_time& time, const message_type& type, const any_ref& reply_to);
+  void handle_blocking_call() {
+    is_in_on_start_ ? admission_.handle_blocking_start() : admission_.handle_blocking_call(work_);
+  }
+  /// Returns the `call_reply::queued_time` of the current request.
+  duration handle_answered() { return admission_.handle_answered(work_, executor_); }
+  [[nodiscard]] ask_origin origin_of_asks() { return admission_.origin_of_asks(work_); }
   /// The deadline of the call that the actor is handling, or `instant_never`.
-  [[nodiscard]] instant deadline() const noexcept { return deadline_; }
-  /// Increases with each restart, so that answers meant for an earlier instance can be dropped.
-  [[nodiscard]] std::uint64_t generation() const noexcept { return generation_; }
+  [[nodiscard]] instant deadline() const noexcept {
+    return work_.request ? work_.request->time.deadline : instant_never;
+  }
+  [[nodiscard]] std::uint8_t ask_depth() const noexcept { return work_.ask_depth; }
+  /// Identifies the instance whose code runs, so that answers meant for one that has ended can be dropped.
+  [[nodiscard]] std::uint64_t generation() const noexcept { return work_.generation; }
+  [[nodiscard]] bool has_generation(std::uint64_t generation) const noexcept;
+  /// The context for a callback that the running code arranges. Pass it to `try_continue` before the callback runs.
+  [[nodiscard]] work_context later_work() const noexcept { return {nullptr, work_.generation, work_.ask_depth}; }
+  /// Returns false if that context's instance has ended.
+  [[nodiscard]] bool try_continue(const work_context& origin) noexcept;
+  [[nodiscard]] bool is_in_on_start() const noexcept { return is_in_on_start_; }
 
   // Envelopes call these functions during the actor's turn.
   void deliver_stop();
   void deliver_stop_without_waiting();
+  void deliver_wind_down();
+  void deliver_end_of_retirement(std::uint64_t generation);
   void deliver_child_stopped(const endpoint_ptr& stopped);
   void deliver_terminated(const endpoint_ptr& stopped);
   void deliver_timer(std::uint64_t number);
@@ -161,12 +192,16 @@ class cell : public endpoint, public runnable {
 
   /// Queues a message. Any thread may call this.
   template <typename Envelope, typename... Args>
-  [[nodiscard]] tell_outcome post(const message_type& type, on_refusal refusal_mode, Args&&... args) {
+  [[nodiscard]] tell_outcome post(const message_type& type, send_mode mode, Args&&... args) {
     const bool comes_next = is_decoding_here();
     if (capacity_ != 0 && queued_count_.fetch_add(1, std::memory_order_relaxed) >= capacity_ && !comes_next) {
-      return refuse_full(type, refusal_mode);
+      return refuse_full(type, mode.refusal);
     }
     auto item = make_envelope<Envelope>(std::forward<Args>(args)...);
+    if (mode.request != nullptr) {
+      item->request = mode.request;
+      if (!try_enter(*mode.request)) return refuse_overloaded(*item);
+    }
     if (comes_next) {
       put_next(std::move(item));
       return tell_outcome::accepted;
@@ -183,7 +218,7 @@ class cell : public endpoint, public runnable {
     }
     // If the message is a variant, the dead letter names the alternative that it holds.
     const message_type* const item_type = item->type();
-    return refuse_stopped(item_type != nullptr ? *item_type : type, refusal_mode);
+    return refuse_stopped(item_type != nullptr ? *item_type : type, mode.refusal);
   }
 
   void publish_unhandled(const message_type& type);
@@ -206,6 +241,7 @@ class cell : public endpoint, public runnable {
   virtual void call_on_drained() = 0;
   virtual void call_on_terminated(terminated notice) = 0;
   virtual void drop_instance() noexcept = 0;
+  [[nodiscard]] virtual std::shared_ptr<void> release_instance() = 0;
   /// Drops the constructor arguments that were kept for restarts. They may hold a ref to this actor, which would form a
   /// reference cycle.
   virtual void drop_factory() noexcept = 0;
@@ -220,17 +256,36 @@ class cell : public endpoint, public runnable {
   [[nodiscard]] envelope*& next_link() noexcept;
   void put_next(std::unique_ptr<envelope> item) noexcept;
 
+  [[nodiscard]] bool try_enter(request_record& request);
   tell_outcome refuse_full(const message_type& type, on_refusal refusal_mode);
   tell_outcome refuse_stopped(const message_type& type, on_refusal refusal_mode);
+
+  /// The ask fails with the reason, so its sender has nothing left to do.
+  tell_outcome refuse_overloaded(const envelope& item);
+  /// Makes the request the current work, unless its caller has withdrawn it.
+  [[nodiscard]] bool try_begin(const request_ptr& request);
+
+  // In supervision.cpp.
+  /// Returns true if the actor's coroutines run on.
+  [[nodiscard]] bool handle_failure(std::string_view operation, std::string_view cause);
+  /// Records a failure and returns whether `supervision_` allows another restart.
+  [[nodiscard]] bool may_restart();
+  void retire_instance();
+  /// After `retire_instance`, makes the next instance as soon as the names of the children are free.
+  void try_replace_instance();
+  void unstash() noexcept;
+  /// Ends the timers and children of the retired instances that have no coroutine left.
+  void end_retired_instances();
 
   /// Calls `function`, and resumes the coroutines that it has woken. If one of them throws, logs the failure and
   /// restarts or stops the actor.
   template <typename Function>
   void run_supervised(std::string_view operation, Function&& function) noexcept;
+  /// One attempt of `run_supervised`. Returns true after an exception that the coroutines have survived.
+  template <typename Function>
+  [[nodiscard]] bool is_interrupted(std::string_view operation, Function&& function) noexcept;
   void resume_coroutines(std::string_view& operation);
-  void handle_failure(std::string_view operation, std::string_view cause);
-  /// Records a failure and returns whether `supervision_` allows another restart.
-  [[nodiscard]] bool may_restart();
+  void reset_work() noexcept { work_ = {nullptr, generation_, is_leased() ? std::uint8_t{1} : std::uint8_t{0}}; }
   /// Calls `on_drained` if the actor requested it, and returns whether it did.
   bool notify_drained() noexcept;
   /// True if the actor is running, no stop is requested, and the next message (if any) may be handled inside `tell`.
@@ -248,6 +303,7 @@ class cell : public endpoint, public runnable {
   /// Ends the instance's coroutines, timers and watches, and asks its children to stop.
   void cancel_activities() noexcept;
   void begin_stop() noexcept;
+  void report_lost_coroutines() noexcept;
   void end_instance() noexcept;
   [[nodiscard]] bool may_renew() const;
   /// See `init_args::renews`. If no such envelope waits, closes the mailbox.
@@ -263,17 +319,22 @@ class cell : public endpoint, public runnable {
   const std::shared_ptr<const lease> lease_;  // null for most actors; children share their parent's
   const level tree_level_;
   const bool renews_;
+
   const std::uint32_t coroutines_max_;
   const supervision supervision_;
   const std::size_t capacity_;
   const std::size_t batch_max_;
   const std::string_view actor_type_;
+  const std::uint64_t parent_generation_;
 
   // Any thread may use these members.
   mailbox mailbox_;
   std::atomic<std::size_t> queued_count_{0};           // queued messages; counted only if there is a capacity
   std::atomic<const void*> decoding_thread_{nullptr};  // set during `decode_in_turn`
   std::atomic<bool> stop_now_{false};
+  std::atomic<std::uint8_t> needed_depth_{0};
+  std::atomic<std::uint32_t> lost_coroutines_{0};
+  admission admission_;
   watcher_set watchers_;
 
   // Used by the parent's turns or, for a top-level actor, under the lock of the actor system's directory.
@@ -285,6 +346,8 @@ class cell : public endpoint, public runnable {
   bool stop_requested_{false};
   bool is_stopping_itself_{false};
   bool was_asked_to_stop_{false};
+  bool is_winding_down_{false};
+  bool lacks_instance_{false};       // it runs, but only the coroutines of retired instances
   bool has_handled_message_{false};  // the current instance
   bool has_failed_to_start_{false};
   bool is_in_on_start_{false};  // or in the constructor; lasts until the coroutines of `on_start` have ended
@@ -292,8 +355,9 @@ class cell : public endpoint, public runnable {
   // Each of these requests goes to the children only once, however often this actor gets it.
   bool has_passed_on_stop_now_{false};
   bool has_passed_on_stop_without_waiting_{false};
-  std::uint64_t generation_{0};
-  instant deadline_{instant_never};
+  std::uint64_t generation_{0};  // of the newest instance
+  work_context work_;
+
   std::vector<std::unique_ptr<envelope>> stash_;  // messages that wait for the next instance
   cell_list children_;
   std::unique_ptr<activities> activities_;  // null until the first watch, timer or coroutine; many actors have none

@@ -96,7 +96,7 @@ class conflated_ref {
     if (accept_token_ == nullptr) return target_.tell(std::move(message));
     if (slot_->put(std::make_unique<M>(std::move(message)))) {
       (void)accept_token_(*actor_kernel::refs::target(target_), actor_kernel::slot_token<M>{slot_},
-                          actor_kernel::on_refusal::dead_letter);
+                          actor_kernel::send_mode{});
     }
   }
 

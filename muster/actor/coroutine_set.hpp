@@ -2,57 +2,81 @@
 
 #include <coroutine>
 #include <cstddef>
+#include <cstdint>
 #include <exception>
 #include <functional>
 #include <list>
+#include <map>
 #include <memory>
 #include <string_view>
 #include <vector>
 
 #include "muster/actor/mailbox.hpp"
+#include "muster/actor/stop_schedule.hpp"
 #include "muster/base/instant.hpp"
 
 namespace muster::actor_kernel {
 
-/// Owns the unfinished coroutines of an actor's instance, and decides which envelopes must wait for them. Only the
+class work_state;
+
+/// Owns the unfinished coroutines of an actor, and decides which envelopes must wait for them. Only the
 /// actor's turns use it.
 ///
 /// An envelope that is *held back* stays in the cell's inbox. So it keeps its place and counts towards the mailbox's
 /// capacity, and a stop or restart treats it like any other.
+///
+/// An instance that is *retired* gets no more messages, and lives here until its coroutines have ended.
 class coroutine_set {
  public:
   struct entry {
-    std::coroutine_handle<> frame{};              ///< set when the coroutine waits
-    std::string_view operation{};                 ///< for the log: what the actor was doing when the coroutine began
-    instant deadline{instant_never};              ///< of the request that has begun it
+    std::coroutine_handle<> frame{};  ///< set when the coroutine waits
+    std::string_view operation{};     ///< for the log: what the actor was doing when the coroutine began
+    work_context context{};
+    const work_state* awaited{nullptr};           ///< valid while the coroutine waits
     std::vector<std::shared_ptr<void>> tokens{};  ///< see `hold_until_ended`
   };
   using position = std::list<entry>::iterator;
 
-  /// `deadline` is the actor's current one. Each coroutine gets back the value that it has begun with.
-  coroutine_set(std::size_t size_max, instant& deadline) noexcept : size_max_{size_max}, deadline_{deadline} {}
+  /// `context` is the actor's current one. Each coroutine gets back the value that it has begun with.
+  coroutine_set(std::size_t size_max, work_context& context) noexcept : size_max_{size_max}, context_{context} {}
 
-  [[nodiscard]] position add() { return entries_.insert(entries_.end(), entry{.deadline = deadline_}); }
+  [[nodiscard]] position add();
   /// Called while the coroutine is destroyed.
-  void remove(position ended) noexcept { entries_.erase(ended); }
+  void remove(position ended) noexcept;
   [[nodiscard]] bool empty() const noexcept { return entries_.empty(); }
+  [[nodiscard]] std::size_t size() const noexcept { return entries_.size(); }
+  /// The lowest depth of the asks that the coroutines make, or 0 if there is no coroutine.
+  [[nodiscard]] std::uint8_t ask_depth_min() const noexcept;
+  /// True if each coroutine has stalled.
+  [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept;
   void destroy_all() noexcept;
   /// Keeps a copy of `token` until the present coroutines have ended.
   void hold_until_ended(const std::shared_ptr<void>& token) {
     for (entry& waiting : entries_) waiting.tokens.push_back(token);
   }
 
+  /// Returns the latest deadline of the instance's open requests, or `instant::min()`.
+  instant retire(std::uint64_t generation, std::shared_ptr<void> instance);
+  /// Destroys the coroutines of a retired instance, and returns their number.
+  std::size_t destroy_retired(std::uint64_t generation) noexcept;
+  [[nodiscard]] bool is_retired(std::uint64_t generation) const noexcept { return retired_.contains(generation); }
+  /// Destroys the retired instances that have no coroutine left, and returns their generations.
+  [[nodiscard]] std::vector<std::uint64_t> drop_ended_instances();
+
   void wake(position waiter) { woken_.push_back(waiter); }
   /// Keeps the first exception for `resume_woken`. If a coroutine threw it directly, compilers would disagree on who
   /// destroys the frame.
   void handle_exception(std::exception_ptr exception) noexcept;
   /// Call it after each `operation` of the actor. If a coroutine has failed, throws its exception, and leaves its
-  /// operation in the argument. Resumes no further one once `is_ending` is true.
+  /// operation in the argument; the next call goes on with the others. Resumes no further one once `is_ending` is true.
   void resume_woken(std::string_view& operation, const std::function<bool()>& is_ending);
 
   /// Holds back envelopes until no coroutine is left, even if more may interleave.
   void finish_first() noexcept { must_finish_ = true; }
-  [[nodiscard]] bool holds_back() const noexcept { return must_finish_ || entries_.size() >= size_max_; }
+  /// The coroutines of retired instances have as many places again, so that new requests seldom wait for them.
+  [[nodiscard]] bool holds_back() const noexcept {
+    return must_finish_ || entries_.size() - retired_count_ >= size_max_ || entries_.size() >= 2 * size_max_;
+  }
   /// The link to the first envelope in `inbox` that is not held back.
   [[nodiscard]] envelope*& next_link(envelope*& inbox) const noexcept {
     return holds_back() && last_held_ != nullptr ? last_held_->next : inbox;
@@ -61,12 +85,20 @@ class coroutine_set {
   [[nodiscard]] bool try_hold_back(envelope& next, const cell& owner) noexcept;
 
  private:
+  struct retired_instance {
+    std::shared_ptr<void> instance;
+    std::size_t coroutine_count;
+  };
+
   void label_new_entries(std::string_view operation) noexcept;
 
   const std::size_t size_max_;
-  instant& deadline_;
+  work_context& context_;
   std::list<entry> entries_;  // oldest first
   std::vector<position> woken_;
+  std::map<std::uint64_t, retired_instance> retired_;  // by generation
+  std::size_t retired_count_{0};                       // the coroutines of all of them
+  bool has_ended_instance_{false};
   std::exception_ptr exception_;
   bool must_finish_{false};
   // No envelope up to this one overtakes. The mark outlasts a request, so a long backlog is searched only once.

@@ -27,6 +27,7 @@ dead_letter_reason actor_kernel::reason_of(tell_outcome outcome) noexcept {
     case tell_outcome::unsendable:
     case tell_outcome::too_large: return dead_letter_reason::unsendable;
     case tell_outcome::stopped: return dead_letter_reason::stopped;
+    case tell_outcome::overloaded: return dead_letter_reason::overloaded;
     default: return dead_letter_reason::unreachable;
   }
 }

@@ -25,8 +25,8 @@ enum class dead_letter_reason : std::uint8_t {
   unsendable,
   /// The link to the actor's node was given up before that node had acknowledged the message.
   may_have_arrived,
-  expired,     ///< the request has waited in the mailbox until its caller had given up
-  overloaded,  ///< the actor was so far behind that it refused the request
+  expired,     ///< the request has waited until its caller had given up
+  overloaded,  ///< the request was refused because it would probably have expired
 };
 inline constexpr std::size_t dead_letter_reasons = 8;
 

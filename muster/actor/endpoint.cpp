@@ -41,6 +41,7 @@ tl::unexpected<error> refusal_of(tell_outcome outcome, const endpoint& to) {
     case tell_outcome::too_large:
       return fail(errc::limit_exceeded,
                   "the message for {} is too large to send; shorten it or raise cluster.frame-bytes-max", to.address());
+    case tell_outcome::overloaded: return fail(errc::limit_exceeded, "{} is overloaded", to.address());
     case tell_outcome::unreachable:
       return fail(errc::unavailable, "the node of {} cannot be reached now", to.address());
   }

@@ -28,6 +28,7 @@ namespace actor_kernel {
 class cell;
 class endpoint;
 class kernel_state;
+class request_record;
 class undecoded_message;
 using endpoint_ptr = boost::intrusive_ptr<endpoint>;
 
@@ -39,9 +40,14 @@ enum class tell_outcome : std::uint8_t {
   unreachable,  ///< the actor's node cannot be reached
   unsendable,   ///< messages of this type cannot leave the process
   too_large,    ///< the message is too large to send to another node
+  overloaded,   ///< the request would probably expire before it is answered
 };
 /// Whether a refused message becomes a dead letter or is only reported to the sender.
 enum class on_refusal : std::uint8_t { dead_letter, report };
+struct send_mode {
+  on_refusal refusal{on_refusal::dead_letter};
+  request_record* request{nullptr};  ///< set if the message is the request of an ask
+};
 
 /// What is known about a request whose ask has failed. One that was not delivered is safe to repeat.
 enum class request_fate : std::uint8_t { unknown, not_delivered };
@@ -50,7 +56,7 @@ enum class request_fate : std::uint8_t { unknown, not_delivered };
 
 /// A function that passes a message to an endpoint. The endpoint must accept type M. The message may be moved from.
 template <typename M>
-using acceptor = tell_outcome (*)(endpoint&, M&&, on_refusal);
+using acceptor = tell_outcome (*)(endpoint&, M&&, send_mode);
 using erased_acceptor = void (*)();
 
 /// The target of a ref, such as a local actor (`cell`), an ask that waits for its reply (`pending_ask`), or a remote
@@ -108,8 +114,6 @@ class endpoint {
   /// Called on a `pending_ask` when another node has dropped its ref for the reply (`reply_to`) without answering. The
   /// argument is the path to which that ref had been sent, or empty.
   virtual void handle_unanswered(std::string_view) {}
-  /// Called on a `pending_ask` when a message to this address, which holds its `reply_to`, was reported as lost.
-  virtual void handle_undelivered(const actor_address& /*to*/, const error& /*cause*/, request_fate /*fate*/) {}
   /// If this endpoint is the `reply_to` of an ask, fails that ask with the error; otherwise returns false. The asked
   /// actor calls this when the reply type cannot express the error.
   virtual bool try_fail_ask(const error&) { return false; }
@@ -159,8 +163,8 @@ template <typename M, typename Endpoint>
 
 [[nodiscard]] std::strong_ordering compare_actors(const endpoint& a, const endpoint& b);
 
-/// Converts a `tell_outcome` to a result. The error is `limit_exceeded` for `full` and `too_large`, `unsupported` for
-/// `unsendable`, and `unavailable` for the other failures.
+/// Converts a `tell_outcome` to a result. The error is `limit_exceeded` for `full`, `too_large` and `overloaded`,
+/// `unsupported` for `unsendable`, and `unavailable` for the other failures.
 [[nodiscard]] result<void> to_result(tell_outcome outcome, const endpoint& to);
 
 }  // namespace actor_kernel

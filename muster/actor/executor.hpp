@@ -81,6 +81,8 @@ class actor_executor {
   virtual void hand_over() {}
 
   [[nodiscard]] virtual instant now() const = 0;
+  /// How long a blocking turn that is scheduled now will probably take to end, or 0 if no such turn waits for a thread.
+  [[nodiscard]] virtual duration blocking_delay() const { return duration{0}; }
 
   /// Runs `work` once, at `wake_time` or soon after. A later call for the same runnable replaces a pending one, and
   /// `instant_never` cancels it.

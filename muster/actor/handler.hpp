@@ -71,11 +71,16 @@ struct answer_sender {
   actor_ref<Sent> reply_to;
 
   void send(result<Reply> outcome) const {
+    [[maybe_unused]] const duration queued_time = handler_cell->handle_answered();
     if (!outcome) return answer_with_error(*handler_cell, reply_to, outcome.error());
-    if constexpr (std::is_void_v<Reply>) {
+    if constexpr (!is_call_reply<Sent> && std::is_void_v<Reply>) {
       reply_to.tell(Sent{});
-    } else {
+    } else if constexpr (!is_call_reply<Sent>) {
       reply_to.tell(Sent{*std::move(outcome)});
+    } else if constexpr (std::is_void_v<Reply>) {
+      reply_to.tell(Sent{{}, queued_time});
+    } else {
+      reply_to.tell(Sent{*std::move(outcome), queued_time});
     }
   }
 

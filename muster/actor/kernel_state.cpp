@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "muster/actor/settling.hpp"
-
 namespace muster::actor_kernel {
 
 kernel_state::kernel_state(options settings, actor_executor& runs_on)
@@ -115,6 +113,13 @@ void kernel_state::remove_ask(const endpoint& pending) {
   });
 }
 
+boost::intrusive_ptr<pending_ask> kernel_state::find_ask(std::uint64_t number) const {
+  return directory_.with([&](const directory& locked) {
+    const auto found = locked.asks.find(number);
+    return found != locked.asks.end() ? found->second : nullptr;
+  });
+}
+
 void kernel_state::fail_asks(const std::function<bool(const pending_ask&)>& matches, const error& cause) {
   std::vector<boost::intrusive_ptr<pending_ask>> unanswered;
   directory_.with([&](const directory& locked) {
@@ -202,11 +207,11 @@ void kernel_state::run_step(const shutdown_step& next) {
   stop_system_actors();
 }
 
-std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors() const {
+std::vector<boost::intrusive_ptr<cell>> kernel_state::active_user_actors(placed_actors placed) const {
   std::vector<boost::intrusive_ptr<cell>> active;
   directory_.with([&](const directory& locked) {
     for (const auto& [path, target] : locked.by_path) {
-      if (!path.starts_with("/user/") || target->is_leased()) continue;
+      if (!path.starts_with("/user/") || (placed == placed_actors::left_out && target->is_leased())) continue;
       if (target->is_busy() || target->may_have_coroutines()) active.push_back(target);
     }
   });
@@ -223,28 +228,29 @@ bool kernel_state::hold_until_asks_end(const std::shared_ptr<void>& token) {
   });
 }
 
-instant kernel_state::settling_deadline(std::optional<duration> timeout) const {
-  const auto of_shutdown = directory_.with([](const directory& locked) { return locked.settling_deadline; });
-  return of_shutdown.value_or(deadline_after(executor_.now(), timeout.value_or(options_.shutdown_timeout) / 10 * 8));
+stop_schedule kernel_state::stop_times(std::optional<duration> timeout) const {
+  const auto of_shutdown = directory_.with([](const directory& locked) { return locked.stop_times; });
+  return of_shutdown.value_or(stop_schedule{executor_.now(), timeout.value_or(options_.shutdown_timeout)});
 }
 
 void kernel_state::begin_shutdown(std::optional<duration> timeout) {
-  const instant deadline = settling_deadline(timeout);
+  const stop_schedule times = stop_times(timeout);
   const bool is_first = directory_.with([&](directory& locked) {
     if (locked.current_phase != phase::running) return false;
     locked.current_phase = phase::leaving;
-    locked.settling_deadline = deadline;
+    locked.stop_times = times;
     return true;
   });
   if (!is_first) return;
-  auto settle_and_stop = [self = shared_from_this(), deadline] {
-    settle(self, deadline, [self] { self->stop_user_actors(); });
+  auto settle_and_stop = [self = shared_from_this(), times] {
+    settle(self, times, placed_actors::left_out, [self, times] { self->stop_user_actors(times); });
   };
   if (const auto cluster_route = route()) return cluster_route->begin_leave(std::move(settle_and_stop));
   settle_and_stop();
 }
 
-void kernel_state::stop_user_actors() {
+void kernel_state::stop_user_actors(const stop_schedule& times) {
+  for (const auto& active : active_user_actors(placed_actors::left_out)) active->stop_when_stalled(times);
   run_step(directory_.with([](directory& locked) {
     if (locked.current_phase != phase::leaving) return shutdown_step{};
     locked.current_phase = phase::stopping_user;
@@ -260,7 +266,7 @@ void kernel_state::stop_user_actors() {
 result<void> kernel_state::shutdown(duration timeout) {
   const instant start_time = executor_.now();
   begin_shutdown(timeout);
-  if (executor_.wait(stopped_, deadline_after(start_time, timeout / 10 * 9))) return {};
+  if (executor_.wait(stopped_, stop_schedule{start_time, timeout}.drained_by)) return {};
   stop_draining();
   if (executor_.wait(stopped_, deadline_after(start_time, timeout / 20 * 19))) return {};
   stop_system_actors();

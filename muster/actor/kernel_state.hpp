@@ -21,6 +21,7 @@
 #include "muster/actor/log_relay.hpp"
 #include "muster/actor/mount.hpp"
 #include "muster/actor/remote.hpp"
+#include "muster/actor/settling.hpp"
 #include "muster/actor/timer_queue.hpp"
 #include "muster/base/event.hpp"
 
@@ -74,6 +75,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Returns false after shutdown, because timers do not run then and the ask would never time out.
   [[nodiscard]] bool add_ask(boost::intrusive_ptr<pending_ask> pending);
   void remove_ask(const endpoint& pending);
+  /// Null if the ask has ended.
+  [[nodiscard]] boost::intrusive_ptr<pending_ask> find_ask(std::uint64_t number) const;
   /// Fails all asks to actors on that node.
   void handle_unreachable(const actor_node& unreachable_node);
   /// Fails the asks with this type of request to the singleton or entity at this path, whose host cannot read it.
@@ -90,24 +93,22 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   [[nodiscard]] std::size_t actor_count() const;
 
   // For `settle`.
-  /// The actors below /user that are busy or may have coroutines, oldest first. Singletons and entities are left out,
-  /// because their hand-over has a timeout of its own.
-  [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors() const;
+  /// The actors below /user that are busy or may have coroutines, oldest first.
+  [[nodiscard]] std::vector<boost::intrusive_ptr<cell>> active_user_actors(placed_actors placed) const;
   /// Keeps a copy of `token`, unless it is null, until the asks that are open now have ended. Returns false if there
   /// are none.
   bool hold_until_asks_end(const std::shared_ptr<void>& token);
   /// While this is true, the requests of other nodes are refused, so that they go to another instance.
   [[nodiscard]] bool is_settling() const noexcept { return settlers.load(std::memory_order_relaxed) != 0; }
-  /// When the shutdown must have settled, or else a stop that begins now.
-  [[nodiscard]] instant settling_deadline(std::optional<duration> timeout = {}) const;
+  /// The schedule of the shutdown, or else of a stop that begins now.
+  [[nodiscard]] stop_schedule stop_times(std::optional<duration> timeout = {}) const;
   std::atomic<std::size_t> settlers{0};
   std::atomic<std::size_t> owed_answers{0};  ///< see `remote_target::handle_ref_received`
 
   /// The default timeout is `options::shutdown_timeout`. It bounds only the wait of `settle`.
   void begin_shutdown(std::optional<duration> timeout = {});
   [[nodiscard]] bool has_stopped() const noexcept { return stopped_.load(std::memory_order_acquire); }
-  /// Begins the shutdown if necessary and waits for it. After 80% of `timeout`, the user actors are stopped even if
-  /// they have not settled. After 90%, queued messages are dropped. After 95%,
+  /// Begins the shutdown if necessary and waits for it. It follows the `stop_schedule`. After 95% of `timeout`,
   /// the system actors (those made by `spawn_system`) stop even if user actors are busy; stopping them makes the node
   /// leave its cluster. After `timeout`, the call stops waiting and names the busy actors in a `timed_out` error.
   [[nodiscard]] result<void> shutdown(duration timeout);
@@ -137,8 +138,8 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
     std::map<observer_key, std::function<void()>> observers;
     std::vector<std::pair<std::string, std::weak_ptr<mount>>> mounts;
     phase current_phase{phase::running};
-    std::optional<instant> settling_deadline;  // set when the shutdown begins
-    std::uint64_t awaited_actor{0};            // the incarnation of the system actor that was last asked to stop
+    std::optional<stop_schedule> stop_times;  // set when the shutdown begins
+    std::uint64_t awaited_actor{0};           // the incarnation of the system actor that was last asked to stop
     stop_when stop_mode{stop_when::drained};
   };
   struct shutdown_step {
@@ -157,7 +158,7 @@ class kernel_state : public std::enable_shared_from_this<kernel_state> {
   /// Returns the next step of the shutdown. The step is empty while the shutdown waits for an actor to stop.
   [[nodiscard]] static shutdown_step advance_shutdown(directory& locked);
   void run_step(const shutdown_step& next);
-  void stop_user_actors();
+  void stop_user_actors(const stop_schedule& times);
   /// Makes actors stop after their current message, so that their queued messages become dead letters.
   void stop_draining();
   /// Begins to stop the system actors, even if user actors are still busy or their messages are on their way.

@@ -4,6 +4,7 @@
 #include <cstdint>
 
 #include "muster/actor/message_name.hpp"
+#include "muster/actor/request_record.hpp"
 
 namespace muster::actor_kernel {
 
@@ -23,8 +24,6 @@ class envelope {
   /// The message's type, or null for a signal. An undelivered signal is not a dead letter.
   [[nodiscard]] virtual const message_type* type() const noexcept { return nullptr; }
 
-  /// True for a message that is meant for an entity's key, and not for one instance of it.
-  [[nodiscard]] virtual bool outlives_instance() const noexcept { return false; }
   /// True for a message whose sender has waited for room. A full mailbox takes it, because the sender cannot repeat it.
   [[nodiscard]] virtual bool has_credit() const noexcept { return false; }
   /// True for a signal that stays behind the messages before it while they wait for the actor's next instance.
@@ -36,6 +35,9 @@ class envelope {
   virtual void handle_discarded(const cell& /*receiver*/) {}
 
   envelope* next{nullptr};
+  request_ptr request;  ///< null unless the message is the request of an ask
+  /// True for a message that is meant for the key of a singleton or an entity, and not for one instance of it.
+  bool outlives_instance{false};
 };
 
 /// A lock-free queue with many writers and one reader. It also records whether the reader is idle. Writers push onto an

@@ -1,8 +1,5 @@
 #include "muster/actor/remote.hpp"
 
-#include <algorithm>
-#include <charconv>
-
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
@@ -35,19 +32,6 @@ tell_outcome outcome_of(errc code) noexcept {
   }
 }
 
-/// `message::write_ref` writes the node after the path and the actor's number, and `cluster::write_address` before
-/// them.
-bool stands_beside_path(const actor_node& node, byte_view before, byte_view after) {
-  byte_reader ref{after};
-  (void)ref.u64();
-  if (ref.string() == node.name && ref.u64() == node.incarnation.value()) return true;
-  byte_writer address;
-  address.string(node.name);
-  address.size(node.incarnation.value());
-  const bytes start = std::move(address).take();
-  return before.size() >= start.size() && std::ranges::equal(before.last(start.size()), start);
-}
-
 }  // namespace
 
 decoding_scope::decoding_scope(std::string_view path, const actor_address* address, endpoint* receiver,
@@ -63,20 +47,7 @@ endpoint* decoding_scope::receiver_at(const actor_address& address) noexcept {
 
 instant decoding_scope::arrival() noexcept { return decoding.arrival; }
 
-std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& asker) {
-  const std::string_view text{reinterpret_cast<const char*>(content.data()), content.size()};
-  std::vector<std::uint64_t> numbers;
-  for (auto at = text.find(ask_path_prefix, 1); at != text.npos; at = text.find(ask_path_prefix, at + 1)) {
-    // Such a path is short, so one byte before it gives its size.
-    const std::string_view path = text.substr(at, content[at - 1]);
-    if (path.size() <= ask_path_prefix.size()) continue;
-    std::uint64_t number = 0;
-    const char* const end = path.data() + path.size();
-    if (std::from_chars(path.data() + ask_path_prefix.size(), end, number).ptr != end) continue;
-    if (stands_beside_path(asker, content.first(at - 1), content.subspan(at + path.size()))) numbers.push_back(number);
-  }
-  return numbers;
-}
+std::string ask_path(std::uint64_t number) { return numbered_path("/system/ask", "/", number); }
 
 bool remote_target::stands_for_key() const noexcept {
   return incarnation() == any_incarnation && is_path_of_key(path());
@@ -89,38 +60,46 @@ bool remote_target::has_room() const {
 
 void remote_target::handle_ref_received() {
   if (!path().starts_with(ask_path_prefix)) return;
-  if (!owes_answer_.exchange(true, std::memory_order_relaxed)) ++kernel_->owed_answers;
   if (is_path_of_key(decoding.path)) asked_path_ = decoding.path;
+  if (owes_answer_.exchange(true, std::memory_order_relaxed)) return;
+  // Singletons and entities still get requests while their node settles, and a steady stream would never let it rest.
+  delays_stop_ = asked_path_.empty() || !kernel_->is_settling();
+  if (delays_stop_) ++kernel_->owed_answers;
 }
 
 void remote_target::discharge() noexcept {
   if (owes_answer_.load(std::memory_order_relaxed) && owes_answer_.exchange(false, std::memory_order_relaxed)) {
-    --kernel_->owed_answers;
+    if (delays_stop_) --kernel_->owed_answers;
   }
 }
 
 remote_target::~remote_target() {
-  if (owes_answer_.load(std::memory_order_relaxed)) report_unanswered(/*reason=*/std::nullopt);
+  if (owes_answer_.load(std::memory_order_relaxed)) {
+    report_unanswered(*kernel_, address_, asked_path_, /*reason=*/std::nullopt);
+  }
   discharge();
 }
 
 bool remote_target::try_fail_ask(const error& cause) {
   if (!path().starts_with(ask_path_prefix)) return false;
-  report_unanswered(unanswered_reason::refused, with_fate(cause, request_fate::unknown));
+  report_unanswered(*kernel_, address_, asked_path_, unanswered_reason::refused,
+                    with_fate(cause, request_fate::unknown));
   discharge();
   return true;
 }
 
 void remote_target::refuse_call(const error& cause) {
-  report_unanswered(unanswered_reason::refused, with_fate(cause, request_fate::not_delivered));
+  report_unanswered(*kernel_, address_, asked_path_, unanswered_reason::refused,
+                    with_fate(cause, request_fate::not_delivered));
   discharge();
 }
 
-void remote_target::report_unanswered(std::optional<unanswered_reason> reason, const error& cause) const {
+void report_unanswered(const kernel_state& kernel, const actor_address& asker, std::string_view asked_path,
+                       std::optional<unanswered_reason> reason, const error& cause) {
   class notice final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
    public:
-    notice(std::string_view asked_path, std::optional<unanswered_reason> why, const error& failure) noexcept
-        : asked_path_{asked_path}, reason_{why}, cause_{failure} {}
+    notice(std::string_view path, std::optional<unanswered_reason> why, const error& failure) noexcept
+        : asked_path_{path}, reason_{why}, cause_{failure} {}
     [[nodiscard]] std::string_view name() const override { return unanswered_name; }
     void write(byte_writer& out) const override {
       constexpr std::size_t message_bytes_max = 4096;
@@ -138,7 +117,7 @@ void remote_target::report_unanswered(std::optional<unanswered_reason> reason, c
     const error& cause_;
   };
   // If the notice is lost, the ask fails at its timeout.
-  if (const auto route = kernel_->route()) (void)route->tell(address_, notice{asked_path_, reason, cause});
+  if (const auto route = kernel.route()) (void)route->tell(asker, notice{asked_path, reason, cause});
 }
 
 tell_outcome remote_target::send(const outbound_message& message, const message_type& type, on_refusal refusal_mode) {
@@ -156,8 +135,9 @@ tell_outcome remote_target::refuse(const message_type& type, on_refusal refusal_
   if (refusal_mode == on_refusal::report) return outcome;  // the sender may still answer in another way
   kernel_->dead_letter_sink().publish(refs::any(this), type, reason_of(outcome));
   if (outcome != tell_outcome::unreachable && owes_answer_.load(std::memory_order_relaxed)) {
-    report_unanswered(outcome == tell_outcome::unsendable ? unanswered_reason::unsendable
-                                                          : unanswered_reason::beyond_limit);
+    report_unanswered(
+        *kernel_, address_, asked_path_,
+        outcome == tell_outcome::unsendable ? unanswered_reason::unsendable : unanswered_reason::beyond_limit);
     discharge();
   }
   return outcome;

@@ -4,9 +4,9 @@
 #include <functional>
 #include <memory>
 #include <optional>
+#include <string>
 #include <string_view>
 #include <utility>
-#include <vector>
 
 #include "muster/actor/actor_ref.hpp"
 #include "muster/base/codec.hpp"
@@ -25,6 +25,10 @@ class outbound_message {
   virtual void write(byte_writer& out) const = 0;
   /// True if it must not pass any earlier message to the same node, not even a large one for another actor.
   [[nodiscard]] virtual bool is_barrier() const { return false; }
+  /// Null unless the message is the request of an ask.
+  [[nodiscard]] virtual const actor_kernel::request_record* request() const { return nullptr; }
+  /// What `write` would write, if that exists already. It saves a copy.
+  [[nodiscard]] virtual std::optional<byte_view> encoded() const { return std::nullopt; }
 
  protected:
   ~outbound_message() = default;
@@ -86,6 +90,7 @@ namespace actor_kernel {
 
 /// The path prefix of the refs that `ask` creates to receive the answer (`reply_to`).
 inline constexpr std::string_view ask_path_prefix = "/system/ask/";
+[[nodiscard]] std::string ask_path(std::uint64_t number);
 /// The name of the message that reports a dropped `reply_to`: see `remote_target::handle_ref_received`. Its content is
 /// the path of the singleton or entity that was asked, or empty. A further byte is an `unanswered_reason`.
 inline constexpr std::string_view unanswered_name = "muster.unanswered";
@@ -93,8 +98,9 @@ inline constexpr std::string_view unanswered_name = "muster.unanswered";
 /// request. Release 0.2.0 ignores all of these, and 0.3.0 the last.
 enum class unanswered_reason : std::uint8_t { unsendable, beyond_limit, refused };
 
-/// The numbers of this node's asks whose `reply_to` an encoded message holds. It needs no codec.
-[[nodiscard]] std::vector<std::uint64_t> asks_named_in(byte_view content, const actor_node& asker);
+/// Tells the ask of another node that one `reply_to` brings no answer. `cause` goes with `refused`.
+void report_unanswered(const kernel_state& kernel, const actor_address& asker, std::string_view asked_path,
+                       std::optional<unanswered_reason> reason, const error& cause = {});
 
 /// The local endpoint that represents a remote actor. `remote_endpoint` adds the parts that depend on the message type.
 class remote_target : public endpoint {
@@ -129,12 +135,11 @@ class remote_target : public endpoint {
  private:
   /// This process owes no answer any more.
   void discharge() noexcept;
-  /// Tells the asker that this `reply_to` brings no answer. `cause` goes with `refused`.
-  void report_unanswered(std::optional<unanswered_reason> reason, const error& cause = {}) const;
 
   const std::shared_ptr<kernel_state> kernel_;
   const actor_address address_;
   std::atomic<bool> owes_answer_{false};
+  bool delays_stop_{false};  // the owed answer counts in `kernel_state::owed_answers`
   std::string asked_path_;
 };
 

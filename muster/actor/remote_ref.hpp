@@ -27,13 +27,16 @@ inline constexpr bool is_barrier_message = false;
 template <typename M, typename Codec>
 class outbound final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:
-  explicit outbound(const M& message) noexcept : message_{message} {}
+  explicit outbound(const M& message, const request_record* record = nullptr) noexcept
+      : message_{message}, record_{record} {}
   [[nodiscard]] std::string_view name() const override { return Codec::name(message_); }
   void write(byte_writer& out) const override { Codec::write(message_, out); }
   [[nodiscard]] bool is_barrier() const override { return is_barrier_message<M>; }
+  [[nodiscard]] const request_record* request() const override { return record_; }
 
  private:
   const M& message_;
+  const request_record* const record_;
 };
 
 /// The target of a ref to an actor on another node. The actor takes messages of type M.
@@ -44,9 +47,10 @@ class remote_endpoint final : public remote_target {
       : remote_target{std::move(kernel), target_address} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, on_refusal refusal_mode) {
+  static tell_outcome accept(endpoint& to, A&& message, send_mode mode) {
     const M converted = widen<M>(std::forward<A>(message));
-    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{converted}, type_of<A>, refusal_mode);
+    return static_cast<remote_endpoint&>(to).send(outbound<M, Codec>{converted, mode.request}, type_of<A>,
+                                                  mode.refusal);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<M, remote_endpoint>(type);

@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "muster/actor/actor_ref.hpp"
+#include "muster/actor/request_record.hpp"
 #include "muster/base/instant.hpp"
 
 /// There are two kinds of request. One carries a member `reply_to`. The other only names its reply, and is wrapped in
@@ -72,13 +73,7 @@ template <typename Request>
 struct call_reply {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'r'>::value;
   std::conditional_t<std::is_void_v<typename Request::reply>, std::monostate, typename Request::reply> value;
-};
-
-/// The time for which the caller of a request waits, by this node's clock. For a request of another node, it starts at
-/// the arrival.
-struct request_time {
-  instant start{};
-  instant deadline{instant_never};
+  duration queued_time{0};  ///< how long the request, and the calls of its handler, have waited in mailboxes
 };
 
 template <typename Request>
@@ -86,31 +81,18 @@ struct call {
   static constexpr std::string_view message_name = derived_name<Request, '#', 'c'>::value;
   Request content;
   actor_ref<call_reply<Request>> reply_to;
-  request_time time{};
+  request_time time{};  ///< for nodes of 0.4.0, which know no `request_record`
 };
+
+template <typename T>
+inline constexpr bool is_call_reply = false;
+template <typename Request>
+inline constexpr bool is_call_reply<call_reply<Request>> = true;
 
 template <typename T>
 inline constexpr bool is_call = false;
 template <typename Request>
 inline constexpr bool is_call<call<Request>> = true;
-
-template <typename M>
-inline constexpr bool has_calls = false;
-template <typename... As>
-inline constexpr bool has_calls<std::variant<As...>> = (is_call<As> || ...);
-
-/// Refuses the ask of a call that its stopped receiver will not handle. Does nothing for any other message.
-template <typename M>
-void refuse_if_call([[maybe_unused]] const M& message, [[maybe_unused]] const endpoint& receiver) {
-  if constexpr (is_call<M>) {
-    if (message.reply_to) {
-      refs::target(message.reply_to)->refuse_call(to_result(tell_outcome::stopped, receiver).error());
-    }
-  } else if constexpr (has_calls<M>) {
-    if (message.valueless_by_exception()) return;
-    std::visit([&](const auto& held) { refuse_if_call(held, receiver); }, message);
-  }
-}
 
 /// Appends `call<A>` to the variant for each A that names its reply.
 template <typename Variant, typename... As>

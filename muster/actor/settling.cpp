@@ -14,40 +14,62 @@ namespace {
 constexpr int settling_rounds_max = 8;
 /// A message may go to an actor that a round has just found idle, so one round without work proves too little.
 constexpr int idle_rounds_needed = 2;
-constexpr duration owed_answers_poll = std::chrono::milliseconds{5};
+constexpr duration poll_interval = std::chrono::milliseconds{5};
+
+/// A *probe* is a round that does not wait for coroutines, and finds only the work that has not stalled.
+enum class settling_event : std::uint8_t { round_ended, probe_due, probe_ended, timeout };
 
 struct settling_step {
   static constexpr bool skips_dead_letter = true;
+  settling_event what{};
   bool has_found_work{false};
-  bool is_timeout{false};
 };
 
 /// It ends with its last owner.
 struct settling_round {
-  explicit settling_round(actor_ref<settling_step> waiter) noexcept : waiter_{std::move(waiter)} {}
+  settling_round(actor_ref<settling_step> waiter, settling_event at_end) noexcept
+      : waiter_{std::move(waiter)}, at_end_{at_end} {}
   settling_round(const settling_round&) = delete;
   settling_round& operator=(const settling_round&) = delete;
-  ~settling_round() { waiter_.tell({.has_found_work = has_found_work}); }
+  ~settling_round() { waiter_.tell({at_end_, has_found_work}); }
 
   std::atomic<bool> has_found_work{false};
 
  private:
   const actor_ref<settling_step> waiter_;
+  const settling_event at_end_;
 };
 
 class round_signal final : public envelope {
  public:
   round_signal(std::shared_ptr<settling_round> round, bool waits) noexcept : round_{std::move(round)}, waits_{waits} {}
   void deliver(cell& to) override {
-    if (!to.may_have_coroutines() || to.coroutines().empty()) return;
+    if (!to.has_open_coroutines()) return;
     round_->has_found_work = true;
     to.coroutines().hold_until_ended(round_);
   }
   [[nodiscard]] bool waits_with_messages() const noexcept override { return waits_; }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return !waits_; }
 
  private:
   const std::shared_ptr<settling_round> round_;
   const bool waits_;
+};
+
+class probe_signal final : public envelope {
+ public:
+  probe_signal(std::shared_ptr<settling_round> probe, const stop_schedule& times) noexcept
+      : probe_{std::move(probe)}, times_{times} {}
+  void deliver(cell& to) override {
+    // A loop in `on_start` serves no caller, and has no end.
+    if (!to.has_open_coroutines() || to.is_in_on_start()) return;
+    if (!to.coroutines().has_stalled(times_, to.now())) probe_->has_found_work = true;
+  }
+  [[nodiscard]] bool overtakes(const cell&) const noexcept override { return true; }
+
+ private:
+  const std::shared_ptr<settling_round> probe_;
+  const stop_schedule times_;
 };
 
 /// Keeps `is_settling` true, and calls `on_done` however the settler ends.
@@ -71,58 +93,82 @@ class settling_scope {
 
 class settler final : public actor<settling_step> {
  public:
-  settler(std::unique_ptr<settling_scope> scope, instant deadline) : scope_{std::move(scope)}, deadline_{deadline} {}
+  settler(std::unique_ptr<settling_scope> scope, const stop_schedule& times, placed_actors placed)
+      : scope_{std::move(scope)}, times_{times}, placed_{placed} {}
 
   void on_start(context& self) override {
     // An actor may keep a `reply_to` for ever, and the timeout of its ask is unknown here.
     owed_until_ = self.now() + default_ask_timeout;
-    self.after(deadline_ - self.now(), {.is_timeout = true});
+    self.after(times_.settled_by - self.now(), {settling_event::timeout});
+    self.after(times_.patient_until - self.now(), {settling_event::probe_due});
     begin_round(self);
   }
 
   void receive(context& self, settling_step step) override {
-    if (step.is_timeout) return self.stop();
+    switch (step.what) {
+      case settling_event::round_ended: return handle_round(self, step.has_found_work);
+      case settling_event::probe_due: return begin_probe(self);
+      case settling_event::probe_ended:
+        idle_probes_ = step.has_found_work ? 0 : idle_probes_ + 1;
+        if (idle_probes_ == settling_rounds_max) return self.stop();
+        return void(self.after(poll_interval, {settling_event::probe_due}));
+      case settling_event::timeout: return self.stop();
+    }
+  }
+
+ private:
+  void handle_round(context& self, bool has_found_work) {
     if (self.kernel_cell().kernel().owed_answers != 0 && self.now() < owed_until_) {
-      self.after(owed_answers_poll, {.has_found_work = true});
+      self.after(poll_interval, {settling_event::round_ended, /*has_found_work=*/true});
       return;
     }
-    idle_rounds_ = step.has_found_work ? 0 : idle_rounds_ + 1;
+    idle_rounds_ = has_found_work ? 0 : idle_rounds_ + 1;
     if (idle_rounds_ == idle_rounds_needed || ++rounds_ == settling_rounds_max) return self.stop();
     begin_round(self);
   }
 
- private:
-  static void begin_round(context& self) {
-    const auto round = std::make_shared<settling_round>(self.self());
+  void begin_round(context& self) const {
+    const auto round = std::make_shared<settling_round>(self.self(), settling_event::round_ended);
     kernel_state& kernel = *self.kernel_cell().shared_kernel();
     if (kernel.hold_until_asks_end(round)) round->has_found_work = true;
-    for (const auto& active : kernel.active_user_actors()) {
+    for (const auto& active : kernel.active_user_actors(placed_)) {
       if (active->is_busy()) round->has_found_work = true;
       // The first signal sees the running coroutines, and the second follows the messages that these hold back.
       for (const bool waits : {false, true}) active->signal(std::make_unique<round_signal>(round, waits));
     }
   }
 
+  /// A probe ends only when each busy actor has handled its queued messages.
+  void begin_probe(context& self) const {
+    const auto probe = std::make_shared<settling_round>(self.self(), settling_event::probe_ended);
+    for (const auto& active : self.kernel_cell().kernel().active_user_actors(placed_)) {
+      active->signal(std::make_unique<probe_signal>(probe, times_));
+    }
+  }
+
   const std::unique_ptr<settling_scope> scope_;
-  const instant deadline_;
+  const stop_schedule times_;
+  const placed_actors placed_;
   instant owed_until_{};
   int rounds_{0};
   int idle_rounds_{0};
+  int idle_probes_{0};
 };
 
 }  // namespace
 
-void settle(const std::shared_ptr<kernel_state>& kernel, instant deadline, std::function<void()> on_done) {
+void settle(const std::shared_ptr<kernel_state>& kernel, const stop_schedule& times, placed_actors placed,
+            std::function<void()> on_done) {
   auto scope = std::make_unique<settling_scope>(kernel, std::move(on_done));
   const auto is_at_rest = [&] {
-    return kernel->active_user_actors().empty() && !kernel->hold_until_asks_end(/*token=*/nullptr) &&
+    return kernel->active_user_actors(placed).empty() && !kernel->hold_until_asks_end(/*token=*/nullptr) &&
            kernel->owed_answers == 0;
   };
   int idle_rounds = 0;
   while (idle_rounds < idle_rounds_needed && is_at_rest()) ++idle_rounds;
-  if (idle_rounds == idle_rounds_needed || deadline <= kernel->executor().now()) return;
+  if (idle_rounds == idle_rounds_needed || times.settled_by <= kernel->executor().now()) return;
   (void)spawn_class_at<settler>({.kernel = kernel, .tree_level = cell::level::system}, {.is_brief = true}, "settler",
-                                std::move(scope), deadline);
+                                std::move(scope), times, placed);
 }
 
 }  // namespace muster::actor_kernel

@@ -29,6 +29,14 @@ enum class actor_threads : std::uint8_t {
   own,       ///< one dedicated thread for the actor's lifetime, for code that must always run on the same thread
 };
 
+/// Which requests an actor does not handle because they come too late. This concerns only requests that name their
+/// `reply`. See docs/reference/actor-guarantees.md.
+enum class shedding : std::uint8_t {
+  early,    ///< those that have expired, and under overload those that probably would
+  expired,  ///< only those that have expired
+  never,    ///< it handles each request, even if the caller has given up
+};
+
 struct spawn_options {
   /// The last part of the actor's path: "api" in "/user/api". It must be unique among the running actors with the same
   /// parent. If it is empty, a name is generated. Only `spawn_system` allows slashes, as in "cluster/receptionist".
@@ -48,6 +56,7 @@ struct spawn_options {
   /// The actor takes its next message only while fewer than this many of its coroutines wait. With the default, it
   /// finishes one request before it begins the next. A higher value lets requests *interleave*.
   std::uint32_t coroutines_max{1};
+  shedding sheds{shedding::early};
 };
 
 /// Thrown by `spawn` and by the constructor of `actor_system`. `try_spawn` returns the same error as a result.

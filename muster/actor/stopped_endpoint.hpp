@@ -37,8 +37,8 @@ class stopped_endpoint final : public stopped_target {
 
   /// Refuses the message. `select_acceptor` requires the name `accept`.
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&&, on_refusal refusal_mode) {
-    return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, refusal_mode);
+  static tell_outcome accept(endpoint& to, A&&, send_mode mode) {
+    return static_cast<stopped_endpoint&>(to).refuse(type_of<A>, mode.refusal);
   }
   [[nodiscard]] erased_acceptor find_acceptor(const message_type& type) const noexcept override {
     return select_acceptor<M, stopped_endpoint>(type);

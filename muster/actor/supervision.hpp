@@ -26,6 +26,8 @@ struct supervision {
   /// The delay before the new instance is created. Messages stay queued during this time.
   duration backoff{0};
   bool is_unchosen{false};  ///< internal: true in a `spawn_options` whose `on_failure` was not given
+  /// Internal, for `offer`: the failed instance lives on until its other coroutines have ended.
+  bool spares_coroutines{false};
 };
 
 }  // namespace muster

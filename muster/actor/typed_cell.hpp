@@ -30,7 +30,6 @@ class message_envelope final : public envelope {
 
   void deliver(cell& to) override;
   [[nodiscard]] const message_type* type() const noexcept override { return &held_type(message_); }
-  void handle_discarded(const cell& receiver) override { refuse_if_call(message_, receiver); }
 
  private:
   M message_;
@@ -62,18 +61,17 @@ class slot_envelope final : public envelope {
 };
 
 /// Calls a function when the actor takes this envelope from its mailbox. The call is skipped if the actor has meanwhile
-/// stopped or restarted. A restart increases the actor's `generation`.
+/// stopped or restarted. `origin` is the `cell::later_work` of the code that has arranged the call.
 template <typename Function>
 class call_envelope final : public envelope {
  public:
-  call_envelope(std::uint64_t generation, Function function)
-      : generation_{generation}, function_{std::move(function)} {}
+  call_envelope(work_context origin, Function function) : origin_{std::move(origin)}, function_{std::move(function)} {}
   void deliver(cell& to) override {
-    if (to.is_running() && to.generation() == generation_) function_();
+    if (to.try_continue(origin_)) function_();
   }
 
  private:
-  const std::uint64_t generation_;
+  const work_context origin_;
   Function function_;
 };
 
@@ -85,17 +83,17 @@ class typed_cell final : public cell {
       : cell{std::move(args)}, factory_{std::move(factory)}, context_{*this} {}
 
   template <typename A>
-  static tell_outcome accept(endpoint& to, A&& message, on_refusal refusal_mode) {
+  static tell_outcome accept(endpoint& to, A&& message, send_mode mode) {
     auto& self = static_cast<typed_cell&>(to);
     if constexpr (std::is_same_v<A, M>) {
-      return self.template post<message_envelope<M>>(type_of<A>, refusal_mode, std::forward<A>(message));
+      return self.template post<message_envelope<M>>(type_of<A>, mode, std::forward<A>(message));
     } else {
-      return self.template post<message_envelope<M>>(type_of<A>, refusal_mode, widen<M>(std::forward<A>(message)));
+      return self.template post<message_envelope<M>>(type_of<A>, mode, widen<M>(std::forward<A>(message)));
     }
   }
   template <typename A>
-  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, on_refusal refusal_mode) {
-    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, refusal_mode,
+  static tell_outcome accept_token(endpoint& to, slot_token<A>&& token, send_mode mode) {
+    return static_cast<typed_cell&>(to).template post<slot_envelope<M, A>>(type_of<slot_token<A>>, mode,
                                                                            std::move(token));
   }
 
@@ -132,6 +130,7 @@ class typed_cell final : public cell {
   void call_on_drained() override { instance_->on_drained(context_); }
   void call_on_terminated(terminated notice) override { instance_->on_terminated(context_, notice); }
   void drop_instance() noexcept override { instance_.reset(); }
+  std::shared_ptr<void> release_instance() override { return std::move(instance_); }
   void drop_factory() noexcept override { factory_.reset(); }
   [[nodiscard]] bool has_instance() const noexcept override { return instance_ != nullptr; }
 
@@ -373,13 +372,13 @@ void actor_context<M>::ask(const actor_ref<Request>& target, MakeRequest&& make_
                            OnReply&& on_reply) {
   actor_kernel::ask<Reply>(
       cell_.shared_kernel(), target, std::forward<MakeRequest>(make_request), timeout,
-      [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, generation = cell_.generation(),
+      [asker = boost::intrusive_ptr<actor_kernel::cell>{&cell_}, origin = cell_.later_work(),
        on_reply = std::decay_t<OnReply>(std::forward<OnReply>(on_reply))](result<Reply> answer) mutable {
         auto call = [on_reply = std::move(on_reply), answer = std::move(answer)]() mutable {
           std::invoke(on_reply, std::move(answer));
         };
         asker->signal(
-            actor_kernel::make_envelope<actor_kernel::call_envelope<decltype(call)>>(generation, std::move(call)));
+            actor_kernel::make_envelope<actor_kernel::call_envelope<decltype(call)>>(origin, std::move(call)));
       },
       &cell_);
 }

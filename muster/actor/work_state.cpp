@@ -53,7 +53,7 @@ waiting_call await_and_call([[maybe_unused]] std::shared_ptr<work_state> work, t
 
 void work_state::handle_done() {
   is_done_ = true;
-  if (!owner_->is_running() || !belongs_to(*owner_)) return;
+  if (!owner_->is_running() || !owner_->has_generation(generation_)) return;
   for (const auto waiter : std::exchange(waiters_, {})) owner_->coroutines().wake(waiter);
   if (then_) std::exchange(then_, {})();
 }

@@ -21,13 +21,20 @@ class work_state : public std::enable_shared_from_this<work_state> {
   explicit work_state(cell& owner) noexcept : owner_{&owner}, generation_{owner.generation()} {}
 
   [[nodiscard]] cell& owner() const noexcept { return *owner_; }
-  /// True if the current instance of this actor has started the work.
+  /// True if the instance whose code this actor runs now has started the work.
   [[nodiscard]] bool belongs_to(const cell& candidate) const noexcept {
     return owner_ == &candidate && generation_ == candidate.generation();
   }
 
   [[nodiscard]] bool is_done() const noexcept { return is_done_; }
-  void add_waiter(coroutine_set::position waiter) { waiters_.push_back(waiter); }
+  void add_waiter(coroutine_set::position waiter) {
+    waiter->awaited = this;
+    waiters_.push_back(waiter);
+  }
+  /// See `stop_schedule`. A coroutine leaves the question to the work that it awaits itself.
+  [[nodiscard]] bool has_stalled(const stop_schedule& times, instant now) const noexcept {
+    return is_coroutine || (!is_done_ && (sleeps_until > times.drained_by || asked_at <= now - times.stall_time));
+  }
   /// Calls `then` in place of a waiter, at once if the work is done. Until then the work counts as one of the
   /// owner's coroutines, and a stop or restart destroys `then`. Throws `std::logic_error` at a second call.
   void when_done(task then);
@@ -39,6 +46,8 @@ class work_state : public std::enable_shared_from_this<work_state> {
   void check_readable() const;
 
   std::exception_ptr exception;
+  instant sleeps_until{instant::min()};
+  instant asked_at{instant_never};
   bool is_coroutine{false};
   bool is_taken{false};
 

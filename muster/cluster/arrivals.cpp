@@ -83,17 +83,18 @@ class arrivals::message final : public actor_kernel::undecoded_message {
   [[nodiscard]] byte_view content() const noexcept override { return as_bytes(content_); }
   void handle_passed_on() noexcept override { is_used_ = true; }
   void handle_discarded(const actor_kernel::cell&) override {
-    if (to_->link) to_->link->report_discarded(heading(), content());
+    if (to_->link && !request) to_->link->report_discarded(heading(), content());
   }
 
   void decode_for(actor_kernel::endpoint& receiver) noexcept override {
     // A message for a path or a key does not name the actor that has got it.
     const auto failure = receiver.incarnation() == to_->address.incarnation ? decode(receiver, to_->address)
-                                                                            : decode(receiver, receiver.address());
+                                                                            : decode(receiver, address_of(receiver));
     is_used_ = failure != delivery_failure::unhandled;  // that is found before the content is read
     if (!failure) return;
     if (to_->link) {
-      if (to_->link->report_late_failure(heading(), content(), *failure)) return;
+      auto asks = to_->link->asks_of_peer(content(), request.get());
+      if (to_->link->report_late_failure(heading(), std::move(asks), *failure)) return;
       return to_->owner->kernel_->dead_letter_sink().publish(actor_kernel::refs::any(&receiver), to_->type,
                                                              reason_of(*failure));
     }
@@ -104,6 +105,15 @@ class arrivals::message final : public actor_kernel::undecoded_message {
  private:
   [[nodiscard]] links::heading heading() const noexcept {
     return {to_->address.path, to_->address.incarnation.value(), to_->type.name};
+  }
+
+  /// The result is valid until this thread's next call. It is reused, because its strings would cost an allocation.
+  [[nodiscard]] const actor_address& address_of(const actor_kernel::endpoint& receiver) const {
+    thread_local actor_address address;
+    address.node = to_->address.node;
+    address.path = receiver.path();
+    address.incarnation = receiver.incarnation();
+    return address;
   }
 
   [[nodiscard]] std::optional<delivery_failure> decode(actor_kernel::endpoint& receiver,

@@ -16,9 +16,10 @@ namespace muster::cluster {
 /// get answers from actors that they found earlier, and this node's last messages arrive before the news that it has
 /// left. Internal to this folder.
 ///
-/// The period ends after a silence of length `quiet`, in which no actor message is sent or received, or at the latest
-/// after `timeout`. But a silent peer may just be stalled. So the node asks its peers to confirm that they have seen
-/// the withdrawal of this node's registrations. Silence does not end the period while a confirmation is missing.
+/// The period ends after a silence of length `quiet`, or at the latest after `timeout`. This node's asks and all
+/// answers do not break the silence, because the node waits for those afterwards. But a silent peer may just be
+/// stalled. So the node asks its peers to confirm that they have seen the withdrawal of this node's registrations.
+/// Silence does not end the period while a confirmation is missing.
 class drain_period {
  public:
   drain_period(duration quiet, duration timeout, instant now, instant last_message)
@@ -32,6 +33,8 @@ class drain_period {
   /// Returns whether the peer's confirmation was outstanding.
   bool stop_waiting_for(const actor_node& peer) { return unconfirmed_ && unconfirmed_->erase(peer) != 0; }
   void handle_sent(instant now) { restart_silence(now); }
+  /// A request that comes too late is not lost: its caller learns that it is safe to repeat.
+  void handle_request(instant now) { restart_silence(now); }
   void handle_received(instant now) {
     restart_silence(now);
     has_late_message_ = now + quiet_ > timeout_at_;

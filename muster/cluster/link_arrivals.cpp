@@ -7,6 +7,7 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/path_messages.hpp"
+#include "muster/cluster/request_heading.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
 
@@ -50,6 +51,7 @@ class batch_delivery {
       const auto failure = heading.to ? offer(heading, entry->item) : deliver_without_turn(entry->item);
       if (failure) links::add_refusal(out.refusals, position, static_cast<std::uint8_t>(*failure));
       out.count += heading.to || !entry->item.to.name.starts_with(link_notice::prefix) ? 1U : 0U;
+      if (heading.to && !heading.is_answer) (entry->item.record.empty() ? out.has_tell : out.has_request) = true;
     }
     if (reader.failed()) links::add_refusal(out.refusals, position, links::unreadable, links::batch_messages_max);
     return out;
@@ -60,6 +62,7 @@ class batch_delivery {
     std::shared_ptr<const arrivals::destination> to;  ///< null unless the message is decoded in its receiver's turn
     actor_kernel::endpoint_ptr receiver;
     bool is_misfit{false};
+    bool is_answer{false};
   };
 
   [[nodiscard]] actor_address address_of(const links::heading& to) const {
@@ -70,7 +73,8 @@ class batch_delivery {
   }
   [[nodiscard]] resolved_heading resolve(const links::heading& to) const {
     auto destination = incoming_.destination_of(address_of(to), to.name, link_);
-    return destination ? resolved_heading{std::move(destination), find(to), link_->is_misfit(to.name)}
+    return destination ? resolved_heading{std::move(destination), find(to), link_->is_misfit(to.name),
+                                          to.path.starts_with(actor_kernel::ask_path_prefix)}
                        : resolved_heading{};
   }
 
@@ -78,16 +82,23 @@ class batch_delivery {
     if (heading.is_misfit) return refuse_misfit(heading, item);
     if (arrival_ == instant_never) arrival_ = link_->settings().clock.now();
     auto message = arrivals::make_message(heading.to, item.content, item.has_credit, arrival_);
+    if (!item.record.empty()) {
+      const peer_link::setup& ends = link_->settings();
+      message->request = decode_request(item.record, /*sender=*/{link_, &ends.peer}, ends.self, arrival_);
+    }
     const auto failure =
         is_too_late(item) ? delivery_failure::stopped : incoming_.offer(heading.receiver.get(), message);
-    if (failure) refused_.push_back(std::move(message));
+    if (!failure) return std::nullopt;
+    // The peer passes the refusal on to a third node that has asked. The release of the `reply_to` would overtake it.
+    if (message->request && message->request->origin.get() != &link_->settings().peer) message->handle_passed_on();
+    refused_.push_back(std::move(message));
     return failure;
   }
 
   /// A node that is about to stop takes no further requests.
   [[nodiscard]] bool is_too_late(const links::message& item) const {
     return incoming_.kernel().is_settling() && item.to.path.starts_with("/user/") &&
-           !actor_kernel::asks_named_in(item.content, link_->settings().peer).empty();
+           (!item.record.empty() || !link_->asks_of_peer(item.content, /*request=*/nullptr).empty());
   }
 
   [[nodiscard]] delivery_failure refuse_misfit(const resolved_heading& heading, const links::message& item) const {

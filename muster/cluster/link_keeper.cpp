@@ -7,6 +7,8 @@
 #include "muster/actor/kernel_state.hpp"
 #include "muster/base/duration_text.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/old_requests.hpp"
+#include "muster/cluster/request_heading.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -21,15 +23,20 @@ actor_address address_at(const actor_node& node, const links::heading& to) {
   return {node, std::string{to.path}, actor_incarnation{to.incarnation}};
 }
 
-lost_message to_lost_message(const peer_link::setup& link, const links::message& item, dead_letter_reason reason) {
+lost_message to_lost_message(const peer_link& lossy, const links::message& item, dead_letter_reason reason) {
+  const peer_link::setup& link = lossy.settings();
   // If the sender cannot be told that its message was unreadable, this node reports that.
   if (auto failure =
           item.to.name == link_notice::undelivered ? link_notice::decode_late_failure(item.content) : std::nullopt) {
     return {address_at(link.self, item.to), reason_of(failure->reason), std::move(failure->name),
             std::vector<std::uint64_t>{}, failure->is_reported};
   }
-  return {address_at(link.peer, item.to), reason, std::string{item.to.name},
-          actor_kernel::asks_named_in(item.content, link.self)};
+  return {address_at(link.peer, item.to),
+          reason,
+          std::string{item.to.name},
+          lossy.lacks_records() ? asks_named_in(item.content, link.self) : std::vector<std::uint64_t>{},
+          /*is_reported=*/false,
+          decode_request(item.record, /*sender=*/nullptr, link.self, /*now=*/{})};
 }
 
 }  // namespace
@@ -91,10 +98,10 @@ void link_keeper::end() {
 }
 
 void link_keeper::handle_effects(const ready& effects) {
-  for (const auto& [node, has_links] : effects.link_decisions) {
+  for (const auto& [node, has_links, has_records] : effects.link_decisions) {
     const auto link = state_.link_to(node);
     if (link == nullptr) continue;
-    has_links ? link->open() : fall_back(*link);
+    has_links ? link->open(has_records) : fall_back(*link);
     (void)flush(link);
   }
   for (const auto& [node, envelope] : effects.link_controls) {
@@ -109,7 +116,7 @@ void link_keeper::fall_back(peer_link& link) {
   for (const links::loss& waiting : link.fall_back()) {
     links::batch_reader reader{waiting.batch};
     while (const auto entry = reader.next()) {
-      const auto& [to, content, has_credit] = entry->item;
+      const auto& [to, content, has_credit, record] = entry->item;
       if (to.name == link_notice::stop) {
         core_.handle_stop(address_at(link.settings().peer, to), static_cast<stop_when>(content.front()));
       } else if (!to.name.starts_with(link_notice::prefix)) {
@@ -195,7 +202,7 @@ void link_keeper::report_losses(peer_link& link) {
         if (refused == lost.refusals.end() || refused->first > position) continue;
         reason = reason_of(static_cast<delivery_failure>(refused->reason));
       }
-      on_lost_(to_lost_message(link.settings(), entry->item, reason));
+      on_lost_(to_lost_message(link, entry->item, reason));
     }
   }
 }
@@ -212,7 +219,7 @@ void link_keeper::tell(const actor_address& to, std::string_view name, bytes con
 void link_keeper::finish_sending(std::function<void()> on_done) {
   on_finished_.push_back(std::move(on_done));
   finish_deadline_ = system_.now() + core_.settings().drain_timeout;
-  finish_limit_ = system_.kernel()->settling_deadline();
+  finish_limit_ = system_.kernel()->stop_times().settled_by;
   tick();
 }
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/cluster/arrivals.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/path_messages.hpp"
@@ -28,17 +29,6 @@ bool is_sent_by_node(std::string_view name) {
          name == path_answer::message_name || name.starts_with(link_notice::prefix);
 }
 
-error error_of(const lost_message& message, const actor_kernel::endpoint& to) {
-  using actor_kernel::tell_outcome;
-  switch (message.reason) {
-    case dead_letter_reason::stopped: return to_result(tell_outcome::stopped, to).error();
-    case dead_letter_reason::mailbox_full: return to_result(tell_outcome::full, to).error();
-    case dead_letter_reason::unhandled:
-      return {errc::incompatible, fmt::format("{} cannot read a request '{}'", message.to, message.name)};
-    default: return to_result(tell_outcome::unreachable, to).error();
-  }
-}
-
 }  // namespace
 
 void report_lost(actor_system& system, const lost_message& message) {
@@ -58,11 +48,11 @@ void report_lost(actor_system& system, const lost_message& message) {
   using actor_kernel::request_fate;
   const auto fate =
       message.reason == dead_letter_reason::may_have_arrived ? request_fate::unknown : request_fate::not_delivered;
+  if (!message.request && message.asks->empty()) return;
+  const error cause = actor_kernel::error_of(message.reason, *to, message.name);
+  if (message.request) return fail_request(*system.kernel(), *message.request, cause, fate);
   for (const std::uint64_t number : *message.asks) {
-    const std::string path = fmt::format("{}{}", actor_kernel::ask_path_prefix, number);
-    if (const auto ask = system.kernel()->find(path, actor_incarnation{number})) {
-      ask->handle_undelivered(message.to, error_of(message, *to), fate);
-    }
+    if (const auto ask = system.kernel()->find_ask(number)) ask->handle_undelivered(message.to, cause, fate);
   }
 }
 

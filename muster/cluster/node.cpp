@@ -166,6 +166,7 @@ result<std::shared_ptr<node>> start_node(actor_system& system, options options, 
   }
   if (ended_node) options.membership.former_size = ended_node->former_size;
   options.membership.has_just_started = !is_rejoin;
+  if (dependencies.arbiter && options.arbiter_record.empty()) options.arbiter_record = "of the program";
   auto state = std::make_shared<node_state>();
   auto incoming = arrivals::make(system, state, dependencies.codecs);
   if (!incoming) return fail(std::move(incoming).error());

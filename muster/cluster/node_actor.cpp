@@ -183,7 +183,8 @@ void node_actor::handle(context& self, node_input::link_message& input) {
                    failure->is_reported});
     }
   } else if (const auto failure = deliver(arrived)) {
-    input.link->report_late_failure({to.path, to.incarnation, name}, content, *failure);
+    input.link->report_late_failure({to.path, to.incarnation, name},
+                                    input.link->asks_of_peer(content, /*request=*/nullptr), *failure);
   }
 }
 
@@ -285,12 +286,6 @@ void node_actor::handle(context& self, const node_input::arbiter_answered& input
 void node_actor::handle(context& self, node_input::drain& input) {
   drain_callbacks_.push_back(std::move(input.on_done));
   if (!tenant_group_.delays_leave()) return handle(self, node_input::handed_over{});
-  // Open requests may still need this node's singletons and entities, which perhaps no other node can host.
-  const instant halfway = self.now() + (system_.kernel()->settling_deadline() - self.now()) / 2;
-  actor_kernel::settle(system_.kernel(), halfway, [state = state_] { (void)state->tell(node_input::hand_over{}); });
-}
-
-void node_actor::handle(context& self, const node_input::hand_over&) {
   tenant_group_.hand_over([self_ref = self.self()] { self_ref.tell(node_input::handed_over{}); });
 }
 
@@ -309,12 +304,11 @@ void node_actor::handle(context& self, node_input::leave& input) {
     return;
   }
   if (input.when_left) leave_callbacks_.push_back(std::move(input.when_left));
-  node_input::drain drain{
-      [kernel = system_.kernel(), deadline = system_.kernel()->settling_deadline(), state = state_] {
-        actor_kernel::settle(kernel, deadline, [state] {
-          state->tell_with_callback<node_input::finish_sending>([state] { (void)state->tell(node_input::settled{}); });
-        });
-      }};
+  node_input::drain drain{[kernel = system_.kernel(), times = system_.kernel()->stop_times(), state = state_] {
+    actor_kernel::settle(kernel, times, actor_kernel::placed_actors::left_out, [state] {
+      state->tell_with_callback<node_input::finish_sending>([state] { (void)state->tell(node_input::settled{}); });
+    });
+  }};
   handle(self, drain);
 }
 

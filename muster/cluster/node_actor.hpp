@@ -72,7 +72,6 @@ class node_actor final : public actor<node_message>, private registrations {
   void handle(context& self, const node_input::lease_requested& input);
   void handle(context& self, const node_input::arbiter_answered& input);
   void handle(context& self, node_input::drain& input);
-  void handle(context& self, const node_input::hand_over& input);
   void handle(context& self, const node_input::handed_over& input);
   void handle(context& self, node_input::leave& input);
   void handle(context& self, node_input::settled& input);

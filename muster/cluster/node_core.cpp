@@ -288,11 +288,11 @@ void node_core::handle_link_control(const actor_node& peer, byte_view envelope, 
 
 void node_core::handle_link_traffic(const link_traffic& traffic, instant now) {
   actors_.count(traffic);
-  if (traffic.sent != 0 || traffic.is_sending) {
-    last_sent_ = now;
-    if (drain_) drain_->handle_sent(now);
-  }
-  if ((traffic.received != 0 || traffic.is_receiving) && drain_) drain_->handle_received(now);
+  if (traffic.has_sent_tell) last_sent_ = now;
+  if (!drain_) return;
+  if (traffic.has_sent_tell) drain_->handle_sent(now);
+  if (traffic.has_received_request) drain_->handle_request(now);
+  if (traffic.has_received_tell || traffic.is_receiving) drain_->handle_received(now);
 }
 
 // --- reads ---

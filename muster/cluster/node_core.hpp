@@ -74,8 +74,8 @@ class node_core {
   // --- from the driver ---
 
   /// Prepares a leave. The node refuses new registrations, and the driver withdraws the existing ones. The node sets
-  /// `ready::is_drain_over` when the peers have confirmed the withdrawal and no actor message has been sent or received
-  /// for `options::drain_quiet`, or after `options::drain_timeout`.
+  /// `ready::is_drain_over` when the peers have confirmed the withdrawal and the `drain_period` has been silent for
+  /// `options::drain_quiet`, or after `options::drain_timeout`.
   ///
   /// The quiet time normally starts with this call, because peers may still send to actors that they have found. If
   /// peers can find no actor here (through a registration or a path router), only this node's own messages have yet to

@@ -179,6 +179,15 @@ void node_core::poll_actors(instant now) {
   std::ranges::move(effects.stops, std::back_inserter(out_.stops));
   std::ranges::move(effects.terminated, std::back_inserter(out_.terminated));
   std::ranges::move(effects.lost_messages, std::back_inserter(out_.lost_messages));
+  for (const auto& [node, setting] : effects.differing_settings) {
+    out_.log.push_back(event{severity::warning, "settings_differ"}
+                           .with("node", self_.name)
+                           .with("peer", node.name)
+                           .with("setting", setting.name)
+                           .with("here", setting.here)
+                           .with("there", setting.there)
+                           .with("what", "until all members agree, a singleton or an entity may run twice"));
+  }
   for (const auto& node : effects.at_watch_limit) {
     log_offence("too_many_watches", node.name,
                 fmt::format("the limit of {} watches between it and this node is reached (watches_per_node_max); "

@@ -186,10 +186,6 @@ struct arbiter_answered {
   static constexpr bool skips_dead_letter = true;
   result<arbiter::record> answer;
 };
-/// The node wants to leave, and its open requests no longer need its tenants. See `drain`.
-struct hand_over {
-  static constexpr bool skips_dead_letter = true;
-};
 /// The node wants to leave, and its tenants have handed their work over to other nodes. See `drain`.
 struct handed_over {
   static constexpr bool skips_dead_letter = true;
@@ -234,9 +230,8 @@ using node_message =
                  node_input::recheck_path, node_input::run_callback, node_input::change_registrations,
                  node_input::withdraw_more, node_input::inspect, node_input::subscription, node_input::gossip_interval,
                  node_input::drain, node_input::leave, node_input::adopt_listeners, node_input::core_ended,
-                 node_input::tick, node_input::add_tenant, node_input::hand_over, node_input::handed_over,
-                 node_input::undelivered, node_input::lease_requested, node_input::arbiter_answered,
-                 node_input::flush_link, node_input::link_losses, node_input::link_message, node_input::finish_sending,
-                 node_input::settled>;
+                 node_input::tick, node_input::add_tenant, node_input::handed_over, node_input::undelivered,
+                 node_input::lease_requested, node_input::arbiter_answered, node_input::flush_link,
+                 node_input::link_losses, node_input::link_message, node_input::finish_sending, node_input::settled>;
 
 }  // namespace muster::cluster

@@ -69,6 +69,8 @@ void write_tenants(metrics_text& out, std::vector<tenant_figures> tenants) {
     out.sample(labels(tenant) + R"(,direction="in")", tenant.slots_gained);
     out.sample(labels(tenant) + R"(,direction="out")", tenant.slots_lost);
   }
+  out.begin("destroyed_coroutines_total", "The coroutines of singletons and entities that a move has cut off.");
+  for (const auto& tenant : tenants) out.sample(labels(tenant), tenant.destroyed_coroutines);
 }
 
 }  // namespace

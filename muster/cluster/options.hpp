@@ -82,6 +82,10 @@ struct options {
   duration link_timeout{std::chrono::seconds{30}};
   /// For tests of upgrades: if false, the node exchanges actor messages as release 0.2.0 does.
   bool has_links{true};
+  /// The same for release 0.4.0.
+  bool has_records{true};
+  /// Names the arbiter's record, so that members can compare it. `join` sets it.
+  std::string arbiter_record{};
 };
 
 /// Fails with `invalid_argument` and a message that names the option, its value and the allowed values. Membership and

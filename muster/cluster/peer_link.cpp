@@ -5,10 +5,10 @@
 #include <limits>
 #include <utility>
 
-#include "muster/actor/remote.hpp"
 #include "muster/cluster/frame.hpp"
 #include "muster/cluster/inbound_codecs.hpp"
 #include "muster/cluster/link_notices.hpp"
+#include "muster/cluster/old_requests.hpp"
 #include "muster/cluster/shape.hpp"
 #include "muster/links/pace.hpp"
 #include "muster/links/receiver.hpp"
@@ -105,7 +105,9 @@ void peer_link::announce_shape(links::sender& out, std::string_view name) const 
           {.sender = std::numeric_limits<std::uint64_t>::max()});
 }
 
-peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order) {
+peer_link::outcome peer_link::send(const links::heading& to, byte_view content, const links::ordering& order,
+                                   byte_view record) {
+  const bool is_tell = order.kind == links::ordering::role::plain && record.empty();
   return update([&](shared_state& locked) {
     if (!locked.is_reachable) return outcome::unreachable;
     if (locked.current == mode::old_peer) return outcome::old_peer;
@@ -115,10 +117,13 @@ peer_link::outcome peer_link::send(const links::heading& to, byte_view content, 
     }
     if (parts.out.is_new_name(to.name)) announce_shape(parts.out, to.name);
     links::pace* const pace = parts.paces.find(to.path);
-    parts.out.add({to, content, /*has_credit=*/pace != nullptr && pace->has_credit()}, order);
+    parts.out.add(
+        {to, content, /*has_credit=*/pace != nullptr && pace->has_credit(), lacks_records() ? byte_view{} : record},
+        order);
     if (pace != nullptr) add_mark(parts.out, to, pace->handle_sent(content.size()));
     ++locked.traffic.sent;
     locked.traffic.is_sending = true;
+    if (is_tell) locked.traffic.has_sent_tell = true;
     return outcome::accepted;
   });
 }
@@ -171,7 +176,7 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
   delivery_.with([&](std::monostate) {
     auto batch = update([&](shared_state& locked) -> std::optional<byte_view> {
       if (locked.current == mode::closed) return std::nullopt;
-      if (locked.current == mode::undecided) locked.current = mode::open;
+      open(locked, arrived.has_records);
       cores& parts = cores_of(locked);
       parts.out.handle_ack(arrived.ack, setup_.clock.now());
       if (arrived.kind == links::body_kind::piece) locked.traffic.is_receiving = true;
@@ -182,6 +187,8 @@ void peer_link::handle_packet(const links::packet& arrived, const std::function<
       batch = update([&](shared_state& locked) -> std::optional<byte_view> {
         if (locked.current == mode::closed) return std::nullopt;
         locked.traffic.received += done.count;
+        if (done.has_tell) locked.traffic.has_received_tell = true;
+        if (done.has_request) locked.traffic.has_received_request = true;
         for (const links::refusal& refused : done.refusals) locked.traffic.undelivered += refused.count;
         return locked.parts->in.handle_delivered(done.refusals);
       });
@@ -200,19 +207,26 @@ bool peer_link::handle_shape(std::string_view name, std::string_view shape) {
   return setup_.codecs && !shapes_fit(shape, setup_.codecs->shape_of(name)) && misfits_.emplace(name).second;
 }
 
+std::vector<std::uint64_t> peer_link::asks_of_peer(byte_view content,
+                                                   const actor_kernel::request_record* request) const {
+  if (lacks_records()) return asks_named_in(content, setup_.peer);
+  if (request == nullptr || !request->origin || *request->origin != setup_.peer) return {};
+  return {request->ask};
+}
+
 void peer_link::report_discarded(const links::heading& to, byte_view content) {
-  auto asks = actor_kernel::asks_named_in(content, settings().peer);
+  auto asks = asks_of_peer(content, /*request=*/nullptr);
   if (asks.empty()) return;
   send_notice({to.path, to.incarnation, link_notice::undelivered},
               link_notice::encode({delivery_failure::stopped, std::string{to.name}, std::move(asks),
                                    /*is_reported=*/true}));
 }
 
-bool peer_link::report_late_failure(const links::heading& to, byte_view content, delivery_failure reason) {
+bool peer_link::report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks,
+                                    delivery_failure reason) {
   state_.with([](shared_state& locked) { ++locked.traffic.undelivered; });
   return outcome::accepted == send_notice({to.path, to.incarnation, link_notice::undelivered},
-                                          link_notice::encode({reason, std::string{to.name},
-                                                               actor_kernel::asks_named_in(content, settings().peer)}));
+                                          link_notice::encode({reason, std::string{to.name}, std::move(asks)}));
 }
 
 // --- the node's actor ---
@@ -227,6 +241,7 @@ peer_link::effects peer_link::poll(shared_state& locked, instant now) const {
     if (!next && !receiver.must_acknowledge()) break;
     links::packet& packet = next ? *next : next.emplace(sender.empty_packet());
     packet.ack = receiver.take_ack();
+    packet.has_records = locked.current == mode::open && !lacks_records();
     byte_writer frame;
     frame.reserve(outgoing_prefix_.size() + header_bytes + packet.body.size());
     frame.raw(outgoing_prefix_);
@@ -281,10 +296,15 @@ std::vector<links::loss> peer_link::take_losses() {
       [](shared_state& locked) { return locked.parts ? locked.parts->out.take_losses() : std::vector<links::loss>{}; });
 }
 
-void peer_link::open() {
-  state_.with([](shared_state& locked) {
-    if (locked.current == mode::undecided) locked.current = mode::open;
-  });
+void peer_link::open(bool has_records) {
+  state_.with([&](shared_state& locked) { open(locked, has_records); });
+}
+
+void peer_link::open(shared_state& locked, bool has_records) {
+  if (locked.current != mode::undecided) return;
+  locked.current = mode::open;
+  lacks_records_ = !has_records;
+  if (!has_records && locked.parts) locked.parts->out.drop_records();
 }
 
 std::vector<links::loss> peer_link::fall_back() {

@@ -64,10 +64,13 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
 
   [[nodiscard]] const setup& settings() const noexcept { return setup_; }
   [[nodiscard]] old_queue& queue_for_old_peer() noexcept { return old_queue_; }
+  /// True if the link is open, and its peer is of 0.3.0 or 0.4.0. Its requests then have no records.
+  [[nodiscard]] bool lacks_records() const noexcept { return lacks_records_.load(std::memory_order_relaxed); }
 
   // --- senders ---
 
-  [[nodiscard]] outcome send(const links::heading& to, byte_view content, const links::ordering& order);
+  [[nodiscard]] outcome send(const links::heading& to, byte_view content, const links::ordering& order,
+                             byte_view record = {});
   /// For a `link_notice`. It is accepted for an unreachable peer too, and has room of its own.
   outcome send_notice(const links::heading& to, byte_view content, const links::ordering& order = {});
   /// From the first call on, the link follows the pace of this actor. The result is `accepted` if there is room.
@@ -80,6 +83,8 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   struct delivered {
     std::vector<links::refusal> refusals{};
     std::uint64_t count{0};  ///< of all messages but notices
+    bool has_tell{false};    ///< see `link_traffic`
+    bool has_request{false};
   };
   /// The packet in a frame, if that is a link's frame from the peer to this incarnation.
   [[nodiscard]] std::optional<byte_view> packet_in(byte_view frame) const noexcept;
@@ -89,10 +94,14 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Only for `deliver`. Returns true if the peer's type of this name is newly found not to fit this node's.
   bool handle_shape(std::string_view name, std::string_view shape);
   [[nodiscard]] bool is_misfit(std::string_view name) const { return misfits_.contains(name); }
-  /// Fails the peer's asks in a message that has become a dead letter here, because its receiver has stopped.
+  /// The numbers of the peer's asks that wait for an answer to this message. `request` may be null.
+  [[nodiscard]] std::vector<std::uint64_t> asks_of_peer(byte_view content,
+                                                        const actor_kernel::request_record* request) const;
+  /// Fails the peer's asks in a message without a record that has become a dead letter here, because its receiver has
+  /// stopped.
   void report_discarded(const links::heading& to, byte_view content);
   /// Tells the peer that a message could not be decoded in its receiver's turn. Returns false if it cannot.
-  bool report_late_failure(const links::heading& to, byte_view content, delivery_failure reason);
+  bool report_late_failure(const links::heading& to, std::vector<std::uint64_t> asks, delivery_failure reason);
 
   // --- the node's actor ---
 
@@ -118,7 +127,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   [[nodiscard]] std::vector<links::loss> take_losses();
 
   /// The peer has links too.
-  void open();
+  void open(bool has_records);
   /// The peer has no links. Returns the waiting messages, of which none was sent.
   [[nodiscard]] std::vector<links::loss> fall_back();
   /// A link to a peer that has become unreachable gives up its messages, and accepts none until the peer is back.
@@ -141,6 +150,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   /// Calls `change` under the lock, and then wakes the node's actor if it has work.
   template <typename Change>
   auto update(Change&& change);
+  void open(shared_state& locked, bool has_records);
   void announce_shape(links::sender& out, std::string_view name) const;
   [[nodiscard]] cores& cores_of(shared_state& locked) const;
   [[nodiscard]] static bool has_work(const shared_state& locked) noexcept;
@@ -150,6 +160,7 @@ class peer_link final : public std::enable_shared_from_this<peer_link> {
   const bytes outgoing_prefix_;  // what precedes the packet in a frame
   const bytes incoming_prefix_;
   old_queue old_queue_;
+  std::atomic<bool> lacks_records_{false};  // written under the lock of `state_`
   /// Held during a delivery, which may send on any link. So it is never taken under `state_`'s lock, nor by the node's
   /// actor.
   actor_kernel::guarded<std::monostate> delivery_;

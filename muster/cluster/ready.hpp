@@ -9,6 +9,7 @@
 
 #include "muster/actor/dead_letters.hpp"
 #include "muster/actor/remote.hpp"
+#include "muster/actor/request_record.hpp"
 #include "muster/base/event.hpp"
 #include "muster/cluster/actor_messages.hpp"
 #include "muster/cluster/members.hpp"
@@ -51,9 +52,11 @@ struct lost_message {
   actor_address to;
   dead_letter_reason reason{};
   std::string name{};  ///< the `message_name` of the message's type; empty if unknown
-  /// The asks whose `reply_to` it may hold. They are unknown if the receiver has no links.
+  /// For a message without `request`: the asks whose `reply_to` it may hold. They are unknown if the receiver has no
+  /// links.
   std::optional<std::vector<std::uint64_t>> asks{};
   bool is_reported{false};  ///< it is a dead letter already
+  actor_kernel::request_ptr request{};
 };
 
 [[nodiscard]] dead_letter_reason reason_of(delivery_failure failure) noexcept;
@@ -62,6 +65,7 @@ struct lost_message {
 struct link_decision {
   actor_node node;
   bool has_links{false};
+  bool has_records{false};
 };
 
 /// An encoded `actor_envelope` to send over the link to a peer.
@@ -77,6 +81,10 @@ struct link_traffic {
   std::uint64_t undelivered{0};
   bool is_sending{false};    ///< some may not be acknowledged yet
   bool is_receiving{false};  ///< a part of a large message has arrived
+  // Only users' messages count here, and no answer to an ask does.
+  bool has_sent_tell{false};
+  bool has_received_tell{false};
+  bool has_received_request{false};
 };
 
 struct member_link {

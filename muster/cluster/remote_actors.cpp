@@ -231,13 +231,22 @@ void remote_actors::offer_link(conversations::iterator peer, instant now) {
 }
 
 void remote_actors::send_link_notice(conversations::iterator to, std::string_view name) {
-  send_without_link(to, cluster::tell{{std::string{link_notice::offer_path}, 1}, std::string{name}, {}});
+  send_without_link(
+      to, cluster::tell{{std::string{link_notice::offer_path}, 1}, std::string{name}, encode(greeting_of(options_))});
 }
 
-void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now) {
+void remote_actors::handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now) {
+  decide(peer, peer_kind::with_links, now, options_.has_records && greeting.has_records);
+  if (std::exchange(peer->second.has_greeted, true)) return;
+  for (auto& setting : differences(greeting_of(options_), greeting)) {
+    out_.differing_settings.emplace_back(peer->first, std::move(setting));
+  }
+}
+
+void remote_actors::decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records) {
   if (peer->second.kind != peer_kind::unknown) return;
   peer->second.kind = kind;
-  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links});
+  out_.link_decisions.push_back({peer->first, kind == peer_kind::with_links, has_records});
   if (peer->second.is_reachable) retry(peer, now);
 }
 
@@ -249,7 +258,7 @@ result<void> remote_actors::handle_link_control(const actor_node& from, byte_vie
     ++counters_.misdirected;
     return {};
   }
-  decide(peer, peer_kind::with_links, now);
+  decide(peer, peer_kind::with_links, now);  // the packet has opened the link already
   dispatch(peer, envelope->message, now);
   return {};
 }
@@ -287,7 +296,7 @@ result<void> remote_actors::handle_payload(const actor_node& from, byte_view pay
   const auto* const told = options_.has_links ? std::get_if<cluster::tell>(&envelope->message) : nullptr;
   if (told != nullptr && (told->name == link_notice::offer || told->name == link_notice::accept)) {
     if (told->name == link_notice::offer) send_link_notice(peer, link_notice::accept);
-    decide(peer, peer_kind::with_links, now);
+    handle_greeting(peer, decode_link_greeting(told->content), now);
     return {};
   }
   decide(peer, peer_kind::old, now);  // a node with links sends nothing else without them

@@ -15,6 +15,7 @@
 #include "muster/base/instant.hpp"
 #include "muster/base/result.hpp"
 #include "muster/cluster/actor_messages.hpp"
+#include "muster/cluster/link_greeting.hpp"
 #include "muster/cluster/options.hpp"
 #include "muster/cluster/ordered_inbox.hpp"
 #include "muster/cluster/ready.hpp"
@@ -54,6 +55,7 @@ class remote_actors {
     std::vector<death_watch> terminated;
     std::vector<lost_message> lost_messages;
     std::vector<actor_node> at_watch_limit;  ///< nodes that have reached the limit of watches
+    std::vector<std::pair<actor_node, differing_setting>> differing_settings;
   };
 
   /// Whether a member is reachable. Empty for a non-member.
@@ -132,6 +134,7 @@ class remote_actors {
 
     peer_kind kind;  ///< while it is unknown, only offers are sent
     bool is_offering{false};
+    bool has_greeted{false};  ///< the peer
     bool is_reachable{true};
     std::uint64_t last_sequence{0};  ///< the number of the last payload sent
     std::uint64_t rounds{0};         ///< the number of rounds that this node has started
@@ -158,7 +161,8 @@ class remote_actors {
                          std::optional<actor_address> recipient = {});
   void send_link_notice(conversations::iterator to, std::string_view name);
   void offer_link(conversations::iterator peer, instant now);
-  void decide(conversations::iterator peer, peer_kind kind, instant now);
+  void handle_greeting(conversations::iterator peer, const link_greeting& greeting, instant now);
+  void decide(conversations::iterator peer, peer_kind kind, instant now, bool has_records = false);
   /// A packet comes here only if it is malformed, or for no current link. Its sender will repeat it.
   [[nodiscard]] result<void> reject_packet(byte_view payload);
   template <typename Watchers>

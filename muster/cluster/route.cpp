@@ -8,6 +8,7 @@
 #include "muster/cluster/link_arrivals.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/old_route.hpp"
+#include "muster/cluster/request_heading.hpp"
 
 namespace muster::cluster {
 namespace {
@@ -30,6 +31,13 @@ constexpr std::size_t arrival_overhead_bytes = sizeof(node_input::frame_received
 bool has_room_for_arrival(const node_state& state, std::size_t frame_bytes) noexcept {
   const std::size_t queued = state.arrived_bytes->load(std::memory_order_relaxed);
   return queued == 0 || queued + frame_bytes <= state.arrived_bytes_max / 8 * 7;
+}
+
+bytes bytes_of(const outbound_message& message) {
+  byte_writer writer;
+  writer.reserve(small_message_bytes);
+  message.write(writer);
+  return std::move(writer).take();
 }
 
 }  // namespace
@@ -58,10 +66,9 @@ bool route::has_room(const actor_address& to) const {
 result<void> route::tell(const actor_address& to, const outbound_message& message) {
   const auto link = state_->link_to(to.node);
   if (!link) return fail(errc::unavailable, "{} lives on a node that is not a member of the cluster", to);
-  byte_writer writer;
-  writer.reserve(small_message_bytes);
-  message.write(writer);
-  bytes content = std::move(writer).take();
+  const auto encoded = message.encoded();
+  const bytes written = encoded ? bytes{} : bytes_of(message);
+  const byte_view content = encoded.value_or(written);
   const std::string_view name = message.name();
   const std::size_t size = content.size() + tell_overhead_bytes_max(to.path, name);
   if (size > state_->frame_bytes_max || name.size() > message_name_bytes_max || to.path.size() > path_bytes_max) {
@@ -76,9 +83,13 @@ result<void> route::tell(const actor_address& to, const outbound_message& messag
                                                                          : role::plain;
   const links::ordering order{kind, actor_kernel::cell::running_here().value()};
   const links::heading heading{to.path, to.incarnation.value(), name};
+  const auto* const request = message.request();
+  const bytes record = request != nullptr ? encode_request(*request, link->settings().clock.now()) : bytes{};
   auto outcome = name == actor_kernel::unanswered_name ? link->send_notice(heading, content, order)
-                                                       : link->send(heading, content, order);
-  if (outcome == peer_link::outcome::old_peer) outcome = old_route::send(*state_, link, to, name, std::move(content));
+                                                       : link->send(heading, content, order, record);
+  if (outcome == peer_link::outcome::old_peer) {
+    outcome = old_route::send(*state_, link, to, name, {content.begin(), content.end()});
+  }
   if (outcome == peer_link::outcome::accepted) return {};
   if (outcome == peer_link::outcome::full) {
     return fail(errc::limit_exceeded, "the send queue for the node '{}' is full; try again later", to.node.name);

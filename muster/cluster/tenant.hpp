@@ -35,6 +35,7 @@ struct tenant_news {
   std::size_t seed_count{0};
   /// With `keep_majority`, a member that is cut off from the majority stops its tenants' work within this time.
   duration majority_delay{0};
+  std::size_t message_bytes_max{0};  ///< the limit for a message to another node
 
   // The remaining fields are empty without an arbiter.
   /// The nodes that may be running the work, even if they are in `silenced` or are not members.
@@ -61,6 +62,7 @@ struct tenant_figures {
   std::size_t waiting_messages{0};
   std::uint64_t slots_gained{0};
   std::uint64_t slots_lost{0};
+  std::uint64_t destroyed_coroutines{0};
 };
 
 }  // namespace muster::cluster

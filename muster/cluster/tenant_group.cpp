@@ -93,7 +93,8 @@ void tenant_group::notify_tenants() {
                            .lease = lease_,
                            .leave_guard = leave_guard_.lock(),
                            .seed_count = core_.seed_count(),
-                           .majority_delay = core_.majority_delay()};
+                           .majority_delay = core_.majority_delay(),
+                           .message_bytes_max = core_.settings().frame_bytes_max};
   if (!arbitration_) {
     for (const auto& tenant : tenants_) tenant.tell(update);
     return;

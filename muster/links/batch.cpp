@@ -9,7 +9,7 @@ namespace {
 constexpr std::uint8_t slot_bits = slot_count - 1;
 constexpr std::uint8_t new_heading_bit = 0x20;
 constexpr std::uint8_t credit_bit = 0x40;
-constexpr std::uint8_t unknown_bits = 0x80;
+constexpr std::uint8_t record_bit = 0x80;
 
 /// Any choice is correct, so this looks only at the bytes that are most likely to differ.
 std::size_t slot_for(const heading& to) noexcept {
@@ -26,8 +26,9 @@ void batch_writer::add(const message& item) {
   if (out_.empty()) out_.reserve(first_allocation_bytes);
   const std::size_t index = slot_for(item.to);
   const bool is_new = !holds(index, item.to);
-  out_.push_back(
-      static_cast<std::uint8_t>(index | (is_new ? new_heading_bit : 0U) | (item.has_credit ? credit_bit : 0U)));
+  out_.push_back(static_cast<std::uint8_t>(index | (is_new ? new_heading_bit : 0U) |
+                                           (item.has_credit ? credit_bit : 0U) |
+                                           (item.record.empty() ? 0U : record_bit)));
   if (is_new) {
     put_number(item.to.incarnation);
     slots_[index] = {.incarnation = item.to.incarnation,
@@ -37,8 +38,8 @@ void batch_writer::add(const message& item) {
                      .name_bytes = static_cast<std::uint16_t>(item.to.name.size())};
     used_slots_ |= 1U << index;
   }
-  put_number(item.content.size());
-  out_.insert(out_.end(), item.content.begin(), item.content.end());
+  if (!item.record.empty()) put_bytes(item.record);
+  put_bytes(item.content);
   ++count_;
 }
 
@@ -62,6 +63,11 @@ void batch_writer::put_number(std::uint64_t value) {
   out_.push_back(static_cast<std::uint8_t>(value));
 }
 
+void batch_writer::put_bytes(byte_view content) {
+  put_number(content.size());
+  out_.insert(out_.end(), content.begin(), content.end());
+}
+
 std::uint32_t batch_writer::put_text(std::string_view text) {
   put_number(text.size());
   out_.insert(out_.end(), text.begin(), text.end());
@@ -80,13 +86,14 @@ std::optional<batch_reader::entry> batch_reader::next() noexcept {
     to.name = in_.string();
     used_slots_ |= 1U << index;
   }
+  const byte_view record = (first & record_bit) != 0 ? in_.blob() : byte_view{};
   const byte_view content = in_.blob();
-  if ((first & unknown_bits) != 0 || (used_slots_ >> index & 1U) == 0 || to.path.size() > path_bytes_max ||
-      to.name.size() > name_bytes_max || ++count_ > batch_messages_max) {
+  if ((used_slots_ >> index & 1U) == 0 || to.path.size() > path_bytes_max || to.name.size() > name_bytes_max ||
+      ++count_ > batch_messages_max) {
     in_.set_failed();
   }
   if (in_.failed()) return std::nullopt;
-  return entry{{to, content, (first & credit_bit) != 0}, index, is_new};
+  return entry{{to, content, (first & credit_bit) != 0, record}, index, is_new};
 }
 
 }  // namespace muster::links

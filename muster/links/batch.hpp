@@ -34,6 +34,7 @@ struct message {
   heading to;
   byte_view content;
   bool has_credit{false};  ///< its sender keeps the receiver's pace, so a full mailbox takes it; see `pace`
+  byte_view record{};      ///< empty unless the message is a request; the link does not read it
 };
 
 /// Encodes messages as a *batch*. A batch spells out each heading once, and can be read without any other batch.
@@ -62,6 +63,7 @@ class batch_writer {
 
   [[nodiscard]] bool holds(std::size_t index, const heading& to) const noexcept;
   void put_number(std::uint64_t value);
+  void put_bytes(byte_view content);
   /// Returns the offset of the text.
   std::uint32_t put_text(std::string_view text);
 

@@ -7,13 +7,15 @@ namespace {
 constexpr std::uint8_t kind_bits = 0x03;
 constexpr std::uint8_t wants_ack_bit = 0x04;
 constexpr std::uint8_t forgotten_bit = 0x08;
-constexpr std::uint8_t known_bits = kind_bits | wants_ack_bit | forgotten_bit;
+constexpr std::uint8_t records_bit = 0x10;
+constexpr std::uint8_t known_bits = kind_bits | wants_ack_bit | forgotten_bit | records_bit;
 
 }  // namespace
 
 void encode(const packet& content, byte_writer& out) {
   out.u8(static_cast<std::uint8_t>(static_cast<std::uint8_t>(content.kind) | (content.wants_ack ? wants_ack_bit : 0U) |
-                                   (content.ack.is_forgotten ? forgotten_bit : 0U)));
+                                   (content.ack.is_forgotten ? forgotten_bit : 0U) |
+                                   (content.has_records ? records_bit : 0U)));
   for (const std::uint64_t field : {content.epoch, content.round, content.oldest, content.number, content.ack.epoch,
                                     content.ack.next, content.ack.gap_in_round}) {
     out.size(field);
@@ -33,6 +35,7 @@ result<packet> decode_packet(byte_view input) {
   const std::uint8_t flags = in.u8();
   packet out{.wants_ack = (flags & wants_ack_bit) != 0, .kind = static_cast<body_kind>(flags & kind_bits)};
   out.ack.is_forgotten = (flags & forgotten_bit) != 0;
+  out.has_records = (flags & records_bit) != 0;
   for (std::uint64_t* const field :
        {&out.epoch, &out.round, &out.oldest, &out.number, &out.ack.epoch, &out.ack.next, &out.ack.gap_in_round}) {
     *field = in.size();

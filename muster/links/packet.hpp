@@ -48,6 +48,7 @@ struct packet {
   body_kind kind{body_kind::none};
   byte_view body{};
   acknowledgement ack{};
+  bool has_records{false};  ///< both ends read `message::record`
 };
 
 void encode(const packet& content, byte_writer& out);

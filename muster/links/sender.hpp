@@ -49,6 +49,8 @@ class sender {
   bool handle_tick(instant now);
   /// Turns all held messages into losses. The receiver drops those that arrive after a later message.
   void give_up();
+  /// Removes the records from the held messages, of which none may have been sent.
+  void drop_records();
 
   /// The next packet to send, without its `ack`. Its body is valid until the next call of any other function.
   [[nodiscard]] std::optional<packet> poll_packet(instant now);

@@ -33,6 +33,18 @@ TEST(links_golden_file, holds_a_batch_a_packet_and_credit) {
   EXPECT_EQ(decode_progress(file.at("credit")), (progress{1, 2, 300, 4}));
 }
 
+TEST(links_golden_file, holds_a_batch_and_a_packet_with_records) {
+  const auto file = tests::golden("links-2");
+  const bytes record{0xAA, 0xBB};
+  batch_writer batch;
+  batch.add({{"/user/a", 5, "m"}, bytes{9}, /*has_credit=*/false, record});
+  EXPECT_EQ(tests::as_hex(batch.take()), tests::as_hex(file.at("batch")));
+  EXPECT_EQ(tests::as_hex(batch_reader{file.at("batch")}.next().value().item.record), "aa bb");
+
+  EXPECT_EQ(tests::as_hex(bytes_of({.epoch = 1, .round = 1, .has_records = true})), tests::as_hex(file.at("packet")));
+  EXPECT_TRUE(decode_packet(file.at("packet")).value().has_records);
+}
+
 TEST(batch, takes_11_bytes_for_each_further_integer) {
   batch_writer batch;
   const bytes content(9);  // the content's version, and 64 bits

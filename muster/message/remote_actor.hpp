@@ -19,19 +19,19 @@ class remote_actor final : public actor_kernel::remote_target {
       : remote_target{system, target_address} {}
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&& message,
-                                           actor_kernel::on_refusal refusal_mode) {
+  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&& message, actor_kernel::send_mode mode) {
     auto& target = static_cast<remote_actor&>(to);
     if constexpr (actor_kernel::is_variant<A>) {
       return std::visit(
           [&]<typename Alternative>(Alternative&& alternative) {
-            return accept<std::remove_cvref_t<Alternative>>(to, std::forward<Alternative>(alternative), refusal_mode);
+            return accept<std::remove_cvref_t<Alternative>>(to, std::forward<Alternative>(alternative), mode);
           },
           std::forward<A>(message));
     } else if constexpr (sendable<A>) {
-      return target.send(actor_kernel::outbound<A, content_codec<A>>{message}, actor_kernel::type_of<A>, refusal_mode);
+      return target.send(actor_kernel::outbound<A, content_codec<A>>{message, mode.request}, actor_kernel::type_of<A>,
+                         mode.refusal);
     } else {
-      return target.refuse(actor_kernel::type_of<A>, refusal_mode);
+      return target.refuse(actor_kernel::type_of<A>, mode.refusal);
     }
   }
   [[nodiscard]] actor_kernel::erased_acceptor find_acceptor(

@@ -1,5 +1,7 @@
 #include "muster/message/sendable.hpp"
 
+#include <chrono>
+
 #include "muster/actor/timer_key.hpp"
 #include "muster/actor/undecoded_message.hpp"
 
@@ -24,5 +26,11 @@ actor_kernel::request_time message::read_request_time(reader& from) {
   if (from.at_end() || arrival == instant_never) return {};  // releases before 0.4.0 send none
   return {arrival, actor_kernel::deadline_after(arrival, read<duration>(from))};
 }
+
+void message::write_queued_time(writer& into, duration time) {
+  if (time >= std::chrono::milliseconds{1}) write(into, time);
+}
+
+duration message::read_queued_time(reader& from) { return from.at_end() ? duration{0} : read<duration>(from); }
 
 }  // namespace muster

@@ -18,6 +18,8 @@ namespace muster {
 namespace message {
 void write_request_time(writer& into, const actor_kernel::request_time& time);
 [[nodiscard]] actor_kernel::request_time read_request_time(reader& from);
+void write_queued_time(writer& into, duration time);
+[[nodiscard]] duration read_queued_time(reader& from);
 }  // namespace message
 
 /// A call is its request, the ref for the reply, and the time for which its caller waits.
@@ -35,20 +37,21 @@ struct codec<actor_kernel::call<Request>> {
   }
 };
 
-/// A reply is its value, or nothing if that is `void`.
+/// A reply is its value, or nothing if that is `void`. The time for which its request has waited follows, unless it is
+/// negligible.
 template <typename Request>
 requires std::is_void_v<typename Request::reply> || message::serialisable<typename Request::reply>
 struct codec<actor_kernel::call_reply<Request>> {
   using reply = typename Request::reply;
-  static void write([[maybe_unused]] const actor_kernel::call_reply<Request>& answer,
-                    [[maybe_unused]] message::writer& into) {
+  static void write(const actor_kernel::call_reply<Request>& answer, message::writer& into) {
     if constexpr (!std::is_void_v<reply>) message::write(into, answer.value);
+    message::write_queued_time(into, answer.queued_time);
   }
-  static actor_kernel::call_reply<Request> read([[maybe_unused]] message::reader& from) {
+  static actor_kernel::call_reply<Request> read(message::reader& from) {
     if constexpr (std::is_void_v<reply>) {
-      return {};
+      return {{}, message::read_queued_time(from)};
     } else {
-      return {message::read<reply>(from)};
+      return {message::read<reply>(from), message::read_queued_time(from)};
     }
   }
 };

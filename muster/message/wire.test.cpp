@@ -10,6 +10,7 @@
 
 #include "muster/actor/kernel_state.hpp"
 #include "muster/actor/undecoded_message.hpp"
+#include "muster/cluster/link_greeting.hpp"
 #include "muster/cluster/link_notices.hpp"
 #include "muster/cluster/test_cluster.hpp"
 #include "muster/links/batch.hpp"
@@ -139,7 +140,7 @@ class tapped_nodes : public ::testing::Test {
     (void)in.size();  // the incarnation of the receiving node
     links::batch_reader batch{links::decode_packet(in.rest()).value().body};
     while (const auto entry = batch.next()) {
-      const auto& [to, content, has_credit] = entry->item;
+      const auto& [to, content, has_credit, record] = entry->item;
       on_links_.try_emplace(std::string{to.name},
                             tapped_message{std::string{to.path}, {content.begin(), content.end()}});
     }
@@ -148,7 +149,9 @@ class tapped_nodes : public ::testing::Test {
 
 TEST_F(tapped_nodes, offer_and_accept_a_link_with_the_golden_bytes) {
   for (const std::string_view name : {notice::offer, notice::accept}) {
-    const cluster::actor_envelope sent{.to = 3, .sequence = 4, .message = before_links_.at(std::string{name})};
+    cluster::tell& told = before_links_.at(std::string{name});
+    EXPECT_TRUE(cluster::decode_link_greeting(std::exchange(told.content, {})).has_records);
+    const cluster::actor_envelope sent{.to = 3, .sequence = 4, .message = told};
     EXPECT_EQ(as_hex(encode(sent)), as_hex(golden_notice(name)));
     EXPECT_TRUE(cluster::decode_actor_envelope(golden_notice(name)).value() == sent);
   }
@@ -255,6 +258,13 @@ TEST(a_call, ends_with_the_time_for_which_its_caller_waits) {
   EXPECT_EQ(received.time.deadline, arrival + 300ns);
   const bytes without_time = tests::golden("requests-1").at("quote_call");
   EXPECT_EQ(testing::decode_message<call>(without_time).value().time.deadline, instant_never);
+}
+
+TEST(a_reply, ends_with_the_time_for_which_its_request_has_waited) {
+  using reply = actor_kernel::call_reply<quote>;
+  const bytes golden = tests::golden("requests-3").at("queued_reply");
+  EXPECT_EQ(as_hex(testing::encode_message(reply{7, 2ms})), as_hex(golden));
+  EXPECT_EQ(testing::decode_message<reply>(golden).value().queued_time, 2ms);
 }
 
 TEST(an_error_in_a_message, is_its_code_and_its_text) {

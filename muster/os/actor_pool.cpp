@@ -107,6 +107,8 @@ result<std::shared_ptr<socket_poller>> actor_pool::poller() { return parts_->sha
 
 instant actor_pool::now() const { return os::now(); }
 
+duration actor_pool::blocking_delay() const { return parts_->shared.blocking_delay(); }
+
 void actor_pool::wake_at(instant deadline, std::shared_ptr<runnable> turn) {
   parts_->monitor.wake_at(deadline, std::move(turn));
 }

@@ -57,6 +57,7 @@ class actor_pool final : public actor_executor {
   /// If a turn waits to run on this thread right after the current one, queues it for the pool's threads instead.
   void hand_over() override;
   [[nodiscard]] instant now() const override;
+  [[nodiscard]] duration blocking_delay() const override;
   void wake_at(instant deadline, std::shared_ptr<runnable> turn) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override;

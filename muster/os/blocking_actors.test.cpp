@@ -65,6 +65,24 @@ class blocked_actors {
   const std::shared_ptr<shared_state> state_{std::make_shared<shared_state>()};
 };
 
+TEST(blocking_actors, that_wait_for_a_thread_show_in_the_delay_of_the_pool) {
+  const auto pool = actor_pool::make({.blocking_threads = 1}).value();
+  actor_system system{"test", {.runs_on = pool}};
+  std::latch release{1};
+  std::atomic<int> begun{0};
+  const auto block = [&] {
+    system.spawn<int>({.threads = actor_threads::blocking}, [&](int) { ++begun, release.wait(); }).tell(0);
+  };
+  block();
+  EXPECT_TRUE(eventually([&] { return begun == 1; }));
+  EXPECT_EQ(pool->blocking_delay(), 0s);
+  block();
+  EXPECT_TRUE(eventually([&] { return pool->blocking_delay() > 20ms; })) << "the delay grows while the thread hangs";
+  release.count_down();
+  EXPECT_TRUE(system.shutdown(60s));
+  EXPECT_EQ(pool->blocking_delay(), 0s);
+}
+
 TEST(blocking_actors, never_delay_system_actors_or_timers) {
   constexpr int threads = 8;
   // The pool replaces blocked threads with up to `lent_max` extra ones.

@@ -78,6 +78,11 @@ class turn_schedule {
     return system_.size() + std::min(waiting_with_slot(), free == 0 ? 0 : free - 1);
   }
   [[nodiscard]] std::size_t running_shared() const noexcept { return shared_.running; }
+  [[nodiscard]] std::size_t blocking_slots() const noexcept { return blocking_.slots; }
+  /// The number of blocking turns that wait for a slot.
+  [[nodiscard]] std::size_t blocking_backlog() const noexcept {
+    return blocking_.waiting.size() - blocking_.waiting_with_slot();
+  }
   /// True if only one turn waits, and the thread of a running turn could take it next.
   [[nodiscard]] bool has_only_a_follower() const noexcept {
     return shared_.waiting.size() == 1 && shared_.running != 0 && system_.empty() && blocking_.waiting.empty();

@@ -102,6 +102,12 @@ void turn_threads::execute(runnable& turn, urgency turn_urgency) {
   wake();
 }
 
+duration turn_threads::blocking_delay() {
+  std::unique_lock lock{mutex_, std::defer_lock};
+  lock_eagerly(lock);
+  return blocking_pace_.delay(schedule_.blocking_backlog(), schedule_.blocking_slots(), now());
+}
+
 const thread_parker* turn_threads::release_idle_thread() {
   worker& idle = *std::exchange(idle_workers_, idle_workers_->next_idle);
   idle.parker.release();
@@ -157,6 +163,8 @@ void turn_threads::work() noexcept {
     if (turn != successor) chain_length = 0;
     ++self.turn_count;
     if (self.current_slot == slot::shared) ++shared_turns_started_;
+    const auto blocking_since = self.current_slot == slot::blocking ? std::optional{now()} : std::nullopt;
+    if (blocking_since) blocking_pace_.handle_started(*blocking_since);
     const wake_up wake = on_schedule_changed();
     const auto kind =
         self.current_slot == slot::system ? turn_chain::thread_kind::system_slot : turn_chain::thread_kind::user_slot;
@@ -164,6 +172,7 @@ void turn_threads::work() noexcept {
     wake();
     successor = turn_chain::run(pool_, *turn, kind, chain_length);
     lock_eagerly(lock);
+    if (blocking_since) blocking_pace_.handle_ended(now() - *blocking_since);
     // A pool without an idle thread must read too, or its node would miss probes.
     if (poller_ && polling_ == 0) poll(lock, /*spin=*/duration{0}, /*timeout=*/duration{0});
     schedule_.finish_turn(std::exchange(self.current_slot, slot::none));

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/base/instant.hpp"
 #include "muster/os/socket_poller.hpp"
@@ -62,6 +63,8 @@ class turn_threads {
   void drain();
   /// Returns the time at which the monitor must call this function again. `wake_monitor` may ask for an earlier call.
   [[nodiscard]] instant check_threads();
+  /// See `actor_executor::blocking_delay`.
+  [[nodiscard]] duration blocking_delay();
   /// Makes the poller at the first call. From then on idle threads wait in it, instead of on their parkers.
   [[nodiscard]] result<std::shared_ptr<socket_poller>> poller();
 
@@ -118,6 +121,7 @@ class turn_threads {
   std::size_t polling_{0};                 // threads in `poll`
   bool is_interrupting_{false};            // the poller was interrupted, and no thread has come back with that yet
   turn_pace pace_;
+  actor_kernel::blocking_pace blocking_pace_;
   bool is_napping_{false};  // a thread will look at the schedule soon, even if it is not woken
   monitor_state monitor_state_{monitor_state::idle};
   instant next_check_{};

@@ -9,37 +9,61 @@ namespace muster::placement {
 namespace {
 
 using actor_kernel::tell_outcome;
+using tenure = local_actors::tenure;
+
+/// A message up to this size is encoded with one allocation.
+constexpr std::size_t small_message_bytes = 128;
+
+bytes bytes_of(erased_message& item) {
+  byte_writer into;
+  into.reserve(small_message_bytes);
+  item.write(into);
+  return std::move(into).take();
+}
+
+std::uint8_t depth_of(const erased_message& item) noexcept { return item.request ? item.request->depth : 0; }
 
 class encoded_message final : public outbound_message {  // NOLINT(cppcoreguidelines-virtual-class-destructor): is final
  public:
-  encoded_message(std::string_view type, byte_view content) noexcept : type_{type}, content_{content} {}
-  [[nodiscard]] std::string_view name() const override { return type_; }
+  encoded_message(const erased_message& item, byte_view content) noexcept : item_{item}, content_{content} {}
+  [[nodiscard]] std::string_view name() const override { return item_.type()->name; }
   void write(byte_writer& into) const override { into.raw(content_); }
+  [[nodiscard]] const actor_kernel::request_record* request() const override { return item_.request.get(); }
+  [[nodiscard]] std::optional<byte_view> encoded() const override { return content_; }
 
  private:
-  const std::string_view type_;
+  const erased_message& item_;
   const byte_view content_;
 };
 
 }  // namespace
 
-const actor_node* dispatcher::state::remote_owner(std::size_t slot) const {
-  const auto owner = std::ranges::find_if(remote, [&](const auto& entry) { return entry.second[slot]; });
-  return owner == remote.end() ? nullptr : &owner->first;
+bool dispatcher::state::is_direct(const key_endpoint& to) const {
+  return table.local()[to.slot()] && !waiting.contains(to.key()) && !table.keeper_of(to.hashed_key());
+}
+
+bool dispatcher::state::is_hopeless(const key_endpoint& to) const {
+  return refuses == refusal::unroutable && !table.local()[to.slot()] && table.remote_owner(to.slot()) == nullptr &&
+         !table.keeper_of(to.hashed_key()) && !table.is_leaving(to.hashed_key());
 }
 
 // --- reads ---
 
+bool dispatcher::is_valid(std::string_view key) const noexcept {
+  return setup_.kind == layout::singleton ? key == singleton_key : !key.empty() && key.size() <= key_bytes_max;
+}
+
 actor_kernel::endpoint_ptr dispatcher::find(std::string_view key) {
-  const bool is_valid = setup_.kind == layout::singleton ? key == singleton_key : !key.empty();
-  return is_valid && key.size() <= key_bytes_max ? new key_endpoint{shared_from_this(), key} : nullptr;
+  return is_valid(key) ? new key_endpoint{shared_from_this(), key} : nullptr;
 }
 
 std::optional<actor_node> dispatcher::node_of(std::string_view key) const {
-  const std::size_t slot = slot_of(setup_.kind, key);
+  const key_hash hash = hash_of(setup_.kind, key);
+  const std::size_t slot = slot_of(hash);
   return state_.with([&](const state& locked) -> std::optional<actor_node> {
-    if (locked.local[slot]) return setup_.kernel->node();
-    if (const actor_node* const owner = locked.remote_owner(slot)) return *owner;
+    if (locked.table.keeper_of(hash)) return std::nullopt;
+    if (locked.table.local()[slot]) return setup_.kernel->node();
+    if (const actor_node* const owner = locked.table.remote_owner(slot)) return *owner;
     return std::nullopt;
   });
 }
@@ -56,20 +80,19 @@ bool dispatcher::has_room(const key_endpoint& to) const {
   return state_.with([&](const state& locked) {
     // Messages wait for a reason that more messages would not remove, so the sender should pause.
     if (locked.waiting.contains(to.key()) || !can_wait(locked, to.key(), /*size_bytes=*/0)) return false;
-    if (locked.local[to.slot()]) {
+    if (locked.table.keeper_of(to.hashed_key())) return false;
+    if (locked.table.local()[to.slot()]) {
       const auto actor = locked.actors->find(to);
       return !actor || actor->has_room();
     }
-    const actor_node* const owner = locked.remote_owner(to.slot());
+    const actor_node* const owner = locked.table.remote_owner(to.slot());
     const auto cluster_route = owner != nullptr ? setup_.kernel->route() : nullptr;
     return cluster_route == nullptr || cluster_route->has_room({*owner, to.path(), any_incarnation});
   });
 }
 
 actor_kernel::endpoint_ptr dispatcher::local_actor(const key_endpoint& to) const {
-  return state_.with([&](const state& locked) {
-    return locked.local[to.slot()] && !locked.waiting.contains(to.key()) ? locked.actors->find(to) : nullptr;
-  });
+  return state_.with([&](const state& locked) { return locked.is_direct(to) ? locked.actors->find(to) : nullptr; });
 }
 
 cluster::tenant_figures dispatcher::figures() const {
@@ -79,36 +102,81 @@ cluster::tenant_figures dispatcher::figures() const {
                                    .actors = locked.actors ? locked.actors->size() : 0,
                                    .waiting_messages = locked.waiting_count,
                                    .slots_gained = locked.slots_gained,
-                                   .slots_lost = locked.slots_lost};
+                                   .slots_lost = locked.slots_lost,
+                                   .destroyed_coroutines = locked.actors ? locked.actors->lost_coroutines() : 0};
   });
 }
 
 // --- messages ---
 
-tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
-  const auto local_outcome = state_.with([&](state& locked) {
-    const bool is_direct = locked.local[to.slot()] && !locked.waiting.contains(to.key());
-    return is_direct ? locked.actors->deliver(to, item) : std::nullopt;
-  });
-  if (local_outcome) return *local_outcome;
-
-  byte_writer into;
-  item->write(into);
-  bytes encoded = std::move(into).take();
+std::optional<tell_outcome> dispatcher::try_deliver(const key_endpoint& to, actor_kernel::envelope& item) {
   return state_.with([&](state& locked) {
-    if (locked.is_closed) return tell_outcome::stopped;
-    if (!locked.waiting.contains(to.key())) {
-      if (const auto outcome = try_send(locked, to, item, encoded)) return *outcome;
-    }
-    if (!item->has_credit() && !can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
-    ++locked.waiting_count;
-    locked.waiting_bytes += encoded.size();
-    const instant deadline =
-        actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
-    locked.waiting[std::string{to.key()}].push_back(
-        {&to, std::move(item), std::move(encoded), deadline, locked.local[to.slot()]});
-    return tell_outcome::accepted;
+    return locked.is_direct(to) ? locked.actors->deliver(to, item, tenure::stays) : std::nullopt;
   });
+}
+
+bool dispatcher::try_send_away(std::string_view key, erased_message& item) {
+  const key_hash hash = hash_of(setup_.kind, key);
+  if (!is_valid(key) || may_be_local_.at(slot_of(hash)).load(std::memory_order_relaxed)) return false;
+  const bytes encoded = bytes_of(item);
+  return state_.with([&](state& locked) {
+    if (locked.is_closed || locked.table.local()[slot_of(hash)] || locked.waiting.contains(key)) return false;
+    const actor_node* const owner = locked.table.keeper_of(hash) ? nullptr : locked.table.remote_owner(slot_of(hash));
+    return owner != nullptr && send_to_node(locked, *owner, key, item, encoded) == tell_outcome::accepted;
+  });
+}
+
+tell_outcome dispatcher::send(key_endpoint& to, erased_message_ptr& item) {
+  if (may_be_local_.at(to.slot()).load(std::memory_order_relaxed)) {
+    const auto outcome = state_.with([&](state& locked) -> attempt {
+      const bool is_outsider =
+          item->request && !item->is_forwarded() && actor_kernel::cell::running_here().value() == 0;
+      if (locked.refuses != refusal::none && is_outsider) return tell_outcome::stopped;
+      return locked.is_direct(to) ? deliver(locked, to, item, tenure::stays) : std::nullopt;
+    });
+    if (outcome) return *outcome;
+  }
+  bytes encoded = bytes_of(*item);
+  message_queue finished;
+  const auto outcome = state_.with([&](state& locked) { return send_or_queue(locked, to, item, encoded, finished); });
+  reject_refused(finished);
+  return outcome;
+}
+
+tell_outcome dispatcher::send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item, bytes& encoded,
+                                       message_queue& finished) const {
+  if (locked.is_closed || (item->request && locked.is_hopeless(to))) return tell_outcome::stopped;
+  const auto host = locked.table.keeper_of(to.hashed_key());
+  const bool is_local = locked.table.local()[to.slot()];
+  // Unless its slot is open here again, another node sends to a kept key only what the key's actor needs.
+  const bool is_needed_here =
+      host && host->node == nullptr && !is_local && item->is_forwarded() && locked.table.is_leaving(to.hashed_key());
+  if (!locked.waiting.contains(to.key())) {
+    if (const auto outcome =
+            is_needed_here ? deliver(locked, to, item, tenure::leaves) : try_send(locked, to, item, encoded)) {
+      return *outcome;
+    }
+  }
+  // Accepted work must be able to end. The coroutines that wait for its asks bound their number.
+  const bool is_nested = depth_of(*item) != 0;
+  if (!item->has_credit() && !is_nested && !can_wait(locked, to.key(), encoded.size())) return tell_outcome::full;
+  if (may_expire(*item)) item->request->mark_waiting();
+  ++locked.waiting_count;
+  locked.waiting_bytes += encoded.size();
+  const instant deadline =
+      actor_kernel::deadline_after(setup_.kernel->executor().now(), setup_.options.waiting_timeout);
+  const std::uint64_t sender = item->is_forwarded() ? other_nodes : actor_kernel::cell::running_here().value();
+  // A singleton's messages wait because it does not run, perhaps because it cannot start here.
+  const bool was_local = host ? is_needed_here : is_local && setup_.kind == layout::entities;
+  const auto queue = locked.waiting.try_emplace(std::string{to.key()}).first;
+  queue->second.push_back({&to, std::move(item), std::move(encoded), deadline, sender, was_local});
+  if (host && is_needed(*host, queue->second.back())) flush_needed(locked, *host, queue->second, finished);
+  if (queue->second.empty()) locked.waiting.erase(queue);
+  return tell_outcome::accepted;
+}
+
+bool dispatcher::may_expire(const erased_message& item) const noexcept {
+  return item.request && item.request->expires() && setup_.options.actors.sheds != shedding::never;
 }
 
 bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t size_bytes) const {
@@ -121,40 +189,105 @@ bool dispatcher::can_wait(const state& locked, std::string_view key, std::size_t
          locked.waiting_bytes + size_bytes <= setup_.options.waiting_bytes_max;
 }
 
-std::optional<tell_outcome> dispatcher::try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
-                                                 byte_view encoded) const {
-  if (locked.local[to.slot()]) return locked.actors->deliver(to, item);
-  const actor_node* const owner = locked.remote_owner(to.slot());
-  const auto cluster_route = owner != nullptr ? setup_.kernel->route() : nullptr;
-  if (cluster_route == nullptr) return std::nullopt;
-  const auto outcome =
-      cluster_route->tell({*owner, to.path(), any_incarnation}, encoded_message{item->type()->name, encoded});
+dispatcher::attempt dispatcher::deliver(state& locked, const key_endpoint& to, erased_message_ptr& item, tenure stay) {
+  if (!locked.actors) return std::nullopt;
+  locked.actors->prepare(*item);
+  const attempt outcome = locked.actors->deliver(to, *item, stay);
+  if (outcome == tell_outcome::accepted) (void)item.release();
+  return outcome;
+}
+
+dispatcher::attempt dispatcher::send_to_node(state& locked, const actor_node& node, std::string_view key,
+                                             erased_message& item, byte_view encoded) const {
+  const auto cluster_route = setup_.kernel->route();
+  // A request that its caller has withdrawn expires at the next flush.
+  if (cluster_route == nullptr || (item.request && !item.request->try_take())) return std::nullopt;
+  locked.recipient.node = node;
+  locked.recipient.path.assign(setup_.path).append(1, '/').append(key);
+  locked.recipient.incarnation = any_incarnation;
+  const auto outcome = cluster_route->tell(locked.recipient, encoded_message{item, encoded});
   if (outcome) {
-    item->handle_sent();
+    item.handle_sent();
     return tell_outcome::accepted;
   }
   if (outcome.error().code == errc::invalid_argument) return tell_outcome::too_large;
+  if (may_expire(item)) item.request->mark_waiting();
   return std::nullopt;  // the node is unreachable, or its send queue is full
 }
 
+dispatcher::attempt dispatcher::try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
+                                         byte_view encoded) const {
+  if (locked.table.keeper_of(to.hashed_key())) return std::nullopt;
+  if (locked.table.local()[to.slot()]) return deliver(locked, to, item, tenure::stays);
+  const actor_node* const owner = locked.table.remote_owner(to.slot());
+  return owner != nullptr ? send_to_node(locked, *owner, to.key(), *item, encoded) : std::nullopt;
+}
+
+void dispatcher::finish(state& locked, message_queue& queue, message_queue::iterator done, tell_outcome outcome,
+                        message_queue& finished) {
+  if (outcome != tell_outcome::accepted && !done->failure) done->failure = actor_kernel::reason_of(outcome);
+  --locked.waiting_count;
+  locked.waiting_bytes -= done->encoded.size();
+  finished.splice(finished.end(), queue, done);
+}
+
 void dispatcher::flush_queue(state& locked, message_queue& queue, message_queue& finished) const {
+  const instant now = setup_.kernel->executor().now();
   while (!queue.empty()) {
     waiting_message& first = queue.front();
-    const instant now = setup_.kernel->executor().now();
-    if (now >= first.item->deadline()) {
-      first.refusal = dead_letter_reason::expired;
+    attempt outcome;
+    if (may_expire(*first.item) && now >= first.item->request->time.deadline) {
+      first.failure = dead_letter_reason::expired;
     } else {
-      const auto outcome = first.was_local && locked.vacating[first.to->slot()]
-                               ? locked.actors->deliver(*first.to, first.item)
-                               : try_send(locked, *first.to, first.item, first.encoded);
-      if (!outcome && !locked.is_closed && now < first.deadline) return;
-      if (outcome != tell_outcome::accepted) {
-        first.refusal = actor_kernel::reason_of(outcome.value_or(tell_outcome::unreachable));
-      }
+      outcome = first.was_local && locked.table.is_leaving(first.to->hashed_key())
+                    ? deliver(locked, *first.to, first.item, tenure::leaves)
+                    : try_send(locked, *first.to, first.item, first.encoded);
+      if (!outcome && !locked.is_closed && now < first.deadline) break;
     }
-    --locked.waiting_count;
-    locked.waiting_bytes -= first.encoded.size();
-    finished.splice(finished.end(), queue, queue.begin());
+    finish(locked, queue, queue.begin(), outcome.value_or(tell_outcome::unreachable), finished);
+  }
+  if (queue.empty()) return;
+  const key_endpoint& to = *queue.front().to;
+  if (const auto host = locked.table.keeper_of(to.hashed_key())) return flush_needed(locked, *host, queue, finished);
+  if (!locked.is_hopeless(to)) return;
+  for (auto next = queue.begin(); next != queue.end();) {
+    const auto entry = next++;
+    if (entry->item->request) finish(locked, queue, entry, tell_outcome::stopped, finished);
+  }
+}
+
+bool dispatcher::is_needed(const keeper& host, const waiting_message& entry) noexcept {
+  if (entry.was_local && host.node == nullptr) return true;
+  return host.needed_depth != 0 && depth_of(*entry.item) >= host.needed_depth;
+}
+
+void dispatcher::flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const {
+  if (host.node == nullptr && !locked.table.is_leaving(queue.front().to->hashed_key())) return;
+
+  std::map<std::uint64_t, const waiting_message*> last_needed;  // by sender
+  for (const waiting_message& entry : queue) {
+    if (is_needed(host, entry)) last_needed[entry.sender] = &entry;
+  }
+  for (auto next = queue.begin(); !last_needed.empty();) {
+    const auto entry = next++;
+    const auto last = last_needed.find(entry->sender);
+    if (last == last_needed.end()) continue;
+    if (last->second == &*entry) last_needed.erase(last);
+    if (may_expire(*entry->item) && setup_.kernel->executor().now() >= entry->item->request->time.deadline) {
+      entry->failure = dead_letter_reason::expired;
+    }
+    const attempt outcome = entry->failure ? tell_outcome::unreachable
+                            : host.node != nullptr
+                                ? send_to_node(locked, *host.node, entry->to->key(), *entry->item, entry->encoded)
+                                : deliver(locked, *entry->to, entry->item, tenure::leaves);
+    if (!outcome) return;
+    finish(locked, queue, entry, *outcome, finished);
+  }
+}
+
+void dispatcher::reject_refused(const message_queue& finished) {
+  for (const waiting_message& entry : finished) {
+    if (entry.failure) entry.to->reject(*entry.item, *entry.failure);
   }
 }
 
@@ -164,9 +297,7 @@ void dispatcher::flush() {
     for (auto& [key, queue] : locked.waiting) flush_queue(locked, queue, finished);
     std::erase_if(locked.waiting, [](const auto& entry) { return entry.second.empty(); });
   });
-  for (const waiting_message& entry : finished) {
-    if (entry.refusal) entry.to->publish_dead_letter(*entry.item, *entry.refusal);
-  }
+  reject_refused(finished);
 }
 
 void dispatcher::close() {
@@ -190,21 +321,28 @@ void dispatcher::host(actor_factory factory, actor_ref<actor_ended> region) {
 
 void dispatcher::set_lease(std::shared_ptr<const actor_kernel::lease> lease) {
   state_.with([&](state& locked) {
-    locked.slots_lost += locked.local.count();
-    locked.local.reset();
-    locked.vacating.reset();
+    locked.slots_lost += locked.table.local().count();
+    locked.table.handle_lost_lease();
     if (locked.actors) locked.actors->set_lease(std::move(lease));
   });
 }
 
-void dispatcher::set_routes(const slot_set& local, remote_slots remote) {
+void dispatcher::set_routes(routes current) {
   state_.with([&](state& locked) {
-    locked.slots_gained += (local & ~locked.local).count();
-    locked.slots_lost += (locked.local & ~local).count();
-    locked.vacating |= locked.local & ~local;
-    locked.local = local;
-    locked.remote = std::move(remote);
+    const slot_set gained = current.local & ~locked.table.local();
+    const slot_set lost = locked.table.local() & ~current.local;
+    locked.slots_gained += gained.count();
+    locked.slots_lost += lost.count();
+    locked.table.update(std::move(current));
+    if ((gained | lost).none()) return;
+    for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+      may_be_local_.at(slot).store(locked.table.local()[slot], std::memory_order_relaxed);
+    }
   });
+}
+
+void dispatcher::set_refusal(refusal wanted) {
+  state_.with([&](state& locked) { locked.refuses = wanted; });
 }
 
 slot_set dispatcher::vacate(const slot_set& slots) {
@@ -215,15 +353,49 @@ slot_set dispatcher::vacate(const slot_set& slots) {
     if (!slots[slot]) continue;
     state_.with([&](state& locked) {
       vacated[slot] = !locked.actors || locked.actors->stop_all(slot);
-      if (vacated[slot]) locked.vacating.reset(slot);
+      if (vacated[slot]) locked.table.handle_vacated(slot);
     });
   }
   return vacated;
 }
 
+kept_keys dispatcher::review_kept(const slot_set& stopping, std::size_t count_max) {
+  return state_.with([&](state& locked) {
+    const slot_set listed = locked.table.own_kept_slots() & ~stopping;
+    std::vector<kept_key> keys;
+    // Asks may be on their way to an actor that has served some. So its key stays for one more list.
+    for (const kept_key& key : locked.table.own_kept()) {
+      if (key.needed_depth != 0 && listed[slot_of(key.hash)]) keys.push_back({key.hash});
+    }
+    for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+      if (listed[slot]) locked.actors->list_leaving(slot, keys);
+    }
+    for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+      if (stopping[slot] && keys.size() + locked.actors->size_of(slot) <= count_max) {
+        locked.actors->list_leaving(slot, keys);
+      }
+    }
+    locked.table.set_own_kept(sorted(std::move(keys)), stopping);
+    return locked.table.own_kept();
+  });
+}
+
+void dispatcher::stop_stalled(const actor_kernel::stop_schedule& times) {
+  for (std::size_t slot = 0; slot < slot_count(setup_.kind); ++slot) {
+    state_.with([&](state& locked) { locked.actors->stop_stalled(slot, times); });
+  }
+}
+
+bool dispatcher::lacks_singleton() const {
+  return state_.with([&](const state& locked) {
+    return locked.table.local()[0] && locked.actors->size() == 0 &&
+           !locked.table.keeper_of(hash_of(setup_.kind, singleton_key));
+  });
+}
+
 any_ref dispatcher::start_singleton() {
   return actor_kernel::refs::any(state_.with([](state& locked) {
-    return locked.local[0] && locked.actors->has_lease() ? locked.actors->start(/*slot=*/0, singleton_key) : nullptr;
+    return locked.actors->has_lease() ? locked.actors->start(/*slot=*/0, singleton_key) : nullptr;
   }));
 }
 

@@ -1,6 +1,9 @@
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstddef>
+#include <cstdint>
 #include <list>
 #include <map>
 #include <memory>
@@ -13,7 +16,7 @@
 #include "muster/actor/mount.hpp"
 #include "muster/cluster/tenant.hpp"
 #include "muster/placement/local_actors.hpp"
-#include "muster/placement/ownership.hpp"
+#include "muster/placement/routes.hpp"
 
 namespace muster::placement {
 
@@ -26,10 +29,20 @@ namespace muster::placement {
 /// A *region* manages the singleton, or the kind of entities, on this node. Its `region_actor` tells the dispatcher
 /// which slots are local and which nodes own the others.
 ///
+/// The messages for a `kept_key` wait too, except for the asks that its actor needs. Such an ask takes the earlier
+/// messages of its sender along, and passes those of all others.
+///
 /// A message is routed and sent under one lock. So when `set_routes` returns, no message can take an old route any
 /// more. No user code runs under that lock, not even the destructor of a message.
 class dispatcher final : public actor_kernel::mount, public std::enable_shared_from_this<dispatcher> {
  public:
+  /// The requests that a node refuses while it leaves and knows no other host.
+  enum class refusal : std::uint8_t {
+    none,
+    outsiders,   ///< those from outside any actor, so that the actors can come to rest
+    unroutable,  ///< also those that would wait for a host
+  };
+
   explicit dispatcher(region_setup fixed_setup) : setup_{std::move(fixed_setup)} {}
 
   // --- from any thread ---
@@ -41,6 +54,12 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Routes a type-erased message. If a local actor or the queue takes the message, `item` becomes null. If the message
   /// is refused, or its bytes are sent to another node at once, the caller still owns `item`.
   [[nodiscard]] actor_kernel::tell_outcome send(key_endpoint& to, erased_message_ptr& item);
+  /// Returns false unless the message has gone to the node that owns the key's slot.
+  [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item);
+  /// Gives the message to the key's local actor, which owns it if the outcome is `accepted`. Returns nullopt if it must
+  /// go through `send`.
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_deliver(const key_endpoint& to,
+                                                                      actor_kernel::envelope& item);
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
   [[nodiscard]] std::size_t waiting_count() const;
@@ -56,10 +75,17 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
   /// Sets the lease (the time-limited right to run) for actors that start from now on. Also forgets which slots are
   /// local, so messages for those slots wait in the queue until the next `set_routes`.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease);
-  void set_routes(const slot_set& local, remote_slots remote);
+  void set_routes(routes current);
+  void set_refusal(refusal wanted);
   /// Asks the actors of `slots` to stop, and returns those of `slots` that have no actor left.
   [[nodiscard]] slot_set vacate(const slot_set& slots);
-  /// Returns the new actor, or null if the singleton already runs or may not run on this node.
+  /// Makes a new list of the kept keys: those of the earlier list that are still needed, and the running ones of as
+  /// many `stopping` slots as `count_max` allows. From now on no other actor leaves in those slots.
+  [[nodiscard]] kept_keys review_kept(const slot_set& stopping, std::size_t count_max);
+  void stop_stalled(const actor_kernel::stop_schedule& times);
+  /// True if the singleton belongs on this node, and does not run here or on a node that still keeps it.
+  [[nodiscard]] bool lacks_singleton() const;
+  /// Returns the new actor, or null if the singleton may not run on this node.
   [[nodiscard]] any_ref start_singleton();
   /// Returns true if the actor has failed at its start.
   bool handle_ended(const actor_ended& notice);
@@ -75,38 +101,63 @@ class dispatcher final : public actor_kernel::mount, public std::enable_shared_f
     erased_message_ptr item;
     bytes encoded;  ///< `item` as bytes, for another node; its size counts towards `waiting_bytes`
     instant deadline;
-    bool was_local{false};                        ///< its slot was on this node when the message was queued
-    std::optional<dead_letter_reason> refusal{};  ///< set if it has left the queue without being sent
+    std::uint64_t sender{0};                      ///< an actor, or `other_nodes`; 0 for all threads
+    bool was_local{false};                        ///< it was meant for this node's actor when it was queued
+    std::optional<dead_letter_reason> failure{};  ///< set if it has left the queue without being sent
   };
   using message_queue = std::list<waiting_message>;
 
+  static constexpr std::uint64_t other_nodes = UINT64_MAX;
+
+  using keeper = route_table::keeper;
+
   struct state {
-    slot_set local;
-    /// Slots that are moving to another node and accept no new messages here. Messages that were queued while the slot
-    /// was local are still delivered here. If they were forwarded to the next owner, later messages could overtake
-    /// them.
-    slot_set vacating;
-    remote_slots remote;
+    route_table table;
+    actor_address recipient;               ///< of the latest message to another node; reusing it saves allocations
     std::unique_ptr<local_actors> actors;  ///< null before `host` and after `close`
     std::map<std::string, message_queue, std::less<>> waiting;
     std::size_t waiting_count{0};
     std::size_t waiting_bytes{0};
     std::uint64_t slots_gained{0};
     std::uint64_t slots_lost{0};
+    refusal refuses{refusal::none};
     bool is_closed{false};
 
-    [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
+    /// True if new messages for the key go straight to its actor on this node.
+    [[nodiscard]] bool is_direct(const key_endpoint& to) const;
+    /// True if requests for the key are refused because no actor will take them before this node has left.
+    [[nodiscard]] bool is_hopeless(const key_endpoint& to) const;
   };
 
+  [[nodiscard]] bool is_valid(std::string_view key) const noexcept;
   [[nodiscard]] bool can_wait(const state& locked, std::string_view key, std::size_t size_bytes) const;
-  /// Returns nullopt if the message has to wait.
-  [[nodiscard]] std::optional<actor_kernel::tell_outcome> try_send(state& locked, const key_endpoint& to,
-                                                                   erased_message_ptr& item, byte_view encoded) const;
-  /// Sends or expires messages from the front of `queue`, until one has to wait. Moves them to `finished`.
+  [[nodiscard]] bool may_expire(const erased_message& item) const noexcept;
+  [[nodiscard]] actor_kernel::tell_outcome send_or_queue(state& locked, key_endpoint& to, erased_message_ptr& item,
+                                                         bytes& encoded, message_queue& finished) const;
+
+  // These return nullopt if the message has to wait.
+  using attempt = std::optional<actor_kernel::tell_outcome>;
+  [[nodiscard]] static attempt deliver(state& locked, const key_endpoint& to, erased_message_ptr& item,
+                                       local_actors::tenure stay);
+  [[nodiscard]] attempt send_to_node(state& locked, const actor_node& node, std::string_view key, erased_message& item,
+                                     byte_view encoded) const;
+  [[nodiscard]] attempt try_send(state& locked, const key_endpoint& to, erased_message_ptr& item,
+                                 byte_view encoded) const;
+
+  /// Sends or expires the messages of `queue` that need not wait any more. Moves them to `finished`.
   void flush_queue(state& locked, message_queue& queue, message_queue& finished) const;
+  /// The same for the asks that the actor of a kept key needs.
+  void flush_needed(state& locked, const keeper& host, message_queue& queue, message_queue& finished) const;
+  [[nodiscard]] static bool is_needed(const keeper& host, const waiting_message& entry) noexcept;
+  static void finish(state& locked, message_queue& queue, message_queue::iterator done,
+                     actor_kernel::tell_outcome outcome, message_queue& finished);
+  /// Call it without the lock.
+  static void reject_refused(const message_queue& finished);
 
   const region_setup setup_;
   actor_kernel::guarded<state> state_;
+  /// Only a hint, which spares a message for another node one use of the lock.
+  std::array<std::atomic<bool>, slots_max> may_be_local_{};
 };
 
 }  // namespace muster::placement

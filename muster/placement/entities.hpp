@@ -50,7 +50,7 @@ class entities {
   /// A ref that reaches the key's entity wherever it runs, for `tell`, `try_tell` and `ask`. A watcher of this ref
   /// never gets `terminated`. Throws `refused` unless the key has 1 to 255 bytes.
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const { return region_.ref<T>(key); }
-  void tell(std::string_view key, T content) const { ref(key).tell(std::move(content)); }
+  void tell(std::string_view key, T content) const { region_.tell(key, std::move(content)); }
 
   /// The node that currently gets the messages for this key, or nullopt if there is none. In that case messages wait.
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const { return region_.node_of(key); }

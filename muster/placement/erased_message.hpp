@@ -24,9 +24,8 @@ class erased_message : public actor_kernel::envelope {
   /// Call `handle_sent` if the bytes then go to another node.
   virtual void write(byte_writer& into) = 0;
   virtual void handle_sent() noexcept = 0;
-  /// When the caller of a request gives up.
-  [[nodiscard]] virtual instant deadline() const noexcept { return instant_never; }
-  [[nodiscard]] bool outlives_instance() const noexcept final { return true; }
+  /// True if it has come from another node.
+  [[nodiscard]] virtual bool is_forwarded() const noexcept { return false; }
   /// Sets the function that passes the message to the actor. Call this before the message enters a mailbox. The
   /// function is not a constructor argument, because the message's sender does not know the actor's type.
   void set_deliver_function(deliver_function function) noexcept { deliver_function_ = function; }
@@ -50,13 +49,6 @@ class typed_message final : public erased_message {
   void handle_sent() noexcept override {
     for (const auto& ref : refs_) ref->handle_ref_sent();
   }
-  [[nodiscard]] instant deadline() const noexcept override {
-    if constexpr (actor_kernel::is_call<T>) return content_.time.deadline;
-    return instant_never;
-  }
-  void handle_discarded(const actor_kernel::cell& receiver) override {
-    actor_kernel::refuse_if_call(content_, receiver);
-  }
   [[nodiscard]] T&& take() noexcept { return std::move(content_); }
 
  private:
@@ -77,9 +69,8 @@ void deliver_as(erased_message& item, actor_kernel::cell& receiver) {
     if constexpr (actor_kernel::accepts_message<M, T>) {
       static_cast<actor_kernel::typed_cell<M>&>(receiver).receive(actor_kernel::widen<M>(typed.take()));
     } else {  // T is a call
-      actor_kernel::answer_with_error(
-          receiver, typed.take().reply_to,
-          actor_kernel::unanswerable(receiver, actor_kernel::type_of<decltype(T::content)>));
+      actor_kernel::refs::target(typed.take().reply_to)
+          ->refuse_call(actor_kernel::unanswerable(receiver, actor_kernel::type_of<decltype(T::content)>));
     }
   }
 }

@@ -1,11 +1,15 @@
 #include "muster/placement/key_endpoint.hpp"
 
 #include "muster/actor/kernel_state.hpp"
+#include "muster/actor/rejection.hpp"
 #include "muster/actor/undecoded_message.hpp"
 #include "muster/placement/dispatcher.hpp"
 
 namespace muster::placement {
 namespace {
+
+using actor_kernel::on_refusal;
+using actor_kernel::tell_outcome;
 
 std::string path_of_key(std::string_view parent, std::string_view key) {
   std::string path;
@@ -18,6 +22,7 @@ std::string path_of_key(std::string_view parent, std::string_view key) {
 struct routed_bytes final : erased_message {
   [[nodiscard]] const actor_kernel::message_type* type() const noexcept override { return decoded_type; }
   [[nodiscard]] bool has_credit() const noexcept override { return message->has_credit(); }
+  [[nodiscard]] bool is_forwarded() const noexcept override { return true; }
   void write(byte_writer& into) override { into.raw(message->content()); }
   void handle_sent() noexcept override { message->handle_passed_on(); }
   void deliver(actor_kernel::cell& to) override { to.decode_in_turn(*message, to); }
@@ -33,7 +38,7 @@ key_endpoint::key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::s
     : endpoint{path_of_key(region_dispatcher->setup().path, key), any_incarnation, std::hash<std::string_view>{}(key)},
       dispatcher_{std::move(region_dispatcher)},
       key_{std::string_view{path()}.substr(path().size() - key.size())},
-      slot_{slot_of(dispatcher_->setup().kind, key)} {}
+      key_hash_{hash_of(dispatcher_->setup().kind, key)} {}
 
 actor_node key_endpoint::node() const { return kernel().node(); }
 
@@ -43,16 +48,23 @@ actor_kernel::erased_acceptor key_endpoint::find_acceptor(const actor_kernel::me
   return dispatcher_->setup().types.find_acceptor(type);
 }
 
-actor_kernel::tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
-                                                         actor_kernel::cell& /*spare*/) {
+tell_outcome key_endpoint::offer_undecoded(std::unique_ptr<actor_kernel::undecoded_message>& message,
+                                           actor_kernel::cell& /*spare*/) {
   const auto* const type = dispatcher_->setup().types.find_type(message->type()->name);
-  if (type == nullptr) return actor_kernel::tell_outcome::unsendable;
+  if (type == nullptr) return tell_outcome::unsendable;
+  message->outlives_instance = true;
+  if (const auto outcome = dispatcher_->try_deliver(*this, *message)) {
+    if (outcome != tell_outcome::accepted) return report(*outcome, *message, on_refusal::report);
+    (void)message.release();
+    return *outcome;
+  }
   auto routed = std::make_unique<routed_bytes>();
   routed->decoded_type = type;
+  routed->request = message->request;
   routed->message = std::move(message);
   erased_message_ptr item = std::move(routed);
-  const auto outcome = send(item, actor_kernel::on_refusal::report);
-  if (outcome != actor_kernel::tell_outcome::accepted) message = std::move(static_cast<routed_bytes&>(*item).message);
+  const auto outcome = send(item, on_refusal::report);
+  if (outcome != tell_outcome::accepted) message = std::move(static_cast<routed_bytes&>(*item).message);
   return outcome;
 }
 
@@ -60,16 +72,20 @@ actor_kernel::endpoint_ptr key_endpoint::mailbox_owner() { return dispatcher_->l
 
 bool key_endpoint::has_room() const { return dispatcher_->has_room(*this); }
 
-actor_kernel::tell_outcome key_endpoint::send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode) {
+tell_outcome key_endpoint::send(erased_message_ptr& item, on_refusal refusal_mode) {
+  item->outlives_instance = true;
   const auto outcome = dispatcher_->send(*this, item);
-  if (outcome != actor_kernel::tell_outcome::accepted && refusal_mode == actor_kernel::on_refusal::dead_letter) {
-    publish_dead_letter(*item, actor_kernel::reason_of(outcome));
-  }
-  return outcome;
+  return outcome == tell_outcome::accepted ? outcome : report(outcome, *item, refusal_mode);
 }
 
-void key_endpoint::publish_dead_letter(const erased_message& item, dead_letter_reason reason) {
-  dispatcher_->setup().kernel->dead_letter_sink().publish(actor_kernel::refs::any(this), *item.type(), reason);
+tell_outcome key_endpoint::report(tell_outcome outcome, const actor_kernel::envelope& item, on_refusal refusal_mode) {
+  const bool is_overload = outcome == tell_outcome::overloaded;
+  if (is_overload || refusal_mode == on_refusal::dead_letter) reject(item, actor_kernel::reason_of(outcome));
+  return is_overload ? tell_outcome::accepted : outcome;  // the ask has failed already
+}
+
+void key_endpoint::reject(const actor_kernel::envelope& item, dead_letter_reason reason) {
+  actor_kernel::reject(*dispatcher_->setup().kernel, *this, item, reason);
 }
 
 }  // namespace muster::placement

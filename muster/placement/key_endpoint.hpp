@@ -8,6 +8,7 @@
 #include <variant>
 
 #include "muster/placement/erased_message.hpp"
+#include "muster/placement/slots.hpp"
 
 namespace muster::placement {
 
@@ -44,12 +45,13 @@ class key_endpoint final : public actor_kernel::endpoint {
   key_endpoint(std::shared_ptr<dispatcher> region_dispatcher, std::string_view key);
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::on_refusal refusal_mode) {
+  static actor_kernel::tell_outcome accept(endpoint& to, A&& content, actor_kernel::send_mode mode) {
     if constexpr (actor_kernel::is_variant<A>) {
-      return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), refusal_mode);
+      return actor_kernel::accept_by_alternative<A>(to, std::forward<A>(content), mode);
     } else {
       auto item = actor_kernel::make_as<erased_message, typed_message<A>>(std::forward<A>(content));
-      return static_cast<key_endpoint&>(to).send(item, refusal_mode);
+      item->request = mode.request;
+      return static_cast<key_endpoint&>(to).send(item, mode.refusal);
     }
   }
 
@@ -69,15 +71,22 @@ class key_endpoint final : public actor_kernel::endpoint {
 
   [[nodiscard]] std::string_view key() const noexcept { return key_; }
   /// The slot that the key hashes to. Each slot is assigned to a node, which runs the slot's actors (slots.hpp).
-  [[nodiscard]] std::size_t slot() const noexcept { return slot_; }
-  void publish_dead_letter(const erased_message& item, dead_letter_reason reason);
+  [[nodiscard]] std::size_t slot() const noexcept { return slot_of(key_hash_); }
+  [[nodiscard]] key_hash hashed_key() const noexcept { return key_hash_; }
+  /// See `actor_kernel::reject`.
+  void reject(const actor_kernel::envelope& item, dead_letter_reason reason);
 
  private:
   [[nodiscard]] actor_kernel::tell_outcome send(erased_message_ptr& item, actor_kernel::on_refusal refusal_mode);
 
+  /// Returns what the sender must know.
+  [[nodiscard]] actor_kernel::tell_outcome report(actor_kernel::tell_outcome outcome,
+                                                  const actor_kernel::envelope& item,
+                                                  actor_kernel::on_refusal refusal_mode);
+
   const std::shared_ptr<dispatcher> dispatcher_;
   const std::string_view key_;  // a view into `endpoint::path()`, which ends with the key
-  const std::size_t slot_;
+  const key_hash key_hash_;
 };
 
 }  // namespace muster::placement

@@ -8,8 +8,10 @@
 #include <string_view>
 #include <vector>
 
+#include "muster/actor/handler_history.hpp"
 #include "muster/actor/lease.hpp"
 #include "muster/placement/actor_factory.hpp"
+#include "muster/placement/kept_keys.hpp"
 #include "muster/placement/setup.hpp"
 
 namespace muster::placement {
@@ -27,42 +29,62 @@ class local_actors {
   /// Sets the lease (the time-limited right to run) for actors that start from now on. They stop when it expires.
   void set_lease(std::shared_ptr<const actor_kernel::lease> lease) noexcept { lease_ = std::move(lease); }
 
-  /// Passes the message to the actor for `to.key()`. An entity that is not running is started first. Takes ownership of
-  /// `item` if the outcome is `accepted`. Returns nullopt if the caller should keep the message and try again later:
-  /// there is no valid lease, the singleton has not started, or the key's actor is stopping.
-  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, erased_message_ptr& item);
+  /// An actor *leaves* if its slot has closed. It finishes its work, and stops as soon as it has none.
+  enum class tenure : std::uint8_t { stays, leaves };
+
+  /// Call it before `deliver`.
+  void prepare(erased_message& item) const noexcept { item.set_deliver_function(factory_.deliver); }
+  /// Passes the message to the actor for `to.key()`. An entity that is not running is started first, and so is
+  /// a singleton that `leaves`. The actor owns `item` if the outcome is `accepted`. Returns nullopt if the caller
+  /// should keep the message and try again later: there is no valid lease, the singleton has not started, or the key's
+  /// actor is stopping.
+  [[nodiscard]] std::optional<actor_kernel::tell_outcome> deliver(const key_endpoint& to, actor_kernel::envelope& item,
+                                                                  tenure stay);
   /// Returns the new actor, or null if the key already has an actor or no actor can start now.
-  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key);
+  [[nodiscard]] actor_kernel::endpoint_ptr start(std::size_t slot, std::string_view key, tenure stay = tenure::stays);
   /// Returns true if the actor has failed at its start.
   bool handle_ended(const actor_ended& notice);
   /// The actor for `to.key()`, or null.
   [[nodiscard]] actor_kernel::endpoint_ptr find(const key_endpoint& to) const;
 
-  /// Asks the slot's actors to handle their queued messages and then stop. Returns true if all have already ended.
-  /// Call it repeatedly: after `handover_timeout` the actors no longer wait for their coroutines.
+  /// Makes the slot's actors leave. Returns true if all have already ended. Call it or `list_leaving` repeatedly: after
+  /// `handover_timeout` the actors no longer wait for their coroutines.
   [[nodiscard]] bool stop_all(std::size_t slot);
+  void list_leaving(std::size_t slot, std::vector<kept_key>& keys);
+  /// See `cell::stop_when_stalled`.
+  void stop_stalled(std::size_t slot, const actor_kernel::stop_schedule& times) const;
   void stop_idle(std::size_t slot);
 
   [[nodiscard]] bool has_lease() const;
   [[nodiscard]] std::size_t size() const noexcept { return size_; }
+  [[nodiscard]] std::size_t size_of(std::size_t slot) const noexcept { return by_slot_[slot].size(); }
+  /// The sum of `cell::lost_coroutines` of the actors that have ended.
+  [[nodiscard]] std::uint64_t lost_coroutines() const noexcept { return lost_coroutines_; }
 
  private:
   struct entry {
     boost::intrusive_ptr<actor_kernel::cell> actor;
     std::uint8_t idle_sweeps{0};  // the calls of `stop_idle` since the last message
-    bool is_stopping{false};
+    bool is_stopping{false};      // it takes no further message
+    bool is_leaving{false};
+    bool is_overdue{false};  // it has been leaving for `handover_timeout`
 
-    void stop();
+    void leave();
   };
+
+  [[nodiscard]] bool is_too_late_to_start(const actor_kernel::envelope& item) const;
+  void stop_overdue(std::size_t slot);
 
   const region_setup& setup_;
   const actor_factory factory_;
   const actor_ref<actor_ended> region_;
+  const std::shared_ptr<actor_kernel::handler_history> history_{std::make_shared<actor_kernel::handler_history>()};
   std::shared_ptr<const actor_kernel::lease> lease_;
   std::vector<std::map<std::string_view, entry>> by_slot_;  // the keys point into the actors' paths
-  slot_set all_stopping_;                                   // slots whose actors were all asked to stop
-  std::vector<instant> handover_deadlines_;                 // by slot; valid for those in `all_stopping_`
+  slot_set all_leaving_;                                    // slots whose actors all leave
+  std::vector<instant> handover_deadlines_;                 // by slot; for the actors that leave
   std::size_t size_{0};
+  std::uint64_t lost_coroutines_{0};
 };
 
 }  // namespace muster::placement

@@ -34,7 +34,7 @@ struct placement_options {
   /// The maximum number of entities on this node. Messages that would start more are refused.
   std::size_t entities_max{1'000'000};
 
-  /// Mailbox, supervision and threads of each actor. `actors.name` is ignored.
+  /// Mailbox, supervision, threads and shedding of each actor. `actors.name` is ignored.
   spawn_options actors{};
 };
 

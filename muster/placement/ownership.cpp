@@ -51,9 +51,11 @@ void ownership::handle_status(const status& received) {
   if (found == peers_.end() || received.version < found->second.version) return;
   peer& sender = found->second;
   sender.is_absent = false;
+  sender.early_slots = received.announced.yielded & (sender.version == 0 ? ~slot_set{} : sender.early_slots);
   sender.version = received.version;
   sender.confirmed = received.confirmed;
   sender.announced = received.announced;
+  sender.kept_slots = slots_of(received.announced.kept);
   // If `confirmed` is 0, the sender does not know this node's status. Either the sender has just started, or it dropped
   // this node from its peers for a while and forgot the status.
   sender.needs_status = sender.needs_status || received.wants_answer || received.confirmed == 0;
@@ -62,6 +64,14 @@ void ownership::handle_status(const status& received) {
 void ownership::handle_absent(const actor_node& node) {
   const auto found = peers_.find(node);
   if (found != peers_.end() && found->second.version == 0) found->second.is_absent = true;
+}
+
+void ownership::handle_kept(kept_keys keys) {
+  const slot_set slots = slots_of(keys);
+  if (keys != kept_ || (stopping_ & slots).any()) kept_version_ = version_ + 1;
+  kept_ = std::move(keys);
+  kept_slots_ = slots;
+  stopping_ &= ~slots;
 }
 
 void ownership::handle_retry() {
@@ -108,51 +118,99 @@ void ownership::update_share() {
   share_ = share_of(kind_, self_, other_hosts_);
 }
 
-void ownership::advance_slots() {
-  const slot_set desired_slots = is_host() ? share_ : slot_set{};
-  slot_set contested;
-  for (const auto& [node, other] : peers_) contested |= other.announced.claimed;
+slot_set ownership::abandoned_slots() const {
+  if (!stands_in_ || !is_admitted_ || has_other_hosts()) return {};
+  slot_set slots = ~slot_set{} >> (slots_max - slot_count(kind_));
+  // If two nodes have claimed a slot at once, the lower one keeps its claim.
+  for (const auto& [node, other] : peers_) slots &= ~other.contested() | (self_ < node ? claiming_ : slot_set{});
+  return slots;
+}
 
-  const slot_set to_claim = desired_slots & ~(open_ | closing_ | stopping_);
+void ownership::claim_slots(const slot_set& desired, const slot_set& contested) {
+  const slot_set to_claim = desired & ~(open_ | closing_ | stopping_ | (kept_slots_ & ~yielded_));
   if ((to_claim & ~claiming_).any()) claim_version_ = version_ + 1;
   claiming_ = to_claim;
   if (is_confirmed_by_all(claim_version_)) {
     open_ |= claiming_ & ~contested;
     claiming_ &= contested;
   }
+}
 
+void ownership::close_slots(const slot_set& desired, const slot_set& contested) {
   // An open slot may now belong on another node. While this node is still a host (a node that may claim slots), it
   // keeps that slot open until another node has claimed it. All peers must also be reachable, because the claiming node
   // needs their confirmation before it can open the slot.
-  slot_set to_close = open_ & ~desired_slots;
-  if (is_host()) to_close &= are_all_reachable() ? contested : slot_set{};
+  slot_set to_close = open_ & ~desired;
+  // So does a node that leaves, because the work of other nodes that leave too may need its actors.
+  if (is_host() || (awaits_successor_ && (contested.any() || is_needed_by_peers()))) {
+    to_close &= are_all_reachable() ? contested : slot_set{};
+  }
+  if (awaits_successor_ && is_needed_by_peers()) {
+    open_ |= closing_ & ~contested;
+    closing_ &= contested;
+  }
+  // The messages that wait for a kept key must be delivered before their slot moves again.
+  to_close &= ~kept_slots_;
+  for (const auto& [node, other] : peers_) to_close &= ~other.kept_slots;
   if (to_close.any()) close_version_ = version_ + 1;
   open_ &= ~to_close;
   closing_ |= to_close;
   // A peer confirms that these slots are closing only after it has sent its last message to their actors. So when all
   // reachable peers have confirmed, the actors can stop without losing a message.
-  if (is_confirmed_by_reachable(close_version_)) stopping_ |= std::exchange(closing_, {});
+  if (!is_confirmed_by_reachable(close_version_)) return;
+  const slot_set to_stop = awaits_successor_ ? closing_ & contested : closing_;
+  closing_ &= ~to_stop;
+  stopping_ |= to_stop;
+}
+
+void ownership::advance_slots() {
+  // A peer that knew a slot's next owner before the kept keys could send the messages for one key on two ways.
+  yielded_ = kept_slots_ & ~stopping_ & (may_change_kept() ? kept_slots_ : yielded_);
+  const slot_set desired = is_host() ? share_ : slot_set{};
+  slot_set contested;
+  for (const auto& [node, other] : peers_) contested |= other.contested();
+  claim_slots(desired | abandoned_slots(), contested);
+  close_slots(desired, contested);
 }
 
 void ownership::announce() {
-  const announcement current{is_host(), members_hash_, claiming_ | open_ | closing_ | stopping_, open_};
-  if (current == announced_ && std::max(claim_version_, close_version_) <= version_) return;
-  announced_ = current;
+  const slot_set wholly_claimed = claiming_ | open_ | closing_ | stopping_;
+  announcement current{is_host(), members_hash_, wholly_claimed | kept_slots_, open_, yielded_ & ~wholly_claimed,
+                       kept_,     needs_actors_};
+  if (current == announced_ && std::max({claim_version_, close_version_, kept_version_}) <= version_) return;
+  announced_ = std::move(current);
   ++version_;
   handle_retry();  // marks all peers that need the new version
 }
 
 // --- output ---
 
+bool ownership::has_claiming_peers() const {
+  return std::ranges::any_of(peers_, [](const auto& entry) { return entry.second.announced.claimed.any(); });
+}
+
+bool ownership::is_needed_by_peers() const {
+  return std::ranges::any_of(
+      peers_, [](const auto& entry) { return entry.second.is_reachable && entry.second.announced.needs_actors; });
+}
+
 std::vector<std::string> ownership::awaited_peers() const {
   std::vector<std::string> names;
   if (!wants_to_host_ || !has_lease_ || (is_admitted_ && claiming_.none())) return names;
   for (const auto& [node, other] : peers_) {
     const bool is_blocking =
-        is_admitted_ ? (other.announced.claimed & claiming_).any() : other.announced.members_hash != members_hash_;
+        is_admitted_ ? (other.contested() & claiming_).any() : other.announced.members_hash != members_hash_;
     if (!other.is_absent && (is_blocking || !other.has_confirmed(version_))) names.push_back(node.name);
   }
   return names;
+}
+
+kept_keys ownership::kept_for_routing(const peer& keeper) const {
+  // All messages for an early slot go on to its owner, which passes on those that are needed. So they stay in order.
+  const slot_set through_owner = keeper.early_slots & ~(open_ | closing_);
+  kept_keys keys = keeper.announced.kept;
+  std::erase_if(keys, [&](const kept_key& key) { return through_owner[slot_of(key.hash)]; });
+  return keys;
 }
 
 ownership::effects ownership::poll_effects() {
@@ -161,10 +219,11 @@ ownership::effects ownership::poll_effects() {
   advance_slots();
   announce();
 
-  effects out{.local = open_ | closing_, .remote = {}, .stopping = stopping_, .statuses = {}};
+  effects out{.current = {.local = open_ | closing_}, .stopping = stopping_, .statuses = {}};
   for (auto& [node, other] : peers_) {
+    if (!other.announced.kept.empty()) out.current.kept.emplace_back(node, kept_for_routing(other));
     if (!other.is_reachable) continue;
-    if (other.announced.open.any()) out.remote.emplace_back(node, other.announced.open);
+    if (other.announced.open.any()) out.current.remote.emplace_back(node, other.announced.open);
     if (std::exchange(other.needs_status, false)) {
       out.statuses.emplace_back(node, status{self_, version_, /*confirmed=*/other.version,
                                              /*wants_answer=*/!other.has_confirmed(version_), announced_});

@@ -8,12 +8,10 @@
 #include <vector>
 
 #include "muster/cluster/members.hpp"
+#include "muster/placement/routes.hpp"
 #include "muster/placement/status.hpp"
 
 namespace muster::placement {
-
-/// Other nodes, each with the slots (groups of actors) for which it currently accepts messages.
-using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 
 /// Agrees with the other nodes on which node runs each slot of one region. A *region* manages one singleton or one kind
 /// of entities, and a *slot* is a group of its actors that move between nodes together. This class does no I/O, and
@@ -22,10 +20,13 @@ using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
+/// If some actors of a stopping slot take longer, the node *keeps* only their keys, and *yields* the slot.
+///
 /// The *peers* are the other members of the cluster, except the *silenced* ones: unreachable members that are assumed
 /// to have stopped their actors (`cluster::tenant_news::silenced`). A *host* is a node that may claim slots. Each node
 /// sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
-/// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself.
+/// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself,
+/// except for keys that it keeps.
 class ownership {
  public:
   /// `kind` says whether the region manages a singleton or entities.
@@ -44,19 +45,25 @@ class ownership {
   /// Call it when this node's lease, its right to run actors, ends or is replaced. The node loses all its slots.
   void handle_lease(bool has_new_lease);
   void set_wants_to_host(bool wants_to_host) noexcept { wants_to_host_ = wants_to_host; }
+  /// For a node that leaves: while this is set, a slot's actors stop only when a peer has claimed the slot.
+  void set_awaits_successor(bool awaits_successor) noexcept { awaits_successor_ = awaits_successor; }
+  /// For a node that leaves: while this is set and no host is left, it claims the slots that no node has.
+  void set_stands_in(bool stands_in) noexcept { stands_in_ = stands_in; }
+  void set_needs_actors(bool needs_actors) noexcept { needs_actors_ = needs_actors; }
   void handle_status(const status& received);
   /// Records that the member `node` does not have this region, and therefore claims nothing.
   void handle_absent(const actor_node& node);
   /// Call it when all actors of these stopping slots have ended. The slots become free.
   void handle_stopped(const slot_set& slots) noexcept { stopping_ &= ~slots; }
+  /// Of the slots of these keys, only the keys themselves still have actors. Call it only if `may_change_kept`.
+  void handle_kept(kept_keys keys);
   /// Makes the next `poll_effects` send this node's `status` to the peers that have not confirmed it.
   void handle_retry();
 
   /// Carry out these effects in the order of the fields. The statuses come last, because they promise the peers that
-  /// this node already routes its messages according to `local` and `remote`.
+  /// this node already routes its messages as `current` says.
   struct effects {
-    slot_set local;  ///< the slots whose messages are delivered on this node
-    remote_slots remote;
+    routes current;
     slot_set stopping;  ///< stop the actors of these slots, then call `handle_stopped`
     std::vector<std::pair<actor_node, status>> statuses;
   };
@@ -64,6 +71,13 @@ class ownership {
 
   /// True if all reachable peers have confirmed this node's status.
   [[nodiscard]] bool is_confirmed() const { return is_confirmed_by_reachable(version_); }
+  /// True if all messages that reachable peers have sent because of an earlier list of kept keys have arrived.
+  [[nodiscard]] bool may_change_kept() const { return is_confirmed_by_reachable(kept_version_); }
+  [[nodiscard]] bool has_lingering_actors() const noexcept { return stopping_.any() || !kept_.empty(); }
+  [[nodiscard]] bool has_local_slots() const noexcept { return (open_ | closing_).any(); }
+  [[nodiscard]] bool has_claiming_peers() const;
+  /// True if a reachable peer leaves, and has open work that may need the actors.
+  [[nodiscard]] bool is_needed_by_peers() const;
   /// The names of the members whose answer this node needs before it can become a host or open a slot.
   [[nodiscard]] std::vector<std::string> awaited_peers() const;
   /// True if this node has ever been allowed to become a host.
@@ -80,7 +94,11 @@ class ownership {
     std::uint64_t version{0};    ///< the version of `announced`; 0 before the peer's first status
     std::uint64_t confirmed{0};  ///< the latest version of this node's status that it has confirmed
     announcement announced{};
+    slot_set kept_slots{};  ///< of `announced.kept`
+    /// Those that it had yielded before its first status came. This node may have sent to their next owner already.
+    slot_set early_slots{};
 
+    [[nodiscard]] slot_set contested() const noexcept { return announced.claimed & ~announced.yielded; }
     [[nodiscard]] bool has_confirmed(std::uint64_t own_version) const noexcept {
       return is_absent || confirmed >= own_version;
     }
@@ -91,8 +109,12 @@ class ownership {
   [[nodiscard]] bool are_all_reachable() const;
   [[nodiscard]] bool has_enough_members() const noexcept;
   [[nodiscard]] bool is_host() const noexcept { return wants_to_host_ && is_admitted_; }
+  [[nodiscard]] kept_keys kept_for_routing(const peer& keeper) const;
+  [[nodiscard]] slot_set abandoned_slots() const;
   void try_admit();
   void update_share();
+  void claim_slots(const slot_set& desired, const slot_set& contested);
+  void close_slots(const slot_set& desired, const slot_set& contested);
   void advance_slots();
   void announce();
 
@@ -106,6 +128,9 @@ class ownership {
   std::uint64_t members_hash_{0};
   bool has_lease_{false};
   bool wants_to_host_{false};
+  bool awaits_successor_{false};
+  bool stands_in_{false};
+  bool needs_actors_{false};
   bool is_admitted_{false};  // this node may be a host; see `try_admit` for the conditions
 
   std::vector<actor_node> other_hosts_;
@@ -115,8 +140,12 @@ class ownership {
   slot_set open_;
   slot_set closing_;
   slot_set stopping_;
+  kept_keys kept_;
+  slot_set kept_slots_;
+  slot_set yielded_;                // those of `kept_slots_` whose keys the reachable peers know
   std::uint64_t claim_version_{0};  // the `version_` that first announces the slots last added to `claiming_`
   std::uint64_t close_version_{0};  // the same for `closing_`
+  std::uint64_t kept_version_{0};   // the same for `kept_`
 
   announcement announced_;
   std::uint64_t version_{1};  // of this node's status

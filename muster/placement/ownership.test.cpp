@@ -48,6 +48,22 @@ TEST(a_status, has_the_golden_bytes) {
   EXPECT_EQ(message::testing::decode_message<status>(content), sample);
 }
 
+TEST(a_status, with_kept_keys_has_the_golden_bytes) {
+  const status sample{five_nodes[0],
+                      /*version=*/2,
+                      /*confirmed=*/3,
+                      /*wants_answer=*/true,
+                      {.is_host = true,
+                       .members_hash = 4,
+                       .claimed = slot_set{4},
+                       .yielded = slot_set{4},
+                       .kept = {{2, 0}, {1026, 3}},
+                       .needs_actors = true}};
+  const bytes content = tests::golden("placement-2").at("status");
+  EXPECT_EQ(tests::as_hex(message::testing::encode_message(sample)), tests::as_hex(content));
+  EXPECT_EQ(message::testing::decode_message<status>(content), sample);
+}
+
 /// Node A wants to run the singleton, and needs node B to confirm that claim. B claims nothing itself.
 class a_claim : public ::testing::Test {
  protected:
@@ -72,7 +88,7 @@ class a_claim : public ::testing::Test {
         if (to == five_nodes[0]) a_.handle_status(sent);
       }
     }
-    return a_.poll_effects().local.any();
+    return a_.poll_effects().current.local.any();
   }
 
   ownership a_{layout::singleton};
@@ -86,6 +102,35 @@ TEST_F(a_claim, waits_while_a_peer_knows_more_members) {
   EXPECT_TRUE(claim_succeeds());
 }
 
+TEST_F(a_claim, stays_for_a_kept_key_and_is_yielded_only_when_the_peers_know_that_key) {
+  ASSERT_TRUE(claim_succeeds());
+  a_.set_wants_to_host(false);
+  ASSERT_FALSE(claim_succeeds());
+  a_.handle_kept({{.hash = 0}});
+  const auto announced = [this] {
+    a_.handle_status({five_nodes[1], /*version=*/100, /*confirmed=*/0, /*wants_answer=*/true});
+    return a_.poll_effects().statuses.at(0).second.announced;
+  };
+  EXPECT_TRUE(announced().claimed[0] && !announced().yielded[0]);
+  EXPECT_FALSE(a_.may_change_kept());
+  a_.handle_status({five_nodes[1], /*version=*/100, /*confirmed=*/1000});
+  (void)a_.poll_effects();
+  // A node of 0.4.0 reads only `claimed`, so it goes on waiting.
+  EXPECT_TRUE(announced().claimed[0] && announced().yielded[0]);
+}
+
+TEST_F(a_claim, of_kept_keys_is_left_to_the_slots_owner_by_a_node_that_hears_of_it_late) {
+  const announcement keeping{.claimed = slot_set{1}, .kept = {{0, /*needed_depth=*/1}}};
+  announcement yielding = keeping;
+  yielding.yielded = keeping.claimed;
+  const auto routed_keys = [](ownership& core) { return core.poll_effects().current.kept.at(0).second.size(); };
+  b_.handle_status({.from = five_nodes[0], .version = 1, .announced = keeping});
+  b_.handle_status({.from = five_nodes[0], .version = 2, .announced = yielding});
+  EXPECT_EQ(routed_keys(b_), 1U);
+  a_.handle_status({.from = five_nodes[1], .version = 2, .announced = yielding});
+  EXPECT_EQ(routed_keys(a_), 0U);
+}
+
 TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_claimer) {
   // B has *silenced* A: it cannot reach A, and assumes that A has stopped its actors.
   set_members(b_, /*self=*/1, /*count=*/2, /*silenced=*/{five_nodes[0]});
@@ -94,10 +139,10 @@ TEST_F(a_claim, is_not_confirmed_by_a_peer_that_may_take_over_the_work_of_the_cl
 
 TEST_F(a_claim, under_a_new_lease_needs_confirmation_even_from_a_member_that_did_not_know_the_singleton) {
   a_.handle_absent(five_nodes[1]);  // B does not know this singleton, so A needs no confirmation from B
-  ASSERT_TRUE(a_.poll_effects().local.any());
+  ASSERT_TRUE(a_.poll_effects().current.local.any());
   a_.handle_lease(/*has_new_lease=*/true);  // A's right to run actors is replaced, so A must claim the singleton again
   a_.handle_stopped(a_.poll_effects().stopping);
-  EXPECT_FALSE(a_.poll_effects().local.any());
+  EXPECT_FALSE(a_.poll_effects().current.local.any());
   EXPECT_TRUE(claim_succeeds());
 }
 

@@ -57,6 +57,10 @@ actor_kernel::endpoint_ptr region::endpoint_of(std::string_view key) const {
                                                      dispatcher_->setup().name, key.size(), key_bytes_max)}};
 }
 
+bool region::try_send_away(std::string_view key, erased_message& item) const {
+  return dispatcher_->try_send_away(key, item);
+}
+
 std::optional<actor_node> region::node_of(std::string_view key) const { return dispatcher_->node_of(key); }
 
 std::size_t region::actor_count() const { return dispatcher_->actor_count(); }

@@ -6,6 +6,8 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
+#include <variant>
 
 #include "muster/cluster/node.hpp"
 #include "muster/message/inbound.hpp"
@@ -47,11 +49,21 @@ class region {
   [[nodiscard]] actor_ref<T> ref(std::string_view key) const {
     return actor_kernel::refs::typed<T>(endpoint_of(key), &key_endpoint::accept<T>);
   }
+  /// Like `ref<T>(key).tell`. It makes no ref for a message that can go to another node at once.
+  template <typename T>
+  void tell(std::string_view key, T content) const {
+    if constexpr (actor_kernel::is_variant<T>) {
+      std::visit([&](auto& alternative) { tell(key, std::move(alternative)); }, content);
+    } else if (typed_message<T> item{std::move(content)}; !try_send_away(key, item)) {
+      ref<T>(key).tell(item.take());
+    }
+  }
   [[nodiscard]] std::optional<actor_node> node_of(std::string_view key) const;
   [[nodiscard]] std::size_t actor_count() const;
 
  private:
   [[nodiscard]] actor_kernel::endpoint_ptr endpoint_of(std::string_view key) const;
+  [[nodiscard]] bool try_send_away(std::string_view key, erased_message& item) const;
 
   std::shared_ptr<dispatcher> dispatcher_;
   actor_ref<host_request> actor_;

@@ -6,6 +6,8 @@
 
 #include <fmt/ranges.h>
 
+#include "muster/actor/kernel_state.hpp"
+#include "muster/actor/settling.hpp"
 #include "muster/message/inbound.hpp"
 
 namespace muster::placement {
@@ -19,6 +21,8 @@ constexpr std::chrono::milliseconds retry_interval{200};
 constexpr std::chrono::seconds restart_interval{1};
 constexpr std::size_t failed_starts_max = 3;
 constexpr duration stall_warning_delay = 25 * retry_interval;
+/// Most actors stop within this time. The keys of the others are kept, and their list is renewed at this interval.
+constexpr std::chrono::milliseconds review_interval{10};
 constexpr duration sweep_interval_min = std::chrono::milliseconds{1};
 
 std::string obstacle_of_node(const cluster::tenant_news& update, std::size_t reachable_count,
@@ -61,13 +65,60 @@ void region_actor::handle(context& self, cluster::tenant_news& update) {
     core_.handle_lease(lease_ != nullptr);
     dispatcher_->set_lease(lease_);
   }
-  if (update.leave_guard && !is_leaving_) {
-    is_leaving_ = true;
+  // The kept keys may fill a quarter of a status.
+  kept_count_max_ = update.message_bytes_max / 4 / kept_key::encoded_bytes;
+  if (update.leave_guard && !is_leaving()) {
+    departure_ = departure::awaits_successor;
     leave_guard_ = std::move(update.leave_guard);
-    self.cancel(handover_timer_);
-    handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
+    start_handover_timer(self);
+    self.after(retry_interval, region_timer::successor_wait);
   }
-  if (update.members->phase == cluster::phase::ended) is_leaving_ = false;  // the node may join a cluster again
+  if (update.members->phase == cluster::phase::ended) departure_ = departure::none;  // it may join a cluster again
+}
+
+void region_actor::start_handover_timer(context& self) {
+  self.cancel(handover_timer_);
+  handover_timer_ = self.after(setup_.options.handover_timeout, region_timer::handover_timeout);
+}
+
+void region_actor::begin_settling(context& self) {
+  if (departure_ != departure::awaits_successor) return;
+  departure_ = departure::settles;
+  self.cancel(handover_timer_);
+  auto& times = stop_times_.emplace(setup_.kernel->stop_times());
+  // The handover needs time too.
+  times.settled_by = actor_kernel::deadline_after(times.patient_until, times.stall_time);
+  actor_kernel::settle(setup_.kernel, times, actor_kernel::placed_actors::included,
+                       [region = self.self()] { region.tell(node_settled{}); });
+}
+
+void region_actor::handle(context& self, const node_settled&) {
+  if (departure_ != departure::settles) return;
+  departure_ = departure::serves_peers;
+  self.after(stop_times_->settled_by - self.now(), region_timer::peers_wait);
+}
+
+void region_actor::begin_handover(context& self) {
+  if (departure_ != departure::serves_peers) return;
+  departure_ = departure::hands_over;
+  start_handover_timer(self);
+  if (has_factory_) dispatcher_->stop_stalled(*stop_times_);
+}
+
+void region_actor::advance_departure(context& self) {
+  using refusal = dispatcher::refusal;
+  const bool lacks_successor = !core_.has_other_hosts();
+  if (lacks_successor && (has_factory_ || core_.has_claiming_peers())) begin_settling(self);
+  if (!has_factory_ || !core_.is_needed_by_peers()) begin_handover(self);
+
+  core_.set_needs_actors(departure_ == departure::awaits_successor || departure_ == departure::settles);
+  const bool awaits_successor = has_quorum_ && is_leaving() && departure_ != departure::hands_over;
+  core_.set_awaits_successor(awaits_successor);
+  core_.set_stands_in(awaits_successor && has_factory_);
+  const refusal without_successor = departure_ == departure::hands_over ? refusal::unroutable
+                                    : departure_ >= departure::settles  ? refusal::outsiders
+                                                                        : refusal::none;
+  dispatcher_->set_refusal(lacks_successor ? without_successor : refusal::none);
 }
 
 void region_actor::update_host_conditions(context& self, const cluster::tenant_news& update) {
@@ -82,7 +133,7 @@ void region_actor::update_host_conditions(context& self, const cluster::tenant_n
   node_obstacle_ = obstacle_of_node(update, static_cast<std::size_t>(reachable_count), needed_count);
   const bool had_quorum = std::exchange(has_quorum_, std::cmp_greater_equal(reachable_count, quorum));
   const bool is_first_update = !std::exchange(has_had_update_, true);
-  if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving_) {
+  if (is_first_update ? !has_enough_members : had_quorum && !has_quorum_ && !is_leaving()) {
     self.write(
         event{severity::info, "waiting_for_members"}.with("name", setup_.name).with("members_min", needed_count));
   }
@@ -137,10 +188,16 @@ void region_actor::handle(context& self, region_timer timer) {
     case region_timer::retry:
       core_.handle_retry();
       warn_of_obstacle(self);
+      warn_of_destroyed_coroutines(self);
       return warn_if_stalled(self);
     case region_timer::idle_sweep: dispatcher_->stop_idle(); return;
     case region_timer::allow_restart: has_just_started_singleton_ = false; return;
     case region_timer::first_host_wait: core_.set_first_host_members_min(0); return;
+    case region_timer::review_kept: review_ = review::due; return;
+    case region_timer::successor_wait:
+      if (core_.has_local_slots()) begin_settling(self);
+      return;
+    case region_timer::peers_wait: return begin_handover(self);
     case region_timer::handover_timeout:
       if (std::exchange(leave_guard_, nullptr) == nullptr) return;
       self.write(event{severity::warning, "handover_timed_out"}
@@ -158,16 +215,22 @@ void region_actor::on_drained(context& self) {
   if (stands_aside_until_ <= self.now() && !core_.has_other_hosts()) stands_aside_until_.reset();
   // If the node has no quorum, its lease (the right to run actors) will expire, which stops the actors abruptly. So
   // give the actors up now, while they can still stop gracefully.
-  core_.set_wants_to_host(has_factory_ && !is_leaving_ && has_quorum_ && !stands_aside_until_);
+  core_.set_wants_to_host(has_factory_ && !is_leaving() && has_quorum_ && !stands_aside_until_);
+  advance_departure(self);
   while (apply(self, core_.poll_effects())) {
   }
   if (leave_guard_ && has_handed_over()) leave_guard_.reset();
 }
 
+void region_actor::on_stop(context& self) {
+  warn_of_destroyed_coroutines(self);
+  dispatcher_->close();
+}
+
 bool region_actor::apply(context& self, ownership::effects effects) {
-  dispatcher_->set_routes(effects.local, std::move(effects.remote));
-  if (effects.local.none()) has_just_started_singleton_ = false;
-  if (setup_.kind == layout::singleton && effects.local.any()) start_singleton(self);
+  if (effects.current.local.none()) has_just_started_singleton_ = false;
+  dispatcher_->set_routes(std::move(effects.current));
+  if (setup_.kind == layout::singleton) start_singleton(self);
   dispatcher_->flush();
   const slot_set stopped_slots = dispatcher_->vacate(effects.stopping);
   for (auto& [node, own_status] : effects.statuses) {
@@ -176,11 +239,33 @@ bool region_actor::apply(context& self, ownership::effects effects) {
         .try_tell(std::move(own_status));
   }
   core_.handle_stopped(stopped_slots);
-  return stopped_slots.any();
+  return review_kept(self, effects.stopping & ~stopped_slots) || stopped_slots.any();
+}
+
+bool region_actor::review_kept(context& self, const slot_set& stopping) {
+  if (!core_.has_lingering_actors()) {
+    if (review_ == review::due) review_ = review::none;
+    return false;
+  }
+  if (review_ == review::none) {
+    review_ = review::scheduled;
+    self.after(review_interval, region_timer::review_kept);
+  }
+  if (review_ != review::due || !core_.may_change_kept()) return false;
+  review_ = review::none;
+  core_.handle_kept(dispatcher_->review_kept(stopping, kept_count_max_));
+  return true;
+}
+
+void region_actor::warn_of_destroyed_coroutines(context& self) {
+  const std::uint64_t total = dispatcher_->figures().destroyed_coroutines;
+  const std::uint64_t count = total - std::exchange(reported_coroutines_, total);
+  if (count == 0) return;
+  self.write(event{severity::warning, "coroutines_destroyed"}.with("name", setup_.name).with("count", count));
 }
 
 void region_actor::start_singleton(context& self) {
-  if (has_just_started_singleton_ || dispatcher_->actor_count() != 0) return;
+  if (has_just_started_singleton_ || !dispatcher_->lacks_singleton()) return;
   has_just_started_singleton_ = true;
   self.after(restart_interval, region_timer::allow_restart);
   if (const any_ref new_actor = dispatcher_->start_singleton()) {
@@ -199,6 +284,7 @@ void region_actor::warn_if_stalled(context& self) {
 }
 
 std::string region_actor::obstacle() const {
+  if (is_leaving()) return {};
   if (!has_factory_) {
     if (dispatcher_->waiting_count() == 0 || core_.has_other_hosts()) return {};
     return "messages wait, but no member that it reaches has called host and may run the actors";
@@ -221,7 +307,8 @@ void region_actor::warn_of_obstacle(context& self) {
 
 bool region_actor::has_handed_over() const {
   // If another node can take over the actors, the messages that wait on this node must be sent before this node leaves.
-  return !core_.has_claims() && core_.is_confirmed() && (dispatcher_->waiting_count() == 0 || !core_.has_other_hosts());
+  const bool has_sent_all = dispatcher_->waiting_count() == 0 || !core_.has_other_hosts();
+  return has_sent_all && (!has_factory_ || (!core_.has_claims() && core_.is_confirmed()));
 }
 
 }  // namespace muster::placement

@@ -7,16 +7,31 @@
 
 #include "muster/cluster/tenant.hpp"
 #include "muster/placement/dispatcher.hpp"
+#include "muster/placement/ownership.hpp"
 #include "muster/placement/region.hpp"
 
 namespace muster::placement {
 
-enum class region_timer : std::uint8_t { retry, idle_sweep, allow_restart, handover_timeout, first_host_wait };
+enum class region_timer : std::uint8_t {
+  retry,
+  idle_sweep,
+  allow_restart,
+  handover_timeout,
+  first_host_wait,
+  review_kept,
+  successor_wait,
+  peers_wait,
+};
+
+/// The node has finished the work that might have needed the region's actors.
+struct node_settled {
+  static constexpr bool skips_dead_letter = true;
+};
 
 /// The region's actor is a *tenant* of the cluster node (see tenant.hpp). `tenant_news` carries that node's state.
 /// `tenant_absent` names another node that does not have this region.
-using region_message =
-    std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended, region_timer>;
+using region_message = std::variant<cluster::tenant_news, cluster::tenant_absent, status, host_request, actor_ended,
+                                    region_timer, node_settled>;
 
 /// The system actor that manages one singleton or one kind of entities on this node (see `region`). `core_` decides
 /// which of those actors run here. This actor passes its input to `core_`, and applies the decisions to the
@@ -28,7 +43,7 @@ class region_actor final : public actor<region_message> {
   void on_start(context& self) override;
   void receive(context& self, region_message input) override;
   void on_drained(context& self) override;
-  void on_stop(context&) override { dispatcher_->close(); }
+  void on_stop(context& self) override;
 
  private:
   void handle(context& self, cluster::tenant_news& update);
@@ -37,16 +52,30 @@ class region_actor final : public actor<region_message> {
   void handle(context& self, host_request& request);
   void handle(context& self, const actor_ended& notice);
   void handle(context& self, region_timer timer);
+  void handle(context& self, const node_settled&);
 
   void update_host_conditions(context& self, const cluster::tenant_news& update);
   /// Carries out the effects. Returns true if that gave `core_` new input; then call `core_.poll_effects` again.
   bool apply(context& self, ownership::effects effects);
+  void start_handover_timer(context& self);
+  void begin_settling(context& self);
+  void begin_handover(context& self);
+  void advance_departure(context& self);
+  /// Returns true if it has given `core_` a new list of kept keys.
+  bool review_kept(context& self, const slot_set& stopping);
+  void warn_of_destroyed_coroutines(context& self);
   void warn_if_stalled(context& self);
   /// Why this node cannot run the actors, although it was asked to or messages wait for them; empty if it can.
   [[nodiscard]] std::string obstacle() const;
   void warn_of_obstacle(context& self);
   void start_singleton(context& self);
+  [[nodiscard]] bool is_leaving() const noexcept { return departure_ != departure::none; }
   [[nodiscard]] bool has_handed_over() const;
+
+  /// A node that leaves lets its actors run on until another node claims them, or until no work can need them any more:
+  /// neither its own, nor that of other nodes that leave.
+  enum class departure : std::uint8_t { none, awaits_successor, settles, serves_peers, hands_over };
+  enum class review : std::uint8_t { none, scheduled, due };
 
   const std::shared_ptr<dispatcher> dispatcher_;
   const region_setup& setup_;
@@ -66,7 +95,11 @@ class region_actor final : public actor<region_message> {
   bool has_quorum_{true};  // the number of reachable members exceeds half the number of seeds
   bool has_factory_{false};
   bool has_just_started_singleton_{false};
-  bool is_leaving_{false};
+  departure departure_{departure::none};
+  std::optional<actor_kernel::stop_schedule> stop_times_;  // set from `departure::settles` on
+  review review_{review::none};                            // of the kept keys
+  std::size_t kept_count_max_{0};
+  std::uint64_t reported_coroutines_{0};
   std::shared_ptr<void> leave_guard_;  // the node cannot leave the cluster while this is held
   timer_id handover_timer_;
   // Delays the start of the region's actors if this node sees no other node that may run them. A node that is cut off

@@ -6,8 +6,8 @@
 
 namespace muster::placement {
 
-std::size_t slot_of(layout kind, std::string_view key) noexcept {
-  return kind == layout::singleton ? 0 : gossip::hash_text(key) % slots_max;
+key_hash hash_of(layout kind, std::string_view key) noexcept {
+  return kind == layout::singleton ? 0 : static_cast<key_hash>(gossip::hash_text(key));
 }
 
 slot_set share_of(layout kind, const actor_node& host, std::span<const actor_node> others) {

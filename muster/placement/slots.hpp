@@ -24,7 +24,13 @@ enum class layout : std::uint8_t {
 [[nodiscard]] constexpr std::size_t slot_count(layout kind) noexcept {
   return kind == layout::singleton ? 1 : slots_max;
 }
-[[nodiscard]] std::size_t slot_of(layout kind, std::string_view key) noexcept;
+
+using key_hash = std::uint32_t;
+[[nodiscard]] key_hash hash_of(layout kind, std::string_view key) noexcept;
+[[nodiscard]] constexpr std::size_t slot_of(key_hash hash) noexcept { return hash % slots_max; }
+[[nodiscard]] inline std::size_t slot_of(layout kind, std::string_view key) noexcept {
+  return slot_of(hash_of(kind, key));
+}
 
 /// The slots that belong on `host` if `others` are the other hosts.
 [[nodiscard]] slot_set share_of(layout kind, const actor_node& host, std::span<const actor_node> others);

@@ -1,5 +1,9 @@
 #include "muster/placement/status.hpp"
 
+#include <utility>
+
+#include "muster/message/values.hpp"
+
 namespace muster {
 namespace {
 
@@ -20,6 +24,23 @@ placement::slot_set read_slots(message::reader& from) {
   return slots;
 }
 
+void write_kept(const placement::kept_keys& keys, message::writer& into) {
+  const message::writer::block list{into};
+  for (const placement::kept_key& key : keys) {
+    message::write(into, key.hash);
+    message::write(into, key.needed_depth);
+  }
+}
+
+placement::kept_keys read_kept(message::reader& from) {
+  const message::reader::block list{from};
+  std::vector<placement::kept_key> keys;
+  while (!from.at_end() && !from.failed()) {
+    keys.push_back({message::read<placement::key_hash>(from), message::read<std::uint8_t>(from)});
+  }
+  return placement::sorted(std::move(keys));
+}
+
 }  // namespace
 
 void codec<placement::status>::write(const placement::status& value, message::writer& into) {
@@ -32,6 +53,10 @@ void codec<placement::status>::write(const placement::status& value, message::wr
   into.u64(value.announced.members_hash);
   write_slots(value.announced.claimed, into);
   write_slots(value.announced.open, into);
+  if (value.announced.kept.empty() && !value.announced.needs_actors) return;
+  write_slots(value.announced.yielded, into);
+  write_kept(value.announced.kept, into);
+  into.boolean(value.announced.needs_actors);
 }
 
 placement::status codec<placement::status>::read(message::reader& from) {
@@ -45,6 +70,10 @@ placement::status codec<placement::status>::read(message::reader& from) {
   value.announced.members_hash = from.u64();
   value.announced.claimed = read_slots(from);
   value.announced.open = read_slots(from);
+  if (from.at_end()) return value;
+  value.announced.yielded = read_slots(from);
+  value.announced.kept = read_kept(from);
+  value.announced.needs_actors = from.boolean();
   return value;
 }
 

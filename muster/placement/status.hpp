@@ -5,7 +5,7 @@
 
 #include "muster/actor/remote_ref.hpp"
 #include "muster/message/codec.hpp"
-#include "muster/placement/slots.hpp"
+#include "muster/placement/kept_keys.hpp"
 
 namespace muster::placement {
 
@@ -18,6 +18,11 @@ struct announcement {
   std::uint64_t members_hash{0};
   slot_set claimed{};  ///< the node runs actors for these slots, or wants to
   slot_set open{};     ///< the node accepts messages for these slots
+  /// The node claims these slots only for its `kept` keys, so another node may open them. Nodes before 0.5.0 read
+  /// neither member, and wait for the whole slots.
+  slot_set yielded{};
+  kept_keys kept{};
+  bool needs_actors{false};  ///< the node leaves, and its open work may still need these actors
 
   friend bool operator==(const announcement&, const announcement&) = default;
 };

@@ -15,7 +15,7 @@ class early_messages::waiter final : public routed_ask {
         has_instance_{std::move(has_instance)} {}
 
  private:
-  bool send(std::span<const any_ref> /*refusers*/, duration /*timeout*/) override {
+  bool send(std::span<const refuser> /*refusers*/, duration /*timeout*/) override {
     if (!has_instance_()) return false;
     owner_->handle_instance(to_.key, *to_.type);
     return true;

@@ -80,7 +80,7 @@ class callback_endpoint final : public actor_kernel::stopped_target {
         on_tell_{std::move(on_tell)} {}
 
   template <typename A>
-  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&&, actor_kernel::on_refusal) {
+  static actor_kernel::tell_outcome accept(actor_kernel::endpoint& to, A&&, actor_kernel::send_mode) {
     static_cast<callback_endpoint&>(to).on_tell_();
     return actor_kernel::tell_outcome::accepted;
   }

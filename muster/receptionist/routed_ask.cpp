@@ -80,9 +80,9 @@ void routed_ask::attempt_again() noexcept {
   }
 }
 
-void routed_ask::handle_refusal(const any_ref& refuser, error cause) {
+void routed_ask::handle_refusal(const any_ref& routee, error cause) {
   if (kernel_->has_stopped() || kernel_->executor().now() >= deadline_) return give_up(std::move(cause));
-  refusers_.push_back(refuser);
+  refusers_.push_back({routee, /*is_gone=*/cause.code == errc::unavailable});
   last_refusal_ = std::move(cause);
   attempt_after(/*delay=*/{});
 }

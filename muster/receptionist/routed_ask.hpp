@@ -12,6 +12,12 @@
 
 namespace muster::receptionist {
 
+/// A routee that has not taken a request.
+struct refuser {
+  any_ref routee;
+  bool is_gone{false};  ///< it has stopped, or its node is unreachable or about to stop
+};
+
 /// An ask of a router. It waits for a routee, and tries another one only if the request surely was not delivered. One
 /// attempt runs at a time. The first runs on the caller's thread, and each later one in an actor of its own, so that no
 /// strategy or codec runs in the cluster's actors.
@@ -29,16 +35,17 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
   /// `asker` is as for `actor_kernel::ask`.
   routed_ask(std::shared_ptr<actor_kernel::kernel_state> kernel, duration timeout, actor_kernel::cell* asker);
 
-  /// Asks a routee that is not among `refusers`. Returns false if there is none.
-  [[nodiscard]] virtual bool send(std::span<const any_ref> refusers, duration timeout) = 0;
+  /// Asks a routee that is not among `refusers`. Returns false if there is none that may stand in for them.
+  [[nodiscard]] virtual bool send(std::span<const refuser> refusers, duration timeout) = 0;
   [[nodiscard]] virtual bool has_routee() const = 0;
   [[nodiscard]] virtual error no_actor_error() const = 0;
   virtual void give_up(error cause) = 0;
 
-  void handle_refusal(const any_ref& refuser, error cause);
+  void handle_refusal(const any_ref& routee, error cause);
 
   const std::shared_ptr<actor_kernel::kernel_state> kernel_;
   actor_kernel::cell* const asker_;
+  const actor_kernel::ask_origin origin_{actor_kernel::ask_origin::here()};
 
  private:
   /// Calls `attempt`, and passes an exception on to the asker.
@@ -50,7 +57,7 @@ class routed_ask : public std::enable_shared_from_this<routed_ask> {
 
   const instant start_;
   const instant deadline_;
-  std::vector<any_ref> refusers_;
+  std::vector<refuser> refusers_;
   std::optional<error> last_refusal_;
 };
 
@@ -67,7 +74,7 @@ class typed_routed_ask final : public routed_ask {
         complete_{std::move(complete)} {}
 
  private:
-  bool send(std::span<const any_ref> refusers, duration timeout) override {
+  bool send(std::span<const refuser> refusers, duration timeout) override {
     const auto routee = router_.pick_except(request_, refusers);
     if (!routee) return false;
     router_.prepare_to_send();
@@ -78,7 +85,7 @@ class typed_routed_ask final : public routed_ask {
     };
     using source = std::conditional_t<can_repeat, const Request&, Request&&>;
     actor_kernel::ask_request(kernel_, routee, Request(static_cast<source>(request_)), timeout, std::move(on_end),
-                              asker_);
+                              asker_, origin_);
     return true;
   }
   [[nodiscard]] bool has_routee() const override { return !router_.routees().view().empty(); }

@@ -37,17 +37,19 @@ class router {
   using choice = std::function<std::size_t(std::span<const actor_ref<T>> refs, const T& message)>;
 
   /// Chooses each actor in turn.
-  [[nodiscard]] static choice round_robin() {
-    return [next = std::make_shared<std::atomic<std::uint64_t>>(0)](auto refs, const T&) {
-      return static_cast<std::size_t>(next->fetch_add(1, std::memory_order_relaxed) % refs.size());
-    };
+  [[nodiscard]] static choice round_robin() { return in_turn(std::make_shared<std::atomic<std::size_t>>(0)); }
+  /// Internal: the same with a counter that several routers share.
+  [[nodiscard]] static choice in_turn(std::shared_ptr<std::atomic<std::size_t>> counter) {
+    return indifferent{[next = std::move(counter)](auto refs, const T&) {
+      return next->fetch_add(1, std::memory_order_relaxed) % refs.size();
+    }};
   }
   /// Chooses uniformly at random. The same seed gives the same sequence.
   [[nodiscard]] static choice random(std::uint64_t seed) {
-    return [state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
+    return indifferent{[state = std::make_shared<std::atomic<std::uint64_t>>(seed)](auto refs, const T&) {
       prng generator{state->fetch_add(1, std::memory_order_relaxed)};
       return static_cast<std::size_t>(generator.below(refs.size()));
-    };
+    }};
   }
   /// Chooses by the string `key_of(message)`, for example a customer id. For equal strings, every node chooses the same
   /// actor. When an actor is added or removed, strings move only to or from that actor (rendezvous hashing: Thaler and
@@ -72,12 +74,14 @@ class router {
 
   /// Chooses among the actors of this node with `among`, and among the others only if it has none.
   [[nodiscard]] static choice prefer_local(choice among = round_robin()) {
-    return [among = std::move(among)](auto refs, const T& message) {
+    const bool stays_indifferent = is_indifferent(among);
+    choice local_first = [among = std::move(among)](auto refs, const T& message) {
       std::vector<actor_ref<T>> local;
       std::ranges::copy_if(refs, std::back_inserter(local), [](const any_ref& ref) { return !ref.is_remote(); });
       if (local.empty()) return among(refs, message);
       return static_cast<std::size_t>(std::ranges::find(refs, local[among(local, message)]) - refs.begin());
     };
+    return stays_indifferent ? indifferent{std::move(local_first)} : local_first;
   }
 
   /// Sends to one actor. If there is none, the message becomes a dead letter; but see `service_host::service`.
@@ -97,7 +101,8 @@ class router {
   }
   /// Asks one actor, from outside any actor; an actor calls `self.ask(router, request)`. If there is no actor yet, the
   /// ask waits for one within its timeout, and then fails with `unavailable`. It tries another actor only if the
-  /// request surely was not delivered, so a request is handled at most once.
+  /// request surely was not delivered, so a request is handled at most once. And unless the first actor is gone, it
+  /// tries only one that the strategy chooses by itself. So with `by_hash` a request stays with its actor.
   template <actor_kernel::askable Request>
   [[nodiscard]] auto ask(Request request, duration timeout = default_ask_timeout) const {
     actor_kernel::future_answer<actor_kernel::answer_type<Request>> answer;
@@ -162,14 +167,34 @@ class router {
   template <typename, typename, typename>
   friend class receptionist::typed_routed_ask;
 
-  [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const any_ref> excluded) const {
-    if (excluded.empty()) return pick(message);
+  /// Marks a strategy for which any actor can stand in for any other.
+  struct indifferent {
+    choice choose;
+    std::size_t operator()(std::span<const actor_ref<T>> refs, const T& message) const { return choose(refs, message); }
+  };
+  [[nodiscard]] static bool is_indifferent(const choice& strategy) noexcept {
+    return strategy.template target<indifferent>() != nullptr;
+  }
+
+  [[nodiscard]] actor_ref<T> pick_except(const T& message, std::span<const receptionist::refuser> refusers) const {
+    if (refusers.empty()) return pick(message);
+    const auto refusal_of = [&](const any_ref& routee) {
+      return std::ranges::find(refusers, routee, &receptionist::refuser::routee);
+    };
+    // Another strategy may keep a key with the actor that has its state, so it must still see a busy actor.
+    const bool hides_busy = is_indifferent(strategy_);
     const auto refs = derived().routees();
-    std::vector<actor_ref<T>> others;
+    std::vector<actor_ref<T>> offered;
     for (const auto& routee : refs.view()) {
-      if (std::find(excluded.begin(), excluded.end(), routee) == excluded.end()) others.push_back(routee);
+      const auto refusal = refusal_of(routee);
+      if (refusal == refusers.end() || !(refusal->is_gone || hides_busy)) offered.push_back(routee);
     }
-    return others.empty() ? actor_ref<T>{} : others[strategy_(others, message)];
+    constexpr int choices_max = 8;
+    for (int i = 0; i < choices_max && !offered.empty(); ++i) {
+      const actor_ref<T>& chosen = offered[strategy_(offered, message)];
+      if (refusal_of(chosen) == refusers.end()) return chosen;
+    }
+    return {};
   }
   void prepare_to_send() const { derived().before_sending(); }
   [[nodiscard]] error missing_routee() const { return derived().no_actor_error().value(); }

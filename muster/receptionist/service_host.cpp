@@ -22,11 +22,15 @@ void service_host::begin_turns_at(std::uint32_t first_turn) const noexcept {
 }
 
 spawn_options service_host::with_restarts(spawn_options options, bool can_restart) {
-  const supervision& given = options.on_failure;
-  if (!can_restart || !given.is_unchosen || given.on_failure != supervision::action::stop) return options;
-  // Bad requests must not be able to take a service away.
-  options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
-                        /*window=*/std::chrono::seconds{1}, given.backoff};
+  const supervision given = options.on_failure;
+  if (can_restart && given.is_unchosen && given.on_failure == supervision::action::stop) {
+    // Bad requests must not be able to take a service away.
+    options.on_failure = {supervision::action::restart, std::numeric_limits<std::size_t>::max(),
+                          /*window=*/std::chrono::seconds{1}, given.backoff};
+  }
+  // With a stop or a backoff, the program has asked for all work to end.
+  options.on_failure.spares_coroutines =
+      given.backoff == duration{0} && (given.is_unchosen || given.on_failure == supervision::action::restart);
   return options;
 }
 

@@ -26,7 +26,8 @@ class service_host {
 
   /// Starts an actor that is this function, and registers it for as long as it lives. The function takes
   /// `(self, message)` or `(message)`, and answers a request by what it returns. After an exception the actor begins
-  /// again with a fresh copy of the function, or stops if that cannot be copied. Throws `refused`.
+  /// again with a fresh copy of the function, or stops if that cannot be copied. The other coroutines of the old copy
+  /// run on. Throws `refused`.
   template <typename T, typename Handler>
   actor_ref<T> offer(const service_key<T>& key, Handler handler) const {
     return offer(key, spawn_options{}, std::move(handler));
@@ -51,9 +52,7 @@ class service_host {
   /// each node begins at another. Until the key's first actor is known, `tell` keeps its messages for up to 5 s.
   template <typename T>
   [[nodiscard]] group_router<T> service(const service_key<T>& key, service_options options = {}) const {
-    typename group_router<T>::choice in_turn = [next = turn_counter_of(key)](auto refs, const T&) {
-      return next->fetch_add(1) % refs.size();
-    };
+    auto in_turn = group_router<T>::in_turn(turn_counter_of(key));
     if (options.prefers_local) in_turn = group_router<T>::prefer_local(std::move(in_turn));
     return {receptionist_, key, std::move(in_turn), early_};
   }

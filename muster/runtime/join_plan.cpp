@@ -174,6 +174,7 @@ result<void> complete_arbiter_settings(join_plan& plan, std::string_view set_nam
                 to_duration_text(plan.arbiter.timeout), to_duration_text(plan.node.arbiter_lease));
   }
   if (plan.arbiter.key.empty()) plan.arbiter.key = "cluster-" + plan.node.cluster;
+  plan.node.arbiter_record = fmt::format("{}:{}", plan.arbiter.kind, plan.arbiter.key);
   return {};
 }
 

@@ -80,6 +80,18 @@ TEST_F(coroutines_in_a_cluster, a_node_that_is_cut_off_destroys_the_coroutine_be
   EXPECT_EQ(notes, (texts{"a ends", "b starts"}));
 }
 
+TEST_F(coroutines_in_a_cluster, a_singleton_that_cannot_start_takes_its_waiting_messages_along) {
+  start();
+  broken_node = "a";
+  singletons.at("c").tell({.quits = true});
+  ASSERT_TRUE(nodes_->run_until([&] { return !(*nodes_)["a"].log.values("actor_failed", "cause").empty(); }, 5s));
+  nodes_->advance(200ms);
+  auto answer = (*nodes_)["c"].system.ask(singletons.at("c").ref(), job{}, 10s);
+  nodes_->advance(100ms);
+  (*nodes_)["a"].system.begin_shutdown();
+  EXPECT_EQ(nodes_->wait_for(std::move(answer)), "b");
+}
+
 TEST_F(coroutines_in_a_cluster, a_singleton_moves_on_if_its_start_keeps_failing_after_a_wait) {
   broken_node = "a";
   start();

@@ -6,11 +6,30 @@
 namespace muster::sim {
 
 void process_executor::execute(runnable& work) {
+  if (blocking_threads_ != 0 && work.turns() == turn_kind::blocking) {
+    waiting_blocking_turns_.push_back(&work);
+    return start_blocking_turns();
+  }
   // Sometimes delay user code by up to 20 ms, which is much longer than the usual latency of the simulated network.
   const bool is_user_code = work.turns() != turn_kind::system;
   const bool is_late = is_user_code && random_.chance(1, 10);
   const std::chrono::microseconds delay{random_.below(is_late ? 20'000 : 100)};
   clock_.at(std::max(clock_.now(), paused_until_) + delay, [this, &work] { run_turn(work); });
+}
+
+void process_executor::start_blocking_turns() {
+  while (running_blocking_turns_ < blocking_threads_ && !waiting_blocking_turns_.empty()) {
+    ++running_blocking_turns_;
+    blocking_pace_.handle_started(now());
+    clock_.at(std::max(clock_.now(), paused_until_) + blocking_turn_time_,
+              [this, work = waiting_blocking_turns_.front()] {
+                --running_blocking_turns_;
+                blocking_pace_.handle_ended(blocking_turn_time_);
+                run_turn(*work);
+                start_blocking_turns();
+              });
+    waiting_blocking_turns_.pop_front();
+  }
 }
 
 void process_executor::run_turn(runnable& work) {

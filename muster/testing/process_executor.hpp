@@ -1,10 +1,13 @@
 #pragma once
 
+#include <cstddef>
 #include <cstdint>
+#include <deque>
 #include <map>
 #include <memory>
 #include <vector>
 
+#include "muster/actor/blocking_pace.hpp"
 #include "muster/actor/executor.hpp"
 #include "muster/base/prng.hpp"
 #include "muster/testing/scheduler.hpp"
@@ -25,15 +28,25 @@ class process_executor final : public actor_executor {
   void thaw();
   /// A deliberate defect, to test the simulation's checker: sets the process's clock back by `length`.
   void set_clock_back(duration length) noexcept { clock_lag_ += length; }
+  /// From now on each blocking turn takes `turn_time`, and at most `count` of them run at once. A turn has its effects
+  /// at the end of that time.
+  void set_blocking_threads(std::size_t count, duration turn_time) noexcept {
+    blocking_threads_ = count;
+    blocking_turn_time_ = turn_time;
+  }
 
   void execute(runnable& work) override;
   [[nodiscard]] instant now() const override { return clock_.now() - clock_lag_; }
+  [[nodiscard]] duration blocking_delay() const override {
+    return blocking_pace_.delay(waiting_blocking_turns_.size(), blocking_threads_, now());
+  }
   void wake_at(instant deadline, std::shared_ptr<runnable> work) override;
   [[nodiscard]] bool wait(const std::atomic<bool>& flag, instant deadline) override;
   void notify() override {}
 
  private:
   void run_turn(runnable& work);
+  void start_blocking_turns();
   void fire_alarm(const std::shared_ptr<runnable>& work);
 
   scheduler& clock_;
@@ -42,6 +55,11 @@ class process_executor final : public actor_executor {
   bool is_frozen_{false};
   std::vector<task> frozen_work_;
   duration clock_lag_{0};
+  std::size_t blocking_threads_{0};  // 0: blocking turns run like all others
+  duration blocking_turn_time_{0};
+  std::size_t running_blocking_turns_{0};
+  std::deque<runnable*> waiting_blocking_turns_;
+  actor_kernel::blocking_pace blocking_pace_;
   std::map<const runnable*, instant> alarms_;  // the deadline of the latest `wake_at` for each runnable
 };
 

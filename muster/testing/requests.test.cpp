@@ -10,6 +10,7 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
+#include "muster/cluster/test_cluster.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/receptionist/cluster_key.hpp"
 #include "muster/receptionist/service_host.hpp"
@@ -286,6 +287,35 @@ TEST_P(a_request, that_comes_while_its_node_settles_is_refused_and_safe_to_repea
   EXPECT_EQ(wait(std::move(open)), "a");
 }
 
+TEST_P(a_request, in_a_steady_stream_neither_delays_a_stop_nor_makes_it_warn) {
+  offer("a");
+  offer("b");
+  hosts_.at("a")
+      .spawn<int>("",
+                  [jobs = hosts_.at("a").service(job_key)](auto& self, int) {
+                    (void)self.ask(jobs, job{});
+                    self.after(10ms, 0);
+                  })
+      .tell(0);
+  std::vector<future> answers;
+  for (int i = 0; i < 110; ++i, nodes_.advance(10ms)) {
+    if (i == 10) nodes_["a"].system.begin_shutdown();
+    answers.push_back(ask(0s));
+  }
+  EXPECT_TRUE(nodes_["a"].system.has_stopped());
+  EXPECT_TRUE(nodes_["a"].log.values("drain_timed_out", "node").empty());
+  for (auto& answer : answers) EXPECT_TRUE(wait(std::move(answer)));
+}
+
+TEST_P(a_request, that_keeps_coming_through_an_old_ref_is_no_reason_to_warn_of_lost_messages) {
+  offer("a");
+  const auto worker = hosts_.at("c").service(job_key).pick({});
+  nodes_["a"].system.begin_shutdown();
+  for (int i = 0; i < 300; ++i, nodes_.advance(10ms)) (void)nodes_["c"].system.ask(worker, job{});
+  EXPECT_TRUE(nodes_["a"].system.has_stopped());
+  EXPECT_TRUE(nodes_["a"].log.values("drain_timed_out", "node").empty());
+}
+
 TEST_P(a_request, does_not_keep_a_system_with_endless_loops_and_timers_from_stopping_soon) {
   hosts_.at("a").spawn<int>("", [](auto& self, int) { self.self().tell(0); }).tell(0);
   hosts_.at("a").spawn<int>("", [](auto& self, int) { self.after(1ms, 0); }).tell(0);
@@ -406,6 +436,34 @@ TEST_P(a_told_message, that_is_large_is_neither_lost_nor_passed_when_a_singleton
   }
   nodes_.advance(10s);
   EXPECT_EQ(memos_, sent);
+}
+
+TEST(a_request_between_versions, is_answered_expires_and_is_refused_although_it_has_no_record) {
+  for (const bool is_callee_old : {false, true}) {
+    cluster::testing::test_cluster nodes;
+    nodes.codecs = message::inbound_messages();
+    nodes.settings.has_records = !is_callee_old;
+    nodes.start("A");
+    nodes.settings.has_records = is_callee_old;
+    nodes.start("B", {"A"});
+    const auto worker = nodes.system("A").spawn<job>("", [](auto& self, job wanted) -> awaitable<std::string> {
+      auto work = self.sleep(wanted.length);
+      co_await work;
+      if (wanted.length == 2s) self.stop();
+      co_return "done";
+    });
+    // The first requests wait in a link that the nodes have not agreed on yet.
+    ASSERT_TRUE(nodes.run_until([&] { return nodes.at("B").handle->members()->members.size() == 2; }, 5s));
+    const auto remote = message::remote_ref_of<job>(nodes.system("B").kernel(), worker.address());
+    const auto ask = [&](duration length, duration timeout) {
+      return nodes.system("B").ask(remote, job{length}, timeout);
+    };
+    std::array answers{ask(1s, 1min), ask(0s, 100ms), ask(2s, 1min), ask(0s, 1min)};
+    nodes.run(5s);
+    EXPECT_EQ(answers[0].get(), "done");
+    EXPECT_EQ(nodes.system("A").dead_letters().count(dead_letter_reason::expired), 1U);
+    EXPECT_TRUE(is_safe_to_repeat(answers[3].get().error()));
+  }
 }
 
 TEST(a_starting_seed, waits_a_while_for_a_seed_that_listens_but_is_paused) {

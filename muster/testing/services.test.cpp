@@ -9,6 +9,7 @@
 
 #include "muster/actor/coroutine.hpp"
 #include "muster/actor/test_system.hpp"
+#include "muster/cluster/old_requests.hpp"
 #include "muster/placement/entities.hpp"
 #include "muster/placement/singleton.hpp"
 #include "muster/receptionist/cluster_key.hpp"
@@ -155,7 +156,7 @@ TEST(a_lost_message, does_not_end_an_ask_because_another_nodes_ask_has_the_same_
     content.string(node.name);
     content.u64(node.incarnation.value());
   }
-  EXPECT_EQ(actor_kernel::asks_named_in(std::move(content).take(), asker), std::vector<std::uint64_t>{18});
+  EXPECT_EQ(cluster::asks_named_in(std::move(content).take(), asker), std::vector<std::uint64_t>{18});
 }
 
 TEST_P(a_service, is_not_asked_any_more_for_an_actor_that_has_stopped) {

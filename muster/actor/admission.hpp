@@ -1,0 +1,61 @@
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "muster/actor/ask_origin.hpp"
+#include "muster/actor/backlog.hpp"
+#include "muster/actor/dead_letters.hpp"
+#include "muster/actor/executor.hpp"
+#include "muster/actor/spawn_options.hpp"
+
+namespace muster::actor_kernel {
+
+/// Decides which of an actor's requests reach their handlers. It judges each twice: at the mailbox by the `backlog`,
+/// and just before the handler by the `handler_history`. Requests without a deadline always pass.
+class admission {
+ public:
+  /// `history` is that of all actors of one kind, or null if the actor has none to share.
+  admission(shedding sheds, std::shared_ptr<handler_history> history) noexcept
+      : history_{std::move(history)}, sheds_{sheds} {}
+
+  // --- from any thread ---
+
+  /// Returns false if the request would wait in vain. Otherwise `handle_left` must follow.
+  [[nodiscard]] bool try_enter(request_record& request, const actor_executor& clock);
+  /// A request that has left the mailbox as bytes is back in it, decoded.
+  void handle_decoded(const request_record& request) noexcept {
+    if (request.expires()) backlog_.handle_entered();
+  }
+  void handle_left(const request_record& request) noexcept {
+    if (request.expires()) backlog_.handle_left();
+  }
+
+  // --- from the actor's turns ---
+
+  /// Returns why the handler must not begin, if there is a reason.
+  [[nodiscard]] std::optional<dead_letter_reason> judge(request_record& request, const message_type& type,
+                                                        const actor_executor& executor);
+  /// The request has waited in the mailbox until it was too late.
+  void handle_missed(const request_record& request) noexcept;
+
+  /// The constructor or `on_start` has called `run_blocking`.
+  void handle_blocking_start();
+  void handle_blocking_call(const work_context& work);
+  [[nodiscard]] ask_origin origin_of_asks(const work_context& work);
+  /// Returns the `call_reply::queued_time` of the work's request.
+  duration handle_answered(const work_context& work, const actor_executor& clock);
+
+ private:
+  [[nodiscard]] bool may_refuse(const work_context& work) const noexcept {
+    return sheds_ == shedding::early && work.request && work.request->expires();
+  }
+  [[nodiscard]] const std::shared_ptr<handler_history>& history();
+
+  backlog backlog_;
+  std::shared_ptr<handler_history> history_;  // null until it is needed
+  const shedding sheds_;
+};
+
+}  // namespace muster::actor_kernel

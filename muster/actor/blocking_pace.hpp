@@ -1,0 +1,36 @@
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+/// Helps an executor to compute `actor_executor::blocking_delay`, from the lengths of the latest blocking turns. Not
+/// thread-safe.
+class blocking_pace {
+ public:
+  void handle_started(instant now) noexcept { last_start_ = now; }
+  void handle_ended(duration length) noexcept {
+    samples_ = std::min(samples_ + 1, samples_max);
+    mean_length_ += (length - mean_length_) / samples_;
+  }
+
+  /// `waiting` turns have found none of the `threads` free.
+  [[nodiscard]] duration delay(std::size_t waiting, std::size_t threads, instant now) const noexcept {
+    if (waiting == 0) return duration{0};
+    const duration wait = mean_length_ * static_cast<duration::rep>(waiting) / static_cast<duration::rep>(threads);
+    // While all threads hang, no turn ends that could correct the mean.
+    return std::max(wait, now - last_start_) + mean_length_;
+  }
+
+ private:
+  static constexpr int samples_max = 16;
+
+  duration mean_length_{0};
+  int samples_{0};
+  instant last_start_{};
+};
+
+}  // namespace muster::actor_kernel

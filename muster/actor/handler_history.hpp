@@ -1,0 +1,79 @@
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <vector>
+
+#include "muster/actor/backlog.hpp"
+#include "muster/actor/executor.hpp"
+#include "muster/actor/guarded.hpp"
+
+namespace muster::actor_kernel {
+
+/// What the handlers of one actor, or of all entities of one kind, have lately needed for each type of request. From
+/// that it judges whether a request could still be answered in time. Thread-safe.
+///
+/// A request is refused for one of three reasons:
+/// - Its handler will need a blocking thread, and the queue for those is too long.
+/// - Its handler will ask other actors, and too many such calls wait in their mailboxes.
+/// - It has waited so long in its own mailbox that the handler would not finish.
+///
+/// While none of these is in sight, a request is neither judged nor timed.
+class handler_history {
+ public:
+  [[nodiscard]] static bool has_waited_long(const request_record& request, instant now) noexcept {
+    return now - request.time.start > request.time.timeout() / 8;
+  }
+  [[nodiscard]] static bool have_calls_waited_long(const request_record& request) noexcept {
+    return duration{request.nested_wait.load(std::memory_order_relaxed)} > request.time.timeout() / 4;
+  }
+  /// True if even a request that has not waited must be judged.
+  [[nodiscard]] bool judges_all(instant now) const noexcept {
+    return now < judges_all_until_.load(std::memory_order_relaxed);
+  }
+
+  /// A null `type` stands for the start of an instance, here and in `handle_blocking`.
+  [[nodiscard]] bool refuses(const request_record& request, const message_type* type, const actor_executor& executor,
+                             instant now);
+
+  /// A handler has called `run_blocking`.
+  void handle_blocking(const message_type* type);
+  void handle_answered(const request_record& request, instant now);
+  /// The request has waited in its mailbox until it was too late.
+  void handle_missed(const request_record& request) noexcept { blocking_limit_.handle_missed(request); }
+  void handle_call_refused(const request_record& request) noexcept { calls_limit_.handle_missed(request); }
+
+  std::atomic<std::uint32_t> open_calls{0};  ///< that the handlers have made; see `ask_origin`
+
+ private:
+  /// The shortest of three counts, so that a few slow requests refuse nothing. After a pause it begins anew.
+  class recent_time {
+   public:
+    void add(duration sample, instant now, duration lifetime) noexcept;
+    [[nodiscard]] duration at(instant now) const noexcept;
+
+   private:
+    std::array<duration, 3> samples_{};
+    instant expiry_{instant::min()};
+  };
+  struct entry {
+    const message_type* type{nullptr};
+    bool has_ever_blocked{false};
+    int blocking_votes{0};        ///< above 0 if most of the latest requests have used a blocking thread
+    recent_time wait_per_call{};  ///< what its calls have waited, divided by `open_calls`
+    recent_time own_time{};       ///< of the handler, without that wait
+  };
+
+  [[nodiscard]] static entry& entry_of(std::vector<entry>& entries, const message_type* type);
+  void judge_all_until(instant end) noexcept;
+
+  guarded<std::vector<entry>> entries_;
+  std::atomic<instant> judges_all_until_{instant::min()};  // written under the lock of `entries_`
+  /// A request often needs the blocking threads several times in a row, so it gets only a quarter for each.
+  wait_limit blocking_limit_{/*overloaded_divisor=*/4};
+  /// Stricter than the callees' mailboxes, so that a request is refused before its calls are.
+  wait_limit calls_limit_{/*overloaded_divisor=*/3};
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,38 @@
+#include "muster/actor/rejection.hpp"
+
+#include "muster/actor/kernel_state.hpp"
+
+namespace muster::actor_kernel {
+
+error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name) {
+  switch (reason) {
+    case dead_letter_reason::stopped: return to_result(tell_outcome::stopped, to).error();
+    case dead_letter_reason::mailbox_full: return to_result(tell_outcome::full, to).error();
+    case dead_letter_reason::unsendable: return to_result(tell_outcome::too_large, to).error();
+    case dead_letter_reason::overloaded: return to_result(tell_outcome::overloaded, to).error();
+    case dead_letter_reason::unhandled:
+      return {errc::incompatible, fmt::format("{} cannot read a request '{}'", to.address(), type_name)};
+    case dead_letter_reason::expired:
+      return {errc::timed_out, fmt::format("the request has expired before {} could handle it", to.address())};
+    case dead_letter_reason::unreachable:
+    case dead_letter_reason::may_have_arrived: break;
+  }
+  return to_result(tell_outcome::unreachable, to).error();
+}
+
+void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate) {
+  if (request.origin) {
+    const actor_address asker{*request.origin, ask_path(request.ask), actor_incarnation{request.ask}};
+    return report_unanswered(kernel, asker, /*asked_path=*/{}, unanswered_reason::refused, with_fate(cause, fate));
+  }
+  if (const auto ask = kernel.find_ask(request.ask)) ask->fail_with(cause, fate);
+}
+
+void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason) {
+  kernel.dead_letter_sink().publish(refs::any(&to), *item.type(), reason);
+  // The timer of another node's ask has fired before its request expires here.
+  if (!item.request || (item.request->origin && reason == dead_letter_reason::expired)) return;
+  fail_request(kernel, *item.request, error_of(reason, to, item.type()->log_name), request_fate::not_delivered);
+}
+
+}  // namespace muster::actor_kernel

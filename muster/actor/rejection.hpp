@@ -1,0 +1,21 @@
+#pragma once
+
+#include "muster/actor/dead_letters.hpp"
+#include "muster/actor/endpoint.hpp"
+#include "muster/actor/mailbox.hpp"
+
+/// Tells the caller of a request that it will get no answer. These functions may run the caller's code, so hold no
+/// lock.
+namespace muster::actor_kernel {
+
+/// The error of an ask whose request for `to` has become a dead letter.
+[[nodiscard]] error error_of(dead_letter_reason reason, const endpoint& to, std::string_view type_name);
+
+/// Ends the request's ask, on whichever node it is.
+void fail_request(kernel_state& kernel, const request_record& request, const error& cause, request_fate fate);
+
+/// Makes a dead letter of a message for `to` that no handler will see. If it is a request, its ask fails and is safe to
+/// repeat.
+void reject(kernel_state& kernel, endpoint& to, const envelope& item, dead_letter_reason reason);
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,24 @@
+#pragma once
+
+#include "muster/actor/timer_key.hpp"
+#include "muster/base/instant.hpp"
+
+namespace muster::actor_kernel {
+
+/// How a graceful stop divides its timeout. Work has *stalled* if it only waits, for a sleep that ends after
+/// `drained_by`, or for an answer that has not come within `stall_time`. Such work may never end, like a long poll, so
+/// it gets only half of the time.
+struct stop_schedule {
+  stop_schedule(instant start, duration timeout) noexcept
+      : stall_time{timeout / 10},
+        patient_until{deadline_after(start, 5 * stall_time)},
+        settled_by{deadline_after(start, 8 * stall_time)},
+        drained_by{deadline_after(start, 9 * stall_time)} {}
+
+  duration stall_time;
+  instant patient_until;  ///< the end of the wait for work that has stalled
+  instant settled_by;     ///< the actors are asked to stop, even if some still work
+  instant drained_by;     ///< their coroutines and queued messages are dropped
+};
+
+}  // namespace muster::actor_kernel

@@ -1,0 +1,35 @@
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "muster/base/bytes.hpp"
+#include "muster/cluster/options.hpp"
+
+namespace muster::cluster {
+
+/// What a node says about itself when it offers or accepts a link. Nodes before 0.5.0 say nothing. Internal to this
+/// folder.
+struct link_greeting {
+  bool has_records{false};  ///< it reads the records of requests
+  /// The settings on which all members must agree for a singleton never to run twice, by the names of their properties.
+  std::map<std::string, std::string> settings{};
+
+  friend bool operator==(const link_greeting&, const link_greeting&) = default;
+};
+
+[[nodiscard]] link_greeting greeting_of(const options& own);
+[[nodiscard]] bytes encode(const link_greeting& greeting);
+/// An input that cannot be read says nothing.
+[[nodiscard]] link_greeting decode_link_greeting(byte_view input);
+
+struct differing_setting {
+  std::string name;
+  std::string here;
+  std::string there;
+};
+/// Compares the settings that both greetings have.
+[[nodiscard]] std::vector<differing_setting> differences(const link_greeting& own, const link_greeting& other);
+
+}  // namespace muster::cluster

@@ -1,0 +1,55 @@
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <utility>
+#include <vector>
+
+#include "muster/placement/kept_keys.hpp"
+
+namespace muster::placement {
+
+/// Other nodes, each with the slots (groups of actors) for which it currently accepts messages.
+using remote_slots = std::vector<std::pair<actor_node, slot_set>>;
+
+/// What the nodes have agreed on for one region.
+struct routes {
+  slot_set local{};  ///< the slots whose messages are delivered on this node
+  remote_slots remote{};
+  std::vector<std::pair<actor_node, kept_keys>> kept{};  ///< by other nodes
+};
+
+/// Says where the messages for a key go. Not thread-safe: the `dispatcher` uses it under a lock.
+class route_table {
+ public:
+  /// The node on which a key's actor finishes its work. Until then the key's messages wait on every node.
+  struct keeper {
+    const actor_node* node;  ///< null for this node
+    std::uint8_t needed_depth;
+  };
+
+  [[nodiscard]] const slot_set& local() const noexcept { return current_.local; }
+  [[nodiscard]] const actor_node* remote_owner(std::size_t slot) const;
+  [[nodiscard]] std::optional<keeper> keeper_of(key_hash hash) const;
+  /// True if the key's slot has closed here, but no other node can start an actor for the key yet. Messages that were
+  /// meant for this node's actor are then still delivered here. If they were forwarded to the next owner, later
+  /// messages could overtake them.
+  [[nodiscard]] bool is_leaving(key_hash hash) const;
+  [[nodiscard]] const kept_keys& own_kept() const noexcept { return own_kept_; }
+  [[nodiscard]] const slot_set& own_kept_slots() const noexcept { return own_kept_slots_; }
+
+  void update(routes current);
+  void set_own_kept(kept_keys keys, const slot_set& stopping);
+  /// The slot has no actor left.
+  void handle_vacated(std::size_t slot) noexcept { vacating_[slot] = false; }
+  /// Other nodes may have taken over meanwhile, so no actor starts here until the next `update`.
+  void handle_lost_lease() noexcept;
+
+ private:
+  routes current_;
+  slot_set vacating_;  // closed slots that may still have actors here
+  kept_keys own_kept_;
+  slot_set own_kept_slots_;
+};
+
+}  // namespace muster::placement
