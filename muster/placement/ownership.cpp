@@ -137,9 +137,9 @@ void ownership::claim_slots(const slot_set& desired, const slot_set& contested) 
 }
 
 void ownership::close_slots(const slot_set& desired, const slot_set& contested) {
-  // An open slot may now belong on another node. While this node is still a host (a node that may claim slots), it
-  // keeps that slot open until another node has claimed it. All peers must also be reachable, because the claiming node
-  // needs their confirmation before it can open the slot.
+  // An open slot may now belong on another node. While this node is still a host, it keeps that slot open until another
+  // node has claimed it. All peers must also be reachable, because the claiming node needs their confirmation before it
+  // can open the slot.
   slot_set to_close = open_ & ~desired;
   // So does a node that leaves, because the work of other nodes that leave too may need its actors.
   if (is_host() || (awaits_successor_ && (contested.any() || is_needed_by_peers()))) {

@@ -20,11 +20,12 @@ namespace muster::placement {
 ///
 ///     free -> claiming -> open -> closing -> stopping -> free
 ///
-/// If some actors of a stopping slot take longer, the node *keeps* only their keys, and *yields* the slot.
+/// If some actors of a stopping slot take longer, the node *keeps* only their keys, and *yields* the slot. A node that
+/// leaves opens a closing slot again if its peers need the actors.
 ///
 /// The *peers* are the other members of the cluster, except the *silenced* ones: unreachable members that are assumed
-/// to have stopped their actors (`cluster::tenant_news::silenced`). A *host* is a node that may claim slots. Each node
-/// sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
+/// to have stopped their actors (`cluster::tenant_news::silenced`). A *host* is a node that takes a share of the slots.
+/// Each node sends its claims to its peers in a `status`, and a peer *confirms* a status by echoing the version number.
 /// Invariant: a slot opens only when every peer has confirmed this node's claim and does not claim the slot itself,
 /// except for keys that it keeps.
 class ownership {

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <vector>
@@ -80,7 +81,7 @@ class a_move : public ::testing::TestWithParam<std::uint64_t> {
     const auto program = [this, options](testing::simulated_node& node) {
       const entities<errand> runners{node.system, node.cluster, "runner", options};
       books_.handles.insert_or_assign(node.name, runners);
-      runners.host<runner>(node.name, &books_);
+      if (node.name != "client") runners.host<runner>(node.name, &books_);
     };
     nodes_.emplace(names, program, testing::simulation_options{.seed = GetParam()});
     nodes_->advance(5s);
@@ -178,21 +179,34 @@ TEST_P(a_move, is_not_needed_for_hosts_that_leave_together_to_finish_their_trans
   }
 }
 
+TEST_P(a_move, is_not_needed_for_a_client_that_leaves_with_the_last_host_to_finish_its_transfer) {
+  start({"a", "client"});
+  actor_system& client = (*nodes_)["client"].system;
+  client.spawn<runner>(spawn_options{}, std::string{"payer"}, std::string{"client"}, &books_)
+      .tell(errand{1s, {"from", "to"}});
+  client.begin_shutdown();
+  nodes_->advance(100ms);
+  (*nodes_)["a"].system.begin_shutdown();
+  expect_all_finished();
+  EXPECT_TRUE(client.has_stopped());
+  EXPECT_TRUE((*nodes_)["a"].system.has_stopped());
+}
+
 TEST_P(a_move, that_finds_no_host_leaves_no_ask_waiting_and_does_not_delay_the_stop) {
   start({"a", "b"});
   (*nodes_)["b"].system.begin_shutdown();
   nodes_->advance(1s);
   actor_system& system = (*nodes_)["a"].system;
-  std::vector<result<void>> answers;
+  const auto answered = std::make_shared<std::size_t>(0);  // an open ask would outlive this function
   std::size_t asked = 0;
   for (int round = 0; round < 200 && !system.has_stopped(); ++round, ++asked) {
     if (round == 50) system.begin_shutdown();
     system.ask(books_.handles.at("a").ref(std::to_string(round)), errand{15ms}, 5s,
-               [&](result<void> answer) { answers.push_back(std::move(answer)); });
+               [answered](const result<void>& /*answer*/) { ++*answered; });
     nodes_->advance(10ms);
   }
   EXPECT_TRUE(system.has_stopped());
-  EXPECT_EQ(answers.size(), asked);
+  EXPECT_EQ(*answered, asked);
   EXPECT_EQ(books_.finished, books_.begun);
 }
 
