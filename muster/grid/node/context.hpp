@@ -56,4 +56,21 @@ struct context {
   }
 };
 
+/// Puts the effects of one server into the node's context. Each part of the server has a copy.
+struct server_effects {
+  std::string id;
+  context& shared;
+
+  [[nodiscard]] instant now() const noexcept { return shared.now; }
+  std::uint64_t send_to_host(decltype(host_action::content) action) const {
+    return shared.effects.actions.emplace_back(host_action{id, ++shared.last_ticket, std::move(action)}).ticket;
+  }
+  std::uint64_t call_remote(decltype(remote_call::content) call) const {
+    return shared.effects.calls.emplace_back(remote_call{id, ++shared.last_ticket, std::move(call)}).ticket;
+  }
+  event& log(severity level, std::string_view name) const {
+    return shared.effects.events.emplace_back(level, name).with("server", id);
+  }
+};
+
 }  // namespace muster::grid_node

@@ -12,6 +12,13 @@ using descriptor::activation_mode;
 
 constexpr duration restart_delay_first = std::chrono::milliseconds{500};
 constexpr duration restart_delay_max = std::chrono::seconds{30};
+/// The restart delay goes back to its first value if a process has run this long, or this long and exits with 0.
+constexpr duration stable_uptime = std::chrono::seconds{10};
+constexpr duration successful_uptime = std::chrono::seconds{1};
+/// How long after the end of a process its registrations may still arrive. A replica holds back a registration while it
+/// cannot reach the node, but for less than this time.
+constexpr duration registration_delay_max = std::chrono::seconds{10};
+constexpr duration daemonising_time_max = std::chrono::seconds{5};
 
 /// An empty `service` stands for the data of the whole server.
 bool uses_data(const descriptor::server_plan& plan, const std::string& service) {
@@ -23,19 +30,18 @@ bool uses_data(const descriptor::server_plan& plan, const std::string& service) 
 }  // namespace
 
 server::server(const found_server& directory, context& shared)
-    : id_{directory.id},
-      shared_{shared},
+    : effects_{directory.id, shared},
       is_disabled_{!directory.is_enabled},
-      pid_{directory.pid},
-      last_start_{directory.start},
+      history_{.last_start = directory.start},
       restart_backoff_{restart_delay_first} {
-  if (pid_ == 0 || adopt(directory.adoption)) return;
-  log(severity::warning, "server_left_over")
-      .with("pid", pid_)
+  if (directory.pid == 0 || adopt(directory)) return;
+  effects_.log(severity::warning, "server_left_over")
+      .with("pid", directory.pid)
       .with("message", "an earlier node process started this server; it is stopped before it can start again");
-  deactivation_timeout_ = timeout_or_default(directory.deactivation_timeout_s);
-  begin_deactivation();
-  ask_process_to_end();
+  run_.emplace(effects_, /*plan=*/nullptr, timeout_or_default(directory.deactivation_timeout_s));
+  run_->pid = directory.pid;
+  run_->begin_deactivation();
+  run_->ask_to_end();
 }
 
 void server::assign(shared_plan plan, bool is_live) {
@@ -43,11 +49,7 @@ void server::assign(shared_plan plan, bool is_live) {
   const bool needs_new_process = !plan || !desired_plan_ || descriptor::needs_restart(*desired_plan_, *plan) ||
                                  (!is_live && !property_changes(*desired_plan_, *plan).empty());
   desired_plan_ = std::move(plan);
-  // The server's new settings may have removed the cause of earlier failures.
-  disabled_until_.reset();
-  restart_at_.reset();
-  restart_backoff_.reset();
-  forgive_failures();
+  forget_failures();  // The server's new settings may have removed their cause.
   configure_check();
   if (needs_new_process) require_new_process();
   if (desired_plan_) return;
@@ -57,20 +59,20 @@ void server::assign(shared_plan plan, bool is_live) {
 
 void server::review(bool is_live) {
   if (!install_failure_.empty()) installed_plan_.reset();
-  if (!started_plan_) return;
-  repeats_delivery_ = !undelivered_.empty();
-  const bool may_differ = repeats_delivery_ || !property_changes(*started_plan_, *desired_plan_).empty();
+  if (!run_ || !run_->started_plan) return;
+  run_->delivery.repeats = !run_->delivery.unconfirmed.empty();
+  const bool may_differ = run_->delivery.repeats || !property_changes(*run_->started_plan, *desired_plan_).empty();
   if (!is_live && may_differ) require_new_process();
 }
 
 void server::require_new_process() {
-  if (running_plan_) is_outdated_ = true;
+  if (run_ && run_->running_plan) run_->is_outdated = true;
   if (is_running() && has_mode(activation_mode::manual) && stop_waiters_.empty()) is_start_requested_ = true;
-  adapters_.clear();
+  adapters().clear();
 }
 
 void server::remove_data(std::string service) {
-  if (running_plan_ && uses_data(*running_plan_, service)) is_outdated_ = true;
+  if (run_ && run_->running_plan && uses_data(*run_->running_plan, service)) run_->is_outdated = true;
   data_to_erase_.insert(std::move(service));
 }
 
@@ -79,13 +81,13 @@ void server::remove_data(std::string service) {
 void server::advance() {
   handle_deadlines();
   // Forget the endpoints of a process that the node did not start. Clients would use them and never trigger a start.
-  if (state_ == state::inactive && starts_on_demand() && is_enabled()) adapters_.clear();
-  stop_if_due();
+  if (starts_on_demand() && is_enabled()) foreign_adapters_.clear();
+  if (run_ && must_stop()) stop_if_due();
   if (is_start_requested_) {
     if (const auto allowed = may_start(); !allowed) fail_start(allowed.error());
   }
-  advance_proof();
-  if (step_ == step::none && state_ != state::deactivating) take_next_step();
+  proof_.advance(proof_.is_pending() ? proof_verdict() : std::nullopt, is_assigned());
+  if (step_ == step::none && state() != server_state::deactivating) take_next_step();
 }
 
 void server::handle_deadlines() {
@@ -93,39 +95,48 @@ void server::handle_deadlines() {
   if (restart_at_ && now >= *restart_at_) restart_at_.reset();
   if (disabled_until_ && now >= *disabled_until_) {
     disabled_until_.reset();
-    log(severity::info, "server_enabled");
+    effects_.log(severity::info, "server_enabled");
   }
-  if (now >= ask_to_end_at_) ask_process_to_end();
-  if (ending_) handle_leftover_deadlines();
-  if (now >= forgiveness_time()) forgive_failures();
-  if (now >= next_check_time()) begin_check();
-  if (now < deadline_) return;
-  deadline_ = instant_never;
-  if (state_ == state::deactivating) return kill_processes();
-  if (may_lack_registration_) {
-    is_outdated_ = is_start_requested_ = true;
-    return;
-  }
-  const auto missing_adapter = std::ranges::find_if(running_plan_->adapters, [&](const auto& adapter) {
-    return adapter.has_server_lifetime && !adapters_.contains(adapter.id);
+  if (!run_) return;
+  run_->advance_stop();
+  health_.advance(*run_);
+  if (now < run_->deadline) return;
+  run_->deadline = instant_never;
+  if (!run_->is_running()) return run_->kill();
+  if (!run_->registered.may_lack_one) return time_out_activation();
+  run_->is_outdated = is_start_requested_ = true;
+}
+
+void server::time_out_activation() {
+  const auto& plan = *run_->running_plan;
+  const auto missing = std::ranges::find_if(plan.adapters, [&](const auto& adapter) {
+    return adapter.has_server_lifetime && !adapters().contains(adapter.id);
   });
-  const auto message = fmt::format(
-      "the activation timed out: the server did not register {} within {}",
-      missing_adapter == running_plan_->adapters.end() ? "its process object" : "adapter '" + missing_adapter->id + "'",
-      to_duration_text(timeout_or_default(running_plan_->activation_timeout_s)));
-  log(severity::warning, "server_activation_timed_out").with("message", message);
-  set_state(state::activation_timed_out);
-  record_failure(message, now);
+  const auto message =
+      fmt::format("the activation timed out: the server did not register {} within {}",
+                  missing == plan.adapters.end() ? "its process object" : "adapter '" + missing->id + "'",
+                  to_duration_text(timeout_or_default(plan.activation_timeout_s)));
+  effects_.log(severity::warning, "server_activation_timed_out").with("message", message);
+  run_->set_state(server_state::activation_timed_out);
+  record_failure(message);
   fail_start({errc::timed_out, message});
+}
+
+void server::stop_if_due() {
+  if (std::exchange(run_->is_stopping_itself, false)) run_->ask_to_end();
+  if (!is_running() || step_ == step::spawning) return;
+  // Callers that still wait for the activation get a new process after the stop.
+  if (!start_waiters_.empty()) is_start_requested_ = true;
+  run_->stop(/*is_listed=*/!proof_.is_withdrawn() && !shared_.drained_at);
 }
 
 void server::take_next_step() {
   if (!data_to_erase_.empty()) {
     auto service = std::move(data_to_erase_.extract(data_to_erase_.begin()).value());
-    log(severity::info, "server_data_erased").with("service", service);
+    effects_.log(severity::info, "server_data_erased").with("service", service);
     installed_plan_.reset();
     step_ = service.empty() ? step::erasing_all : step::erasing;
-    step_ticket_ = send_to_host(erase_data{std::move(service)});
+    step_ticket_ = effects_.send_to_host(erase_data{std::move(service)});
     return;
   }
   if (!desired_plan_ || shared_.is_stopping) return;
@@ -135,11 +146,11 @@ void server::take_next_step() {
     install_failure_.clear();
     if (!shared_.settings.maps_users) return install(desired_plan_->user);
     step_ = step::mapping;
-    step_ticket_ = call_remote(map_user{desired_plan_->user});
+    step_ticket_ = effects_.call_remote(map_user{desired_plan_->user});
   } else if (wants_start()) {
     spawn();
-  } else if (state_ == state::active && has_properties_to_deliver() && delivery_tickets_.empty()) {
-    deliver_properties();
+  } else if (is_active() && run_->lacks_properties_of(desired_plan_) && run_->delivery.tickets.empty()) {
+    run_->deliver_properties(desired_plan_);
   }
 }
 
@@ -150,14 +161,14 @@ void server::install(const std::string& account) {
     mapped_plan_ = std::move(plan);
   }
   step_ = step::installing;
-  step_ticket_ = send_to_host(install_server{mapped_plan_});
+  step_ticket_ = effects_.send_to_host(install_server{mapped_plan_});
 }
 
 void server::fail_install(const error& cause) {
   if (!desired_plan_ || installed_plan_ != desired_plan_) return;  // The plan has changed meanwhile.
-  condition_.install_failure = install_failure_ = cause.message;
-  log(severity::error, "server_not_installed").with("message", cause.message);
-  if (state_ != state::inactive) return;
+  reported_install_failure_ = install_failure_ = cause.message;
+  effects_.log(severity::error, "server_not_installed").with("message", cause.message);
+  if (run_) return;
   fail_start({errc::unavailable, cause.message});
   delay_restart();
 }
@@ -165,42 +176,38 @@ void server::fail_install(const error& cause) {
 void server::spawn() {
   is_start_requested_ = false;
   restart_at_.reset();
-  started_plan_ = running_plan_ = desired_plan_;
-  deactivation_timeout_ = timeout_or_default(running_plan_->deactivation_timeout_s);
-  adapters_.clear();
-  ever_registered_adapters_.clear();
-  start_time_ = shared_.now;
-  activation_time_.reset();
-  condition_.started_at_ms = shared_.wall_clock_ms();
-  ++condition_.starts;
-  set_state(state::activating);
+  foreign_adapters_.clear();
+  history_.started_at_ms = shared_.wall_clock_ms();
+  ++history_.starts;
+  run_.emplace(effects_, desired_plan_, timeout_or_default(desired_plan_->deactivation_timeout_s));
+  run_->start_time = shared_.now;
+  run_->set_state(server_state::activating);
   step_ = step::spawning;
-  step_ticket_ = send_to_host(spawn_process{mapped_plan_});
+  step_ticket_ = effects_.send_to_host(spawn_process{mapped_plan_});
 }
 
 void server::finish_spawn(const action_done& done) {
   if (done.failure) {
-    log(severity::error, "server_start_failed").with("message", done.failure->message);
+    effects_.log(severity::error, "server_start_failed").with("message", done.failure->message);
     fail_start({errc::unavailable, done.failure->message});
     disable_after_failure();
-    record_failure(done.failure->message, shared_.now);
-    become_inactive();
-    return;
+    record_failure(done.failure->message);
+    return become_inactive();
   }
-  pid_ = done.pid;
-  last_start_ = done.start;
+  run_->pid = done.pid;
+  history_.last_start = done.start;
   configure_check();
-  log(severity::info, "server_started").with("pid", pid_);
-  deadline_ = shared_.now + timeout_or_default(running_plan_->activation_timeout_s);
+  effects_.log(severity::info, "server_started").with("pid", done.pid);
+  run_->deadline = shared_.now + timeout_or_default(run_->running_plan->activation_timeout_s);
   check_activation();  // The process may have registered before this report of its start arrived.
 }
 
 void server::check_activation() {
-  if (pid_ == 0 || state_ == state::active || !is_running() || is_outdated_ || !stop_waiters_.empty()) return;
-  if (!has_all_registrations(/*incoming=*/nullptr)) return;
-  deadline_ = instant_never;
-  activation_time_ = shared_.now;
-  set_state(state::active);
+  if (!is_running() || is_active() || run_->pid == 0 || run_->is_outdated || !stop_waiters_.empty()) return;
+  if (!run_->has_all_registrations(/*incoming=*/nullptr)) return;
+  run_->deadline = instant_never;
+  run_->activation_time = shared_.now;
+  run_->set_state(server_state::active);
   for (const auto& [requester, adapter] : std::exchange(start_waiters_, {})) {
     if (adapter.empty()) {
       shared_.answer(requester, {});
@@ -210,16 +217,39 @@ void server::check_activation() {
   }
 }
 
+void server::configure_check() {
+  if (health_.configure(desired_plan_, history_.last_start.port) && run_) run_->checks = {};
+}
+
+// --- Failures ---
+
 void server::fail_start(const error& cause) {
   is_start_requested_ = false;
   for (const auto& waiter : std::exchange(start_waiters_, {})) shared_.answer(waiter.requester, fail(cause));
 }
 
+void server::record_failure(std::string cause) {
+  const bool has_account = step_ != step::mapping && install_failure_.empty();
+  const bool has_output =
+      run_->pid != 0 && mapped_plan_ && !descriptor::properties_of(*mapped_plan_)("Ice.StdErr").empty();
+  const read_error_output read{mapped_plan_, history_.last_start.error_offset};
+  const auto output_ticket = has_account && has_output ? effects_.call_remote(read) : 0;
+  health_.record_failure(*run_, std::move(cause), output_ticket, /*is_disabled=*/disabled_until_.has_value());
+  proof_.note_failure();
+}
+
+void server::forget_failures() {
+  disabled_until_.reset();
+  restart_at_.reset();
+  restart_backoff_.reset();
+  health_.forgive_failures();
+}
+
 void server::disable_after_failure() {
   const auto period = shared_.settings.disable_on_failure;
-  if (period == duration{} || !is_enabled() || !running_plan_ || is_outdated_) return;
+  if (period == duration{} || !is_enabled() || !run_->running_plan || run_->is_outdated) return;
   disabled_until_ = period < duration{} ? instant_never : shared_.now + period;
-  log(severity::warning, "server_disabled").with("message", may_start().error().message);
+  effects_.log(severity::warning, "server_disabled").with("message", may_start().error().message);
 }
 
 void server::delay_restart() {
@@ -228,7 +258,7 @@ void server::delay_restart() {
   }
 }
 
-// --- Results of actions and calls ---
+// --- Reports of the host, and results of calls ---
 
 void server::handle(const action_done& done) {
   if (const auto waiter = host_waiters_.extract(done.ticket)) {
@@ -236,19 +266,21 @@ void server::handle(const action_done& done) {
     if (new_is_enabled && !done.failure) set_enabled(*new_is_enabled);
     return shared_.answer(requester, done.failure ? fail(*done.failure) : result<void>{});
   }
-  if (held_registration_ && held_registration_->ticket == done.ticket) {
-    if (done.pid != 0) pid_ = done.pid;
-    return release_registration();
+  if (run_ && run_->registered.held && run_->registered.held->ticket == done.ticket) {
+    if (done.pid != 0) run_->pid = done.pid;
+    const auto held = *std::exchange(run_->registered.held, std::nullopt);
+    if (!is_assigned()) return shared_.answer(held.requester, may_start());
+    return std::visit([&](const auto& command) { handle(command, held.requester); }, held.command);
   }
   const auto finished_step = done.ticket == step_ticket_ ? std::exchange(step_, step::none) : step::none;
   if (finished_step == step::spawning) return finish_spawn(done);
   // Erasing all data also erases the server's "disabled" mark on disk. Clear `is_disabled_` now, not when the erasure
   // is queued: an earlier command to disable the server may finish in between.
   if (finished_step == step::erasing_all && !done.failure) is_disabled_ = false;
-  if (finished_step == step::installing && !done.failure) condition_.install_failure.clear();
+  if (finished_step == step::installing && !done.failure) reported_install_failure_.clear();
   if (!done.failure) return;
   if (finished_step == step::installing) return fail_install(*done.failure);
-  log(severity::error, finished_step != step::none ? "server_data_not_erased" : "server_not_signalled")
+  effects_.log(severity::error, finished_step != step::none ? "server_data_not_erased" : "server_not_signalled")
       .with("message", done.failure->message);
 }
 
@@ -257,52 +289,121 @@ void server::handle(const call_done& done) {
     step_ = step::none;
     return done.failure ? fail_install(*done.failure) : install(done.text);
   }
-  if (delivery_tickets_.erase(done.ticket) != 0) finish_delivery(done);
-  if (checking_.tickets.erase(done.ticket) != 0) finish_check(done);
-  if (done.ticket == output_ticket_) {
-    condition_.last_failure.output = done.text;
-    output_ticket_ = 0;
+  health_.take_error_output(done);
+  if (!run_) return;
+  run_->handle(done, desired_plan_);
+  // A disabled server could not start again, so it keeps a process that fails its check.
+  if (!health_.finish_check(*run_, done) || !is_enabled()) return;
+  record_failure("it failed its check: " + run_->checks.failure);
+  run_->deactivation_timeout = health_.stop_timeout_of_failed(*run_);
+  run_->is_outdated = is_start_requested_ = true;
+}
+
+void server::handle(const process_replaced& replaced) {
+  if (!run_) return;
+  run_->pid = replaced.pid;
+  const auto& plan = run_->running_plan;
+  if (!plan || descriptor::read_program_traits(descriptor::properties_of(*plan)).uses_ice) return;
+  if (std::exchange(run_->has_daemonised, true) || !is_running()) return;
+  if (run_->uptime() < daemonising_time_max || health_.may_still_start(*run_)) return;
+  effects_.log(severity::warning, "server_left_over")
+      .with("pid", run_->pid)
+      .with("message", "the program has ended, so the processes that it has left are stopped");
+  run_->is_outdated = true;
+}
+
+void server::handle(const process_ended& ended) {
+  if (!run_) return;
+  if (!run_->end) {
+    run_->end = {.was_expected = !is_running(), .time = shared_.now};
+    if (is_running()) fail_start({errc::unavailable, "the server terminated unexpectedly with " + ended.cause});
   }
-  if (done.failure && done.ticket == shutdown_ticket_) send_stop_signal(signal_scope::server);
+  if (ended.has_leftovers) return run_->wait_for_leftovers(/*is_wanted_again=*/!must_stop());
+
+  const bool is_expected = run_->end->was_expected;
+  effects_.log(is_expected && !ended.has_failed ? severity::info : severity::warning, "server_ended")
+      .with("pid", run_->pid)
+      .with("cause", ended.cause);
+  // Registrations from the ended process may still arrive, so refuse them for a while. The exception is a process that
+  // exited successfully without being asked to: it may have told a service manager to start the real server.
+  history_.late_registrations_until =
+      shared_.now + (is_expected || ended.has_failed ? registration_delay_max : duration{});
+  if (ended.has_failed) disable_after_failure();
+  const bool is_failure = run_->running_plan && health_.judge_end(*run_, ended, must_stop());
+  if (is_failure) record_failure("it ended with " + ended.cause);
+  if (run_->uptime() >= (ended.has_exited_with_0 ? successful_uptime : stable_uptime)) restart_backoff_.reset();
+  become_inactive();
+}
+
+void server::become_inactive() {
+  if (!stop_waiters_.empty()) restart_backoff_.reset();
+  if (run_->running_plan && !run_->is_outdated) delay_restart();
+  if (const auto& held = run_->registered.held) {
+    shared_.answer(held->requester, fail(errc::not_found, "the process of server '{}' has ended", effects_.id));
+  }
+  history_.adapters = std::move(run_->registered.ever_seen);
+  history_.deactivation_timeout = run_->deactivation_timeout;
+  run_->set_state(server_state::inactive);
+  run_.reset();
+  for (const auto& requester : std::exchange(stop_waiters_, {})) shared_.answer(requester, {});
 }
 
 // --- State ---
 
 instant server::next_deadline() const noexcept {
-  const auto leftovers_at =
-      ending_ ? std::min(ending_->terminate_helpers_at, ending_->terminate_all_at) : instant_never;
-  const auto drained_at = shared_.drained_at > shared_.now ? *shared_.drained_at : instant_never;
-  return std::min({forgiveness_time(), next_check_time(), proof_deadline(), drained_at, deadline_, ask_to_end_at_,
-                   leftovers_at, restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+  const auto if_ahead = [&](instant time) { return time > shared_.now ? time : instant_never; };
+  // A proof waits for the end of the start period. Afterwards each check advances it.
+  const auto proven_at =
+      proof_.is_pending() && is_active() ? *run_->activation_time + server_start_period : instant_never;
+  return std::min({run_ ? std::min(run_->next_deadline(), health_.next_deadline(*run_)) : instant_never,
+                   proof_.next_deadline(), if_ahead(proven_at), if_ahead(shared_.drained_at.value_or(instant_never)),
+                   restart_at_.value_or(instant_never), disabled_until_.value_or(instant_never)});
+}
+
+std::optional<result<void>> server::proof_verdict() const {
+  if (!desired_plan_) return may_start();
+  if (is_disabled_ || shared_.drained_at) return result<void>{};
+  if (proof_.has_failed() || state() == server_state::activation_timed_out) return health_.failure_verdict();
+  if (auto allowed = may_start(); !allowed) return allowed;
+  if (!run_ && !is_start_requested_) {
+    return result<void>{fail(errc::unavailable, "{}", install_failure_.empty() ? "it has ended" : install_failure_)};
+  }
+  if (!is_active() || shared_.now < *run_->activation_time + server_start_period) return std::nullopt;
+  return health_.check_verdict(*run_);
 }
 
 node_protocol::server_status server::status() const {
-  node_protocol::server_status snapshot{.id = id_, .state = state_, .pid = pid_, .is_enabled = is_enabled()};
+  const auto pid = run_ ? run_->pid : 0;
+  node_protocol::server_status snapshot{.id = effects_.id, .state = state(), .pid = pid, .is_enabled = is_enabled()};
   if (!desired_plan_) {
-    snapshot.state = is_idle() ? state::destroyed : state::destroying;
+    snapshot.state = is_idle() ? server_state::destroyed : server_state::destroying;
     return snapshot;
   }
-  snapshot.condition = condition_;
-  snapshot.port.number = last_start_.port;
-  snapshot.warning = current_warning();
-  snapshot.condition.awaits_check = has_binding_check() && !checking_.has_passed;
+  snapshot.condition = {.started_at_ms = history_.started_at_ms,
+                        .starts = history_.starts,
+                        .install_failure = reported_install_failure_,
+                        .is_withdrawn = proof_.is_withdrawn()};
+  health_.describe(run_, snapshot);
+  snapshot.port.number = history_.last_start.port;
   snapshot.starts_on_demand = starts_on_demand() && !shared_.is_stopping;
   snapshot.activation_timeout = timeout_or_default(desired_plan_->activation_timeout_s);
   snapshot.deactivation_timeout =
-      pid_ != 0 ? deactivation_timeout_ : timeout_or_default(desired_plan_->deactivation_timeout_s);
-  for (const auto& [id, proxy] : adapters_) snapshot.adapters.push_back({id, proxy});
+      pid != 0 ? run_->deactivation_timeout : timeout_or_default(desired_plan_->deactivation_timeout_s);
+  const auto& proxies = run_ ? run_->registered.adapters : foreign_adapters_;
+  for (const auto& [id, proxy] : proxies) snapshot.adapters.push_back({id, proxy});
   return snapshot;
 }
 
 bool server::is_settled() const noexcept {
+  if (run_ && (run_->is_outdated || !run_->delivery.tickets.empty())) return false;
+  if (state() == server_state::activating && run_->lacks_properties_of(desired_plan_)) return false;
   const bool changes_files = step_ != step::none && step_ != step::spawning;
-  const bool delivers = !delivery_tickets_.empty() || (state_ == state::activating && has_properties_to_deliver());
-  return installed_plan_ == desired_plan_ && !changes_files && !is_outdated_ && data_to_erase_.empty() && !delivers;
+  return installed_plan_ == desired_plan_ && !changes_files && data_to_erase_.empty();
 }
 
 bool server::is_idle() const noexcept {
   const bool host_is_busy = (step_ != step::none && step_ != step::mapping) || !host_waiters_.empty();
-  return state_ == state::inactive && !host_is_busy && data_to_erase_.empty();
+  return !run_ && !host_is_busy && data_to_erase_.empty();
 }
 
 bool server::has_mode(activation_mode mode) const noexcept {
@@ -315,33 +416,12 @@ bool server::starts_on_demand() const noexcept {
 }
 
 bool server::wants_start() const noexcept {
-  if (state_ != state::inactive || !is_enabled()) return false;
+  if (run_ || !is_enabled()) return false;
   return is_start_requested_ || (has_mode(activation_mode::always) && !restart_at_);
 }
 
 duration server::timeout_or_default(std::int32_t seconds) const noexcept {
   return seconds > 0 ? std::chrono::seconds{seconds} : shared_.settings.wait_time;
-}
-
-// --- Effects ---
-
-void server::set_state(state next) {
-  state_ = next;
-  if (shared_.settings.traces_servers) log(severity::info, "server_state_changed").with("state", to_string(next));
-}
-
-std::uint64_t server::send_to_host(decltype(host_action::content) action) {
-  shared_.effects.actions.push_back({id_, ++shared_.last_ticket, std::move(action)});
-  return shared_.last_ticket;
-}
-
-std::uint64_t server::call_remote(decltype(remote_call::content) content) {
-  shared_.effects.calls.push_back({id_, ++shared_.last_ticket, std::move(content)});
-  return shared_.last_ticket;
-}
-
-event& server::log(severity level, std::string_view name) {
-  return shared_.effects.events.emplace_back(level, name).with("server", id_);
 }
 
 }  // namespace muster::grid_node

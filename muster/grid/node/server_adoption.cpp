@@ -5,65 +5,68 @@
 
 namespace muster::grid_node {
 
-bool server::adopt(const bytes& record) {
-  auto found = node_protocol::decode_running_server(record);
-  if (!found || found->running_plan.id != id_) return false;
-  log(severity::info, "server_adopted").with("pid", pid_);
-  adoption_record_ = record;
-  started_plan_ = std::make_shared<descriptor::server_plan>(std::move(found->started_plan));
-  desired_plan_ = running_plan_ = std::make_shared<descriptor::server_plan>(std::move(found->running_plan));
+bool server::adopt(const found_server& directory) {
+  auto found = node_protocol::decode_running_server(directory.adoption);
+  if (!found || found->running_plan.id != effects_.id) return false;
+  effects_.log(severity::info, "server_adopted").with("pid", directory.pid);
+  adoption_record_ = directory.adoption;
+  desired_plan_ = std::make_shared<descriptor::server_plan>(std::move(found->running_plan));
   assigned_properties_ = found->assigned_properties;
-  for (const auto& [facet, properties] : found->undelivered) {
-    for (const auto& [name, value] : properties) undelivered_[facet][name] = value;
-  }
-  repeats_delivery_ = !undelivered_.empty();
-  process_ = found->process;
-  for (const auto& [id, proxy] : found->adapters) {
-    adapters_[id] = proxy;
-    ever_registered_adapters_.insert(id);
-  }
-  condition_.started_at_ms = found->started_at_ms;
-  condition_.starts = found->starts;
-  start_time_ = shared_.now - start_period;
-  deactivation_timeout_ = timeout_or_default(running_plan_->deactivation_timeout_s);
-  deadline_ = shared_.now + timeout_or_default(running_plan_->activation_timeout_s);
+  history_.started_at_ms = found->started_at_ms;
+  history_.starts = found->starts;
   configure_check();
-  condition_.check_failure = found->check_failure;
-  set_state(state::activating);
+
+  auto& run = run_.emplace(effects_, std::make_shared<descriptor::server_plan>(std::move(found->started_plan)),
+                           timeout_or_default(desired_plan_->deactivation_timeout_s));
+  run.pid = directory.pid;
+  run.running_plan = desired_plan_;
+  run.start_time = shared_.now - server_start_period;
+  run.deadline = shared_.now + timeout_or_default(desired_plan_->activation_timeout_s);
+  run.checks.failure = found->check_failure;
+  for (const auto& [facet, properties] : found->undelivered) {
+    for (const auto& [name, value] : properties) run.delivery.unconfirmed[facet][name] = value;
+  }
+  run.delivery.repeats = !run.delivery.unconfirmed.empty();
+  run.registered.process = found->process;
+  for (const auto& [id, proxy] : found->adapters) {
+    run.registered.adapters[id] = proxy;
+    run.registered.ever_seen.insert(id);
+  }
+  run.set_state(server_state::activating);
   check_activation();
-  is_identified_ = state_ == state::active;
-  may_lack_registration_ = !is_identified_ && found->is_activating;
+  run.registered.is_identified = run.is_active();
+  run.registered.may_lack_one = !run.is_active() && found->is_activating;
   // The host must know that this process has registered. Otherwise a helper would take its place when it exits.
   auto proxies = std::move(found->adapters);
-  if (!process_.is_null()) proxies.push_back({.proxy = process_});
+  if (!found->process.is_null()) proxies.push_back({.proxy = found->process});
   for (const auto& entry : proxies) {
-    send_to_host(note_registration{entry.proxy, is_identified_ && &entry == &proxies.back()});
+    effects_.send_to_host(note_registration{entry.proxy, run.is_active() && &entry == &proxies.back()});
   }
   return true;
 }
 
 bytes server::describe_for_successor() const {
-  if (!is_running() || is_outdated_) return {};
-  node_protocol::running_server out{.started_plan = *started_plan_,
-                                    .running_plan = *running_plan_,
+  if (!is_running() || run_->is_outdated) return {};
+  node_protocol::running_server out{.started_plan = *run_->started_plan,
+                                    .running_plan = *run_->running_plan,
                                     .assigned_properties = assigned_properties_,
-                                    .process = process_,
-                                    .started_at_ms = condition_.started_at_ms,
-                                    .starts = condition_.starts,
-                                    .check_failure = condition_.check_failure,
-                                    .is_activating = state_ == state::activating};
-  for (const auto& [facet, values] : undelivered_) {
+                                    .process = run_->registered.process,
+                                    .started_at_ms = history_.started_at_ms,
+                                    .starts = history_.starts,
+                                    .check_failure = run_->checks.failure,
+                                    .is_activating = state() == server_state::activating};
+  for (const auto& [facet, values] : run_->delivery.unconfirmed) {
     out.undelivered.push_back({facet});
     for (const auto& [name, value] : values) out.undelivered.back().properties.push_back({name, value});
   }
   // The last registration is held until the host has acted. So the record is complete before the server is active.
-  auto adapters = adapters_;
-  const auto* held = held_registration_ ? &held_registration_->command : nullptr;
+  auto proxies = run_->registered.adapters;
+  const auto* held = run_->registered.held ? &run_->registered.held->command : nullptr;
   if (const auto* process = std::get_if<node_protocol::register_process>(held)) out.process = process->proxy;
   if (const auto* adapter = std::get_if<node_protocol::register_adapter>(held)) {
-    adapters[adapter->adapter] = adapter->proxy;
+    proxies[adapter->adapter] = adapter->proxy;
   }
-  for (const auto& [id, proxy] : adapters) out.adapters.push_back({id, proxy});
+  for (const auto& [id, proxy] : proxies) out.adapters.push_back({id, proxy});
   return encode_running_server(out);
 }
 
@@ -71,7 +74,7 @@ void server::update_adoption_record() {
   auto record = describe_for_successor();
   if (record == adoption_record_) return;
   adoption_record_ = record;
-  shared_.effects.records.push_back({id_, std::move(record)});
+  shared_.effects.records.push_back({effects_.id, std::move(record)});
 }
 
 }  // namespace muster::grid_node

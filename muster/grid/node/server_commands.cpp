@@ -15,10 +15,10 @@ constexpr duration rival_exit_max = std::chrono::seconds{10};
 
 void server::handle(const node_protocol::activate_adapter& command, const caller& requester) {
   if (find_adapter(command.adapter) == nullptr) {
-    shared_.answer(requester, fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter));
-  } else if (const auto allowed = may_start(); !allowed || adapters_.contains(command.adapter)) {
+    shared_.answer(requester, fail(errc::not_found, "server '{}' has no adapter '{}'", effects_.id, command.adapter));
+  } else if (const auto allowed = may_start(); !allowed || adapters().contains(command.adapter)) {
     shared_.answer(requester, allowed);
-  } else if (state_ == state::active) {
+  } else if (is_active()) {
     shared_.answer(requester, fail(errc::unavailable, "the server runs without adapter '{}'", command.adapter));
   } else if (!starts_on_demand() && !is_running() && !is_start_requested_) {
     shared_.answer(requester, fail(errc::unavailable, "the server's activation mode is manual; start it by hand"));
@@ -31,12 +31,12 @@ void server::handle(const node_protocol::start_server& /*command*/, const caller
   // A failure may have disabled the server temporarily. An administrator's start request enables it again.
   if (disabled_until_ != instant_never) disabled_until_.reset();
   if (const auto allowed = may_start(); !allowed) return shared_.answer(requester, allowed);
-  if (state_ == state::active) return shared_.answer(requester, fail(errc::conflict, "the server is already active"));
+  if (is_active()) return shared_.answer(requester, fail(errc::conflict, "the server is already active"));
   wait_for_start({requester, {}});
 }
 
 void server::wait_for_start(start_waiter waiter) {
-  if (state_ == state::activation_timed_out) {
+  if (state() == server_state::activation_timed_out) {
     return shared_.answer(waiter.requester,
                           fail(errc::timed_out, "the server's activation timed out; stop it to try again"));
   }
@@ -67,14 +67,14 @@ result<void> server::may_start() const {
 void server::handle(const node_protocol::stop_server& /*command*/, const caller& requester) {
   const bool was_start_requested = is_start_requested_;
   fail_start({errc::unavailable, "an administrator stopped the server before it was active"});
-  if (state_ != state::inactive) return stop_waiters_.push_back(requester);
-  adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
+  if (run_) return stop_waiters_.push_back(requester);
+  foreign_adapters_.clear();  // A process that was started by hand may have left its endpoints registered.
   shared_.answer(requester,
                  was_start_requested ? result<void>{} : fail(errc::conflict, "the server is already inactive"));
 }
 
 void server::handle(const node_protocol::signal_server& command, const caller& requester) {
-  host_waiters_[send_to_host(signal_process{command.signal})] = {requester};
+  host_waiters_[effects_.send_to_host(signal_process{command.signal})] = {requester};
 }
 
 void server::handle(const node_protocol::inspect& command, const caller& requester) {
@@ -83,40 +83,39 @@ void server::handle(const node_protocol::inspect& command, const caller& request
   // accounts, no file may be read until the mapping and the installation have succeeded.
   const bool lacks_account = shared_.settings.maps_users && (step_ == step::mapping || !install_failure_.empty());
   if (!mapped_plan_ || (lacks_account && !is_facet_call)) {
-    return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", id_));
+    return shared_.answer(requester, fail(errc::unavailable, "server '{}' is not installed", effects_.id));
   }
-  if (is_facet_call && process_.is_null()) {
-    return shared_.answer(requester, fail(errc::unavailable, "server '{}' has not registered a process object", id_));
+  const auto process = run_ ? run_->registered.process : catalog::encoded_proxy{};
+  if (is_facet_call && process.is_null()) {
+    return shared_.answer(requester,
+                          fail(errc::unavailable, "server '{}' has not registered a process object", effects_.id));
   }
-  shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process_});
+  shared_.effects.inspections.push_back({requester.link, requester.request, command.content, mapped_plan_, process});
 }
 
 void server::handle(const node_protocol::enable_server& command, const caller& requester) {
-  host_waiters_[send_to_host(store_enabled{command.is_enabled})] = {requester, command.is_enabled};
+  host_waiters_[effects_.send_to_host(store_enabled{command.is_enabled})] = {requester, command.is_enabled};
 }
 
 void server::disable_at_once() {
   if (is_disabled_) return;
   set_enabled(false);
-  host_waiters_[send_to_host(store_enabled{false})] = {{local_link}};  // no request has the id 0
+  host_waiters_[effects_.send_to_host(store_enabled{false})] = {{local_link}};  // no request has the id 0
   // A slave's assignment may have started it.
-  if (state_ != state::inactive) handle(node_protocol::stop_server{id_}, {local_link});
+  if (run_) handle(node_protocol::stop_server{effects_.id}, {local_link});
 }
 
 void server::set_enabled(bool is_enabled) {
   is_disabled_ = !is_enabled;
-  disabled_until_.reset();
-  restart_at_.reset();
-  restart_backoff_.reset();
-  forgive_failures();
-  log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
+  forget_failures();
+  effects_.log(severity::info, is_enabled ? "server_enabled" : "server_disabled");
 }
 
 void server::handle(const node_protocol::register_adapter& command, const caller& requester) {
-  if (find_adapter(command.adapter) != nullptr && hold_until_identified(command, requester)) return;
+  if (find_adapter(command.adapter) != nullptr && run_ && run_->hold_until_identified(command, requester)) return;
   const auto outcome = set_adapter(command);
   if (outcome && shared_.settings.traces_adapters) {
-    log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
+    effects_.log(severity::info, command.proxy.is_null() ? "adapter_deactivated" : "adapter_activated")
         .with("adapter", command.adapter)
         .with("endpoints", catalog::endpoints_text(command.proxy.view()));
   }
@@ -125,48 +124,48 @@ void server::handle(const node_protocol::register_adapter& command, const caller
 
 result<void> server::set_adapter(const node_protocol::register_adapter& command) {
   const auto* adapter = find_adapter(command.adapter);
-  if (adapter != nullptr && state_ != state::inactive) ever_registered_adapters_.insert(adapter->id);
-  if (state_ == state::deactivating || is_outdated_) return {};  // Clients get no endpoints that are about to close.
-  if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", id_, command.adapter);
+  if (adapter != nullptr && run_) run_->registered.ever_seen.insert(adapter->id);
+  if (run_ && (!is_running() || run_->is_outdated)) return {};  // Clients get no endpoints that are about to close.
+  if (adapter == nullptr) return fail(errc::not_found, "server '{}' has no adapter '{}'", effects_.id, command.adapter);
 
   if (command.proxy.is_null()) {
     // A null proxy deregisters the adapter. A refused rival deregisters all adapters as it exits, and the node cannot
     // tell which process is the sender. So the node ignores deregistrations for a while after refusing a rival. If the
     // real server deregisters an adapter in that time, the endpoints stay until its process ends.
-    if (shared_.now < rival_exit_deadline_) return {};
+    if (run_ && shared_.now < run_->registered.rival_exit_deadline) return {};
     // A server that deregisters an adapter with `has_server_lifetime` is shutting itself down, for example after
     // Ice.ServerIdleTime.
-    if (adapters_.erase(adapter->id) != 0 && adapter->has_server_lifetime && pid_ != 0) {
+    if (adapters().erase(adapter->id) != 0 && adapter->has_server_lifetime && run_ && run_->pid != 0) {
       fail_start({errc::unavailable, fmt::format("the server deactivated adapter '{}' as it started", adapter->id)});
-      begin_deactivation();
-      is_stopping_itself_ = true;
+      run_->begin_deactivation();
+      run_->is_stopping_itself = true;
     }
     return {};
   }
   // While the server is inactive, a registration comes from a process that has ended, or from one that the node did not
   // start and cannot watch. If the node accepted such endpoints, they could go stale unnoticed. Stale endpoints would
   // prevent a start on demand, because the node starts a server only for an adapter without endpoints.
-  if (state_ == state::inactive && starts_on_demand() && is_enabled()) {
+  if (!run_ && starts_on_demand() && is_enabled()) {
     return fail(errc::not_found,
                 "the node did not start the process that registers adapter '{}'; to run server '{}' by hand, disable "
                 "it or make its activation manual",
-                adapter->id, id_);
+                adapter->id, effects_.id);
   }
   // Refuse a registration that may be a delayed one from the process that has just ended. If that process's
   // registration of this adapter has already arrived, the node assumes that this second one comes from a new process.
-  if (state_ == state::inactive && shared_.now < late_registrations_until_ &&
-      !ever_registered_adapters_.contains(adapter->id)) {
-    return fail(errc::not_found,
-                "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
-                "hand, wait {}",
-                adapter->id, id_,
-                to_duration_text(std::chrono::ceil<std::chrono::seconds>(late_registrations_until_ - shared_.now)));
+  if (!run_ && shared_.now < history_.late_registrations_until && !history_.adapters.contains(adapter->id)) {
+    return fail(
+        errc::not_found,
+        "the registration of adapter '{}' may come from the process that has just ended; to run server '{}' by "
+        "hand, wait {}",
+        adapter->id, effects_.id,
+        to_duration_text(std::chrono::ceil<std::chrono::seconds>(history_.late_registrations_until - shared_.now)));
   }
-  auto& registered_proxy = adapters_[adapter->id];
-  if (state_ == state::active && !registered_proxy.is_null() && registered_proxy != command.proxy &&
+  auto& registered_proxy = adapters()[adapter->id];
+  if (is_active() && !registered_proxy.is_null() && registered_proxy != command.proxy &&
       !shared_.settings.allows_endpoints_override) {
-    rival_exit_deadline_ = shared_.now + rival_exit_max;
-    return fail(errc::already_exists, "process {} has already registered adapter '{}'", pid_, adapter->id);
+    run_->registered.rival_exit_deadline = shared_.now + rival_exit_max;
+    return fail(errc::already_exists, "process {} has already registered adapter '{}'", run_->pid, adapter->id);
   }
   registered_proxy = command.proxy;
   std::erase_if(start_waiters_, [&](const start_waiter& waiter) {
@@ -178,43 +177,27 @@ result<void> server::set_adapter(const node_protocol::register_adapter& command)
 }
 
 void server::handle(const node_protocol::register_process& command, const caller& requester) {
-  if (hold_until_identified(command, requester)) return;
+  if (!run_) return shared_.answer(requester, {});
+  if (run_->hold_until_identified(command, requester)) return;
   // An active server keeps its `Ice::Process` proxy, so that a rival cannot replace it.
-  if (is_running() && (state_ != state::active || process_.is_null())) process_ = command.proxy;
-  if (state_ == state::deactivating && process_.is_null()) {
-    process_ = command.proxy;
+  if (auto& process = run_->registered.process; process.is_null() || (is_running() && !is_active())) {
+    process = command.proxy;
     // With Ice.Admin.DelayCreation, a server may serve a request and shut itself down before this registration takes
     // effect. Its process object is closed by then, so a call to it would fail and lead to SIGTERM.
-    if (!is_stopping_itself_) ask_process_to_end();
+    if (!is_running() && !run_->is_stopping_itself) run_->ask_to_end();
   }
   check_activation();
   shared_.answer(requester, {});
 }
 
-bool server::hold_until_identified(const registration& command, const caller& requester) {
-  const auto proxy = std::visit([](const auto& content) { return content.proxy; }, command);
-  if (is_identified_ || !is_running() || proxy.is_null()) return false;
-  is_identified_ = has_all_registrations(&command);
-  const auto ticket = send_to_host(note_registration{proxy, /*is_last=*/is_identified_});
-  if (is_identified_) held_registration_ = {ticket, command, requester};
-  return is_identified_;
+void server::handle(const node_protocol::withdraw_server& command, const caller& requester) {
+  const auto delay = is_running() ? std::clamp<duration>(command.delay, {}, std::chrono::hours{24}) : duration{};
+  proof_.withdraw(requester, delay, run_ ? run_->deactivation_timeout : history_.deactivation_timeout);
 }
 
-void server::release_registration() {
-  const auto held = *std::exchange(held_registration_, std::nullopt);
-  if (!is_assigned()) return shared_.answer(held.requester, may_start());
-  std::visit([&](const auto& command) { handle(command, held.requester); }, held.command);
-}
-
-bool server::has_all_registrations(const registration* incoming) const {
-  const bool has_process = !process_.is_null() || std::get_if<node_protocol::register_process>(incoming) != nullptr;
-  const auto* incoming_adapter = std::get_if<node_protocol::register_adapter>(incoming);
-  const auto is_missing = [&](const descriptor::adapter_plan& adapter) {
-    return adapter.has_server_lifetime && !adapters_.contains(adapter.id) &&
-           (incoming_adapter == nullptr || incoming_adapter->adapter != adapter.id);
-  };
-  return (has_process || !running_plan_->registers_process) &&
-         std::ranges::none_of(running_plan_->adapters, is_missing);
+void server::handle(const node_protocol::prove_server& /*command*/, const caller& requester) {
+  proof_.prove(requester);
+  if (!is_running()) is_start_requested_ = true;
 }
 
 const descriptor::adapter_plan* server::find_adapter(const std::string& id) const {

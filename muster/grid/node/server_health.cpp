@@ -1,8 +1,6 @@
-// The failures of a server, and the checks that find out whether it hangs.
+#include "muster/grid/node/server_health.hpp"
 
 #include <algorithm>
-
-#include "muster/grid/node/server.hpp"
 
 namespace muster::grid_node {
 namespace {
@@ -18,186 +16,202 @@ constexpr duration unchecked_time_max = std::chrono::minutes{1};
 
 }  // namespace
 
+void server_health::advance(process_run& run) {
+  if (!run.is_active()) return;
+  if (effects_.now() >= *run.activation_time + probation_) forgive_failures();
+  if (check_ && run.checks.tickets.empty() && effects_.now() >= run.checks.due_at) begin_check(run);
+}
+
+instant server_health::next_deadline(const process_run& run) const noexcept {
+  if (!run.is_active()) return instant_never;
+  return std::min(failure_count_ != 0 ? *run.activation_time + probation_ : instant_never,
+                  check_ && run.checks.tickets.empty() ? run.checks.due_at : instant_never);
+}
+
+void server_health::describe(const std::optional<process_run>& run, node_protocol::server_status& out) const {
+  out.condition.fault = fault_;
+  out.condition.last_failure = last_failure_;
+  out.condition.awaits_check = has_binding_check() && !(run && run->checks.has_passed);
+  if (!run) return;
+  out.condition.check_failure = run->checks.failure;
+  out.warning = run->checks.warning;
+  if (!run->is_active() || !check_ || has_binding_check()) return;
+  out.warning.text = fmt::format(
+      "it has not listened on $PORT ({}) yet, so it passes as a worker; give --port if it has a port of its own, or "
+      "--check none if it needs none",
+      port_);
+}
+
 // --- Failures ---
 
-void server::judge_end(const process_ended& ended) {
-  if (must_stop()) {
-    if (activation_time_ && ended.has_exited_with_0 && condition_.check_failure.empty()) forgive_failures();
-    return;
+bool server_health::judge_end(const process_run& run, const process_ended& ended, bool must_stop) {
+  if (must_stop) {
+    if (run.activation_time && ended.has_exited_with_0 && run.checks.failure.empty()) forgive_failures();
+    return false;
   }
-  // Callers who wait for a woken program would start it again and again.
-  const bool has_never_passed = traits_.wakes_by_name && has_binding_check() && !checking_.has_passed;
-  const bool is_early = !activation_time_ || has_never_passed ||
-                        (has_mode(descriptor::activation_mode::always) && ending_->time - start_time_ < start_period);
-  if (ended.has_failed || (!ending_->was_expected && (is_early || !ended.has_exited_with_0))) {
-    record_failure("it ended with " + ended.cause, ending_->time);
-    if (has_never_passed) condition_.fault = server_fault::fails_to_start;  // however long it has run
-  } else {
-    forgive_failures();
-  }
+  const bool runs_always = plan_ && plan_->activation == descriptor::activation_mode::always;
+  const bool is_early =
+      !run.activation_time || has_never_woken(run) || (runs_always && run.uptime() < server_start_period);
+  if (ended.has_failed || (!run.end->was_expected && (is_early || !ended.has_exited_with_0))) return true;
+  forgive_failures();
+  return false;
 }
 
-void server::record_failure(std::string cause, instant time) {
-  const duration uptime = time - start_time_;
-  probation_ = activation_time_ ? std::clamp(2 * uptime, probation_min, probation_max) : duration{};
+void server_health::record_failure(const process_run& run, std::string cause, std::uint64_t output_ticket,
+                                   bool is_disabled) {
+  probation_ = run.activation_time ? std::clamp(2 * run.uptime(), probation_min, probation_max) : duration{};
   ++failure_count_;
-  has_failed_in_proof_ = true;
-  if (!activation_time_ || uptime < start_period) {
-    condition_.fault = server_fault::fails_to_start;
-  } else if (failure_count_ >= crashes_in_a_row || disabled_until_) {
-    condition_.fault = server_fault::keeps_crashing;
+  if (!run.activation_time || run.uptime() < server_start_period || (run.end && has_never_woken(run))) {
+    fault_ = server_fault::fails_to_start;
+  } else if (failure_count_ >= crashes_in_a_row || is_disabled) {
+    fault_ = server_fault::keeps_crashing;
   }
   // The output of the same failure stays until the new one is read, so that the problem's message does not flicker.
-  auto& last = condition_.last_failure;
-  if (last.cause != cause) last.output.clear();
-  last.cause = std::move(cause);
-  last.time_ms = shared_.wall_clock_ms();
-  const bool has_account = step_ != step::mapping && install_failure_.empty();
-  const bool has_output = pid_ != 0 && mapped_plan_ && !descriptor::properties_of(*mapped_plan_)("Ice.StdErr").empty();
-  output_ticket_ =
-      has_account && has_output ? call_remote(read_error_output{mapped_plan_, last_start_.error_offset}) : 0;
+  if (last_failure_.cause != cause) last_failure_.output.clear();
+  last_failure_.cause = std::move(cause);
+  last_failure_.time_ms = effects_.shared.wall_clock_ms();
+  output_ticket_ = output_ticket;
 }
 
-void server::forgive_failures() {
+void server_health::take_error_output(const call_done& done) {
+  if (done.ticket != output_ticket_) return;
+  last_failure_.output = done.text;
+  output_ticket_ = 0;
+}
+
+void server_health::forgive_failures() noexcept {
   failure_count_ = 0;
-  condition_.fault = server_fault::none;
+  fault_ = server_fault::none;
 }
 
-instant server::forgiveness_time() const noexcept {
-  return state_ == state::active && failure_count_ != 0 ? *activation_time_ + probation_ : instant_never;
+std::optional<result<void>> server_health::failure_verdict() const {
+  if (output_ticket_ != 0) return std::nullopt;
+  return result<void>{fail(errc::unavailable, "{}", last_failure_.cause)};
 }
 
 // --- Checks ---
 
-void server::configure_check() {
+bool server_health::configure(shared_plan plan, std::uint16_t port) {
+  plan_ = std::move(plan);
+  port_ = port;
   const descriptor::server_plan none;
-  const auto value_of = descriptor::properties_of(desired_plan_ ? *desired_plan_ : none);
+  const auto value_of = descriptor::properties_of(plan_ ? *plan_ : none);
   traits_ = descriptor::read_program_traits(value_of);
   set_service(std::string{value_of("Muster.Service.Name")});
   // The master has validated the properties. An older master has not, and then the server has no check.
-  auto check = descriptor::read_server_check(value_of, last_start_.port).value_or(std::nullopt);
+  auto check = descriptor::read_server_check(value_of, port).value_or(std::nullopt);
   is_check_implied_ = !check && !traits_.uses_ice && traits_.has_chosen_port && value_of("Muster.Check.Implied") != "0";
   if (is_check_implied_) {
     const auto with_check = [&](const std::string& name) {
       return name == "Muster.Check" ? "tcp:{port}" : value_of(name);
     };
-    check = descriptor::read_server_check(with_check, last_start_.port).value_or(std::nullopt);
+    check = descriptor::read_server_check(with_check, port).value_or(std::nullopt);
   }
-  if (check == check_) return;
-  check_ = std::move(check);
-  checking_ = {};
-  condition_.check_failure.clear();
+  return std::exchange(check_, check) != check;
 }
 
-void server::set_service(std::string name) {
-  for (auto* by_service : {&shared_.listeners, &shared_.reachable_listeners}) {
+void server_health::set_service(std::string name) {
+  for (auto* by_service : {&effects_.shared.listeners, &effects_.shared.reachable_listeners}) {
     const auto former = by_service->find(service_);
     if (name == service_ || former == by_service->end()) continue;
-    former->second.erase(id_);
+    former->second.erase(effects_.id);
     if (former->second.empty()) by_service->erase(former);
   }
   service_ = std::move(name);
 }
 
-instant server::next_check_time() const noexcept {
-  return check_ && state_ == state::active && checking_.tickets.empty() ? checking_.due_at : instant_never;
-}
-
-bool server::is_warming_up() const noexcept {
-  return !checking_.has_passed && shared_.now < *activation_time_ + check_->grace;
-}
-
-std::optional<duration> server::warm_up_pause() const noexcept {
+std::optional<duration> server_health::warm_up_pause(const process_run& run) const noexcept {
   // Only a check shows when a program without Ice is ready, and callers may be waiting for one that they have woken.
-  if (!is_warming_up() || (traits_.uses_ice && !traits_.wakes_by_name)) return std::nullopt;
+  if (!is_warming_up(run) || (traits_.uses_ice && !traits_.wakes_by_name)) return std::nullopt;
   constexpr duration resolvers_patience = std::chrono::seconds{5};
   constexpr duration pause_min = std::chrono::milliseconds{5};
-  const duration age = shared_.now - *activation_time_;
+  const duration age = effects_.now() - *run.activation_time;
   if (traits_.wakes_by_name && age < resolvers_patience) return pause_min;
   return std::min(pause_min + age / 10, check_->interval);
 }
 
-void server::begin_check() {
-  checking_.due_at = shared_.now + check_->interval;
+bool server_health::checks_listed_port() const {
+  if (traits_.has_chosen_port) return check_->port == port_;
+  return std::to_string(check_->port) == descriptor::properties_of(*plan_)("Muster.Service.Port");
+}
+
+void server_health::begin_check(process_run& run) {
+  auto& checks = run.checks;
+  checks.due_at = effects_.now() + check_->interval;
   if (check_->protocol != descriptor::check_protocol::ice) {
-    checking_.tickets.insert(call_remote(describe_port_check()));
+    check_port call{*check_, /*wants_warning=*/!checks.has_passed};
+    if (checks_listed_port()) call.listed_address = descriptor::properties_of(*plan_)("Muster.Service.Address");
+    // Otherwise an update that listens only on loopback would replace all copies that serve.
+    call.must_listen_there = effects_.shared.reachable_listeners.contains(service_);
+    checks.tickets.insert(effects_.call_remote(std::move(call)));
     return;
   }
+  const auto ping = [&](const catalog::encoded_proxy& proxy) {
+    checks.tickets.insert(effects_.call_remote(ping_adapter{proxy, check_->timeout}));
+  };
   // Each adapter may have its own thread pool.
-  for (const auto& [id, proxy] : adapters_) checking_.tickets.insert(call_remote(ping_adapter{proxy, check_->timeout}));
-  if (!process_.is_null()) checking_.tickets.insert(call_remote(ping_adapter{process_, check_->timeout}));
-  if (checking_.tickets.empty()) finish_check({});  // there is nothing to ping
+  for (const auto& [id, proxy] : run.registered.adapters) ping(proxy);
+  if (!run.registered.process.is_null()) ping(run.registered.process);
+  if (checks.tickets.empty()) judge_check(run, {});  // there is nothing to ping
 }
 
-bool server::checks_listed_port() const {
-  if (traits_.has_chosen_port) return check_->port == last_start_.port;
-  return std::to_string(check_->port) == descriptor::properties_of(*desired_plan_)("Muster.Service.Port");
-}
-
-check_port server::describe_port_check() const {
-  check_port call{*check_, /*wants_warning=*/!checking_.has_passed};
-  if (checks_listed_port()) call.listed_address = descriptor::properties_of(*desired_plan_)("Muster.Service.Address");
-  // Otherwise an update that listens only on loopback would replace all copies that serve.
-  call.must_listen_there = shared_.reachable_listeners.contains(service_);
-  return call;
-}
-
-node_protocol::check_warning server::current_warning() const {
-  if (state_ != state::active || !check_ || has_binding_check()) return checking_.warning;
-  return {
-      fmt::format("it has not listened on $PORT ({}) yet, so it passes as a worker; give --port if it has a port of "
-                  "its own, or --check none if it needs none",
-                  last_start_.port)};
-}
-
-void server::note_passed_check(const std::string& warning) {
-  checking_.failure_count = 0;
-  if (!std::exchange(checking_.has_passed, true) && !traits_.uses_ice && checks_listed_port()) {
-    shared_.listeners[service_].insert(id_);
-    if (warning.empty()) shared_.reachable_listeners[service_].insert(id_);
+void server_health::note_passed_check(process_run::check_results& checks, const std::string& warning) {
+  checks.failure_count = 0;
+  if (!std::exchange(checks.has_passed, true) && !traits_.uses_ice && checks_listed_port()) {
+    effects_.shared.listeners[service_].insert(effects_.id);
+    if (warning.empty()) effects_.shared.reachable_listeners[service_].insert(effects_.id);
   }
-  if (!std::exchange(condition_.check_failure, {}).empty()) log(severity::info, "server_check_passed");
+  if (!std::exchange(checks.failure, {}).empty()) effects_.log(severity::info, "server_check_passed");
   if (warning.empty()) return;
-  checking_.warning.text = warning;
-  log(severity::warning, "server_check_doubtful").with("message", warning);
+  checks.warning.text = warning;
+  effects_.log(severity::warning, "server_check_doubtful").with("message", warning);
 }
 
-/// A node that lacks files or memory has learnt nothing about its server, so it restarts none.
-void server::note_own_failure(const error& cause) {
-  if (!checking_.unchecked_since) {
-    checking_.unchecked_since = shared_.now;
-    log(severity::warning, "check_not_run").with("message", cause.message);
+bool server_health::finish_check(process_run& run, const call_done& done) {
+  if (run.checks.tickets.erase(done.ticket) == 0) return false;
+  if (!done.failure || done.failure->code != errc::limit_exceeded) return judge_check(run, done);
+  // A node that lacks files or memory has learnt nothing about its server, so it restarts none.
+  if (!run.checks.unchecked_since) {
+    run.checks.unchecked_since = effects_.now();
+    effects_.log(severity::warning, "check_not_run").with("message", done.failure->message);
   }
-  if (shared_.now - *checking_.unchecked_since >= unchecked_time_max && has_binding_check()) {
-    condition_.check_failure = "its node cannot run the check: " + cause.message;
+  if (effects_.now() - *run.checks.unchecked_since >= unchecked_time_max && has_binding_check()) {
+    run.checks.failure = "its node cannot run the check: " + done.failure->message;
   }
+  return false;
 }
 
-void server::finish_check(const call_done& done) {
-  if (done.failure && done.failure->code == errc::limit_exceeded) return note_own_failure(*done.failure);
-  checking_.unchecked_since.reset();
-  if (done.failure) checking_.failure = done.failure->message;
-  if (!checking_.tickets.empty() || state_ != state::active) return;
-  const auto failure = std::exchange(checking_.failure, std::nullopt);
-  if (!failure) return note_passed_check(done.text);
-  ++checking_.failure_count;
-  if (const auto pause = warm_up_pause()) {
-    checking_.due_at = std::min(shared_.now + *pause, *activation_time_ + check_->grace);
-    return;
+bool server_health::judge_check(process_run& run, const call_done& done) {
+  auto& checks = run.checks;
+  checks.unchecked_since.reset();
+  if (done.failure) checks.call_failure = done.failure->message;
+  if (!checks.tickets.empty() || !run.is_active()) return false;
+  const auto failure = std::exchange(checks.call_failure, std::nullopt);
+  if (!failure) {
+    note_passed_check(checks, done.text);
+    return false;
   }
-  if (checking_.failure_count < check_->failures || !has_binding_check()) return;
-  if (std::exchange(condition_.check_failure, *failure).empty()) {
-    log(severity::warning, "server_check_failed").with("message", *failure);
+  ++checks.failure_count;
+  const auto pause = warm_up_pause(run);
+  if (pause) checks.due_at = std::min(effects_.now() + *pause, *run.activation_time + check_->grace);
+  if (pause || checks.failure_count < check_->failures || !has_binding_check()) return false;
+  if (std::exchange(checks.failure, *failure).empty()) {
+    effects_.log(severity::warning, "server_check_failed").with("message", *failure);
   }
-  // A disabled server could not start again.
-  if (!check_->restarts || is_warming_up() || !is_enabled()) return;
-  record_failure("it failed its check: " + *failure, shared_.now);
+  return check_->restarts && !is_warming_up(run);
+}
+
+duration server_health::stop_timeout_of_failed(const process_run& run) const {
   // A process that hangs cannot shut down. But a program may only be busy, so a timeout that its owner has chosen
   // holds.
-  if (traits_.uses_ice || running_plan_->deactivation_timeout_s <= 0) {
-    deactivation_timeout_ = std::min(deactivation_timeout_, check_->timeout);
-  }
-  is_outdated_ = is_start_requested_ = true;
+  const bool is_chosen = !traits_.uses_ice && run.running_plan->deactivation_timeout_s > 0;
+  return is_chosen ? run.deactivation_timeout : std::min(run.deactivation_timeout, check_->timeout);
+}
+
+std::optional<result<void>> server_health::check_verdict(const process_run& run) const {
+  if (!has_binding_check() || (run.checks.has_passed && run.checks.failure_count == 0)) return result<void>{};
+  if (run.checks.failure.empty() || is_warming_up(run)) return std::nullopt;
+  return result<void>{fail(errc::unavailable, "it fails its check: {}", run.checks.failure)};
 }
 
 }  // namespace muster::grid_node

@@ -1,0 +1,167 @@
+#include "muster/grid/node/process_run.hpp"
+
+#include <algorithm>
+
+#include "muster/base/duration_text.hpp"
+#include "muster/grid/catalog/descriptor/program_traits.hpp"
+
+namespace muster::grid_node {
+namespace {
+
+/// How long leftovers may take to end by themselves. A helper may have to write the server's last output, and a start
+/// script may clean up.
+constexpr duration helper_grace = std::chrono::milliseconds{200};
+constexpr duration script_grace = std::chrono::seconds{5};
+/// A server that has died is wanted again soon, so its leftovers get less time.
+constexpr duration script_grace_after_death = std::chrono::seconds{2};
+constexpr duration kill_delay_after_death = std::chrono::seconds{4};
+/// The callers of a program without Ice may not try another instance, so their proxies must first drop it.
+constexpr duration withdrawal_time = std::chrono::seconds{1};
+
+bool is_service_without_ice(const descriptor::server_plan& plan) {
+  const auto value_of = descriptor::properties_of(plan);
+  return !value_of("Muster.Service.Name").empty() && !descriptor::read_program_traits(value_of).uses_ice;
+}
+
+}  // namespace
+
+void process_run::set_state(server_state next) {
+  state = next;
+  if (effects.shared.settings.traces_servers) {
+    effects.log(severity::info, "server_state_changed").with("state", to_string(next));
+  }
+}
+
+instant process_run::next_deadline() const noexcept {
+  const auto leftovers_at = end ? std::min(end->terminate_helpers_at, end->terminate_all_at) : instant_never;
+  return std::min({deadline, ask_to_end_at, leftovers_at});
+}
+
+// --- Registrations ---
+
+bool process_run::has_all_registrations(const registration* incoming) const {
+  const bool has_process =
+      !registered.process.is_null() || std::get_if<node_protocol::register_process>(incoming) != nullptr;
+  const auto* incoming_adapter = std::get_if<node_protocol::register_adapter>(incoming);
+  const auto is_missing = [&](const descriptor::adapter_plan& adapter) {
+    return adapter.has_server_lifetime && !registered.adapters.contains(adapter.id) &&
+           (incoming_adapter == nullptr || incoming_adapter->adapter != adapter.id);
+  };
+  return (has_process || !running_plan->registers_process) && std::ranges::none_of(running_plan->adapters, is_missing);
+}
+
+bool process_run::hold_until_identified(const registration& command, const caller& requester) {
+  const auto proxy = std::visit([](const auto& content) { return content.proxy; }, command);
+  if (registered.is_identified || !is_running() || proxy.is_null()) return false;
+  registered.is_identified = has_all_registrations(&command);
+  const auto ticket = effects.send_to_host(note_registration{proxy, /*is_last=*/registered.is_identified});
+  if (registered.is_identified) registered.held = {ticket, command, requester};
+  return registered.is_identified;
+}
+
+// --- Changed properties ---
+
+void process_run::deliver_properties(const shared_plan& desired) {
+  for (const auto& [facet, values] : property_changes(*running_plan, *desired)) {
+    for (const auto& [name, value] : values) delivery.unconfirmed[facet][name] = value;
+  }
+  running_plan = desired;
+  delivery.repeats = false;
+  delivery.failure.clear();
+  if (!registered.process.is_null()) {
+    for (const auto& [facet, values] : delivery.unconfirmed) {
+      delivery.tickets.insert(effects.call_remote(set_properties{registered.process, facet, values}));
+    }
+  } else if (property_changes(*started_plan, *desired).empty()) {
+    delivery.unconfirmed.clear();
+  } else {
+    effects.log(severity::warning, "properties_not_delivered")
+        .with("message", delivery_failure(desired, /*is_strict=*/true));
+  }
+}
+
+std::string process_run::delivery_failure(const shared_plan& desired, bool is_strict) const {
+  if (!is_running()) return {};
+  std::string cause = lacks_properties_of(desired) ? "its activation has timed out" : delivery.failure;
+  if (cause.empty() && is_strict && !delivery.unconfirmed.empty()) cause = "it has no process object";
+  return cause.empty() ? cause
+                       : fmt::format("the changed properties were not delivered ({}); restart the server", cause);
+}
+
+void process_run::handle(const call_done& done, const shared_plan& desired) {
+  if (done.failure && done.ticket == shutdown_ticket) send_stop_signal(signal_scope::server);
+  if (delivery.tickets.erase(done.ticket) == 0) return;
+  if (done.failure) {
+    delivery.failure = done.failure->message;
+    effects.log(severity::warning, "properties_not_delivered")
+        .with("message", delivery_failure(desired, /*is_strict=*/true));
+  } else if (delivery.tickets.empty() && delivery.failure.empty()) {
+    delivery.unconfirmed.clear();
+  }
+}
+
+// --- The stop ---
+
+void process_run::stop(bool is_listed) {
+  const bool has_callers = is_listed && is_active() && checks.failure.empty();
+  const auto delay = has_callers && is_service_without_ice(*running_plan) ? withdrawal_time : duration{};
+  // A server that is still starting gets time to register its process object, so that the node can shut it down through
+  // that object.
+  if (state == server_state::activating && running_plan->registers_process && registered.process.is_null()) {
+    ask_to_end_at = std::min(deadline, effects.now() + deactivation_timeout / 2);
+  } else if (delay != duration{}) {
+    ask_to_end_at = effects.now() + delay;
+  } else {
+    ask_to_end();
+  }
+  begin_deactivation();
+  deadline += delay;
+}
+
+void process_run::begin_deactivation() {
+  registered.adapters.clear();
+  deadline = effects.now() + deactivation_timeout;
+  set_state(server_state::deactivating);
+}
+
+void process_run::ask_to_end() {
+  ask_to_end_at = instant_never;
+  if (registered.process.is_null()) return send_stop_signal(signal_scope::server);
+  shutdown_ticket = effects.call_remote(shut_down_process{registered.process, deactivation_timeout});
+}
+
+void process_run::wait_for_leftovers(bool is_wanted_again) {
+  if (is_running()) begin_deactivation();
+  if (is_wanted_again) deadline = std::min(deadline, effects.now() + kill_delay_after_death);
+  end->terminate_helpers_at = effects.now() + helper_grace;
+  end->terminate_all_at = effects.now() + (is_wanted_again ? script_grace_after_death : script_grace);
+  is_stopping_itself = false;
+  ask_to_end_at = instant_never;
+}
+
+void process_run::advance_stop() {
+  if (effects.now() >= ask_to_end_at) ask_to_end();
+  const auto terminate_if_due = [&](instant& time, signal_scope scope) {
+    if (effects.now() < time) return;
+    time = instant_never;
+    send_stop_signal(scope);
+  };
+  if (end) terminate_if_due(end->terminate_helpers_at, signal_scope::helpers);
+  if (end) terminate_if_due(end->terminate_all_at, signal_scope::all);
+}
+
+void process_run::kill() {
+  effects.log(severity::warning, "server_killed")
+      .with("pid", pid)
+      .with("message", end ? "other processes of the server did not end after it"
+                           : "the server did not stop within " + to_duration_text(deactivation_timeout));
+  effects.send_to_host(signal_process{"SIGKILL"});
+}
+
+void process_run::send_stop_signal(signal_scope scope) {
+  const auto chosen = running_plan ? descriptor::properties_of(*running_plan)("Muster.StopSignal") : "";
+  effects.send_to_host(
+      signal_process{descriptor::read_stop_signal(chosen).value_or("SIGTERM"), scope, /*asks_to_end=*/true});
+}
+
+}  // namespace muster::grid_node

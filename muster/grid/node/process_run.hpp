@@ -1,0 +1,131 @@
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <variant>
+
+#include "muster/grid/node/context.hpp"
+#include "muster/grid/node/property_changes.hpp"
+
+namespace muster::grid_node {
+
+using node_protocol::server_state;
+
+/// A server that registers nothing is active at once. If it fails within this time, it has still failed to start.
+inline constexpr duration server_start_period = std::chrono::seconds{1};
+
+/// One run of a server, from the start or adoption of its process until that and its leftovers (host.hpp) have ended.
+/// All state that must not reach the next process is here. `server` decides when the run ends, and the run knows how.
+struct process_run {
+  using registration = std::variant<node_protocol::register_adapter, node_protocol::register_process>;
+  using adapter_map = std::map<std::string, catalog::encoded_proxy>;
+
+  /// The registration that makes the server active. It waits until the host has found the process that sent it.
+  struct held_registration {
+    std::uint64_t ticket{0};
+    registration command;
+    caller requester;
+  };
+
+  /// What the process has told the node about itself.
+  struct registrations {
+    catalog::encoded_proxy process{};  ///< the *process object* (`Ice::Process`); null until it registers
+    adapter_map adapters{};
+    std::set<std::string> ever_seen{};  ///< also has the adapters that have been deregistered
+    bool is_identified{false};          ///< the host has been told to make the registering process the server's process
+    bool may_lack_one{false};           ///< the process was adopted while it started
+    std::optional<held_registration> held{};
+    /// A *rival* is a second process of this server. After the node refuses a rival's registration, the rival exits and
+    /// deregisters its adapters. So the node ignores deregistrations until this time.
+    instant rival_exit_deadline{};
+  };
+
+  struct property_delivery {
+    std::set<std::uint64_t> tickets{};  ///< of the unanswered `set_properties` calls
+    properties_by_facet unconfirmed{};
+    std::string failure{};
+    bool repeats{false};
+  };
+
+  /// Only `server_health` runs the checks.
+  struct check_results {
+    instant due_at{};
+    std::set<std::uint64_t> tickets{};          ///< the calls of the check that is running
+    std::optional<std::string> call_failure{};  ///< of one of those
+    std::uint32_t failure_count{0};             ///< in a row
+    std::string failure{};                      ///< see `server_condition::check_failure`
+    bool has_passed{false};
+    node_protocol::check_warning warning{};
+    std::optional<instant> unchecked_since{};  ///< since when the node has been unable to run the check
+  };
+
+  /// The server's process has ended, and its leftovers have not.
+  struct process_end {
+    bool was_expected{false};
+    instant time{};
+    instant terminate_helpers_at{instant_never};
+    instant terminate_all_at{instant_never};
+  };
+
+  /// `plan` is null for a process that the node has found and cannot adopt.
+  process_run(server_effects sink, const shared_plan& plan, duration stop_timeout)
+      : effects{std::move(sink)}, started_plan{plan}, running_plan{plan}, deactivation_timeout{stop_timeout} {}
+
+  void set_state(server_state next);
+  /// The process is starting or running, and has not begun to stop.
+  [[nodiscard]] bool is_running() const noexcept { return state != server_state::deactivating; }
+  [[nodiscard]] bool is_active() const noexcept { return state == server_state::active; }
+  [[nodiscard]] duration uptime() const noexcept { return (end ? end->time : effects.now()) - start_time; }
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  /// Whether the process has registered all that an active server needs, if `incoming` (may be null) is counted too.
+  [[nodiscard]] bool has_all_registrations(const registration* incoming) const;
+  /// Tells the host of the registration. Returns true if the registration is held, and answered later.
+  [[nodiscard]] bool hold_until_identified(const registration& command, const caller& requester);
+
+  [[nodiscard]] bool lacks_properties_of(const shared_plan& desired) const noexcept {
+    return is_running() && !is_outdated && (running_plan != desired || delivery.repeats);
+  }
+  void deliver_properties(const shared_plan& desired);
+  /// See `server::delivery_failure`.
+  [[nodiscard]] std::string delivery_failure(const shared_plan& desired, bool is_strict) const;
+  /// Ignores a call that was neither a delivery nor the request to shut down.
+  void handle(const call_done& done, const shared_plan& desired);
+
+  /// Begins the deactivation, and asks the process to end. A process that `is_listed` may get a moment more to serve.
+  void stop(bool is_listed);
+  void begin_deactivation();
+  void ask_to_end();
+  void wait_for_leftovers(bool is_wanted_again);
+  /// Sends the signals that are due.
+  void advance_stop();
+  void kill();
+  void send_stop_signal(signal_scope scope);
+
+  const server_effects effects;
+  server_state state{server_state::activating};  ///< `inactive` only as the run is dropped
+  std::int32_t pid{0};                           ///< 0 until the host has started the process
+  const shared_plan started_plan;
+  shared_plan running_plan;  ///< `started_plan`, or the plan whose properties were last sent to the process
+  instant start_time{};
+  std::optional<instant> activation_time;
+  instant deadline{instant_never};  ///< when the activation or the deactivation times out
+  bool has_daemonised{false};
+  registrations registered;
+  property_delivery delivery;
+  check_results checks;
+
+  bool is_outdated{false};  ///< the process must stop: the plan has changed, or its data is to be erased
+  /// The process has deactivated a required adapter (`has_server_lifetime`), so it seems to be shutting itself down.
+  /// This is only a guess, so the node still asks the process to end when it needs the server to stop.
+  bool is_stopping_itself{false};
+  duration deactivation_timeout;
+  instant ask_to_end_at{instant_never};  ///< when to send the stop signal, if that is delayed
+  std::uint64_t shutdown_ticket{0};
+  std::optional<process_end> end;
+};
+
+}  // namespace muster::grid_node

@@ -1,0 +1,36 @@
+#pragma once
+
+#include "muster/grid/node/context.hpp"
+
+namespace muster::grid_node {
+
+/// Keeps a server out of its groups before a restart (`withdraw_server`), and until it has shown afterwards that it
+/// serves (`prove_server`). It owns the callers of both commands, and answers each of them once.
+class server_proof {
+ public:
+  explicit server_proof(context& shared) : shared_{shared} {}
+
+  /// The caller is answered after `delay`. The withdrawal also covers the time that the process may take to stop.
+  void withdraw(const caller& requester, duration delay, duration stop_timeout);
+  void prove(const caller& requester);
+  void note_failure() noexcept { has_failed_ = true; }
+  /// Answers the callers that are due. `verdict` ends the proof; it must be empty unless that `is_pending`.
+  void advance(const std::optional<result<void>>& verdict, bool is_assigned);
+  [[nodiscard]] instant next_deadline() const noexcept;
+
+  [[nodiscard]] bool is_pending() const noexcept { return !proof_waiters_.empty(); }
+  /// Whether the server has failed since the pending proof began.
+  [[nodiscard]] bool has_failed() const noexcept { return has_failed_; }
+  /// As of the last `advance`.
+  [[nodiscard]] bool is_withdrawn() const noexcept { return is_withdrawn_; }
+
+ private:
+  context& shared_;
+  std::multimap<instant, caller> withdrawal_waiters_;  ///< by the time of the answer
+  std::vector<caller> proof_waiters_;
+  instant withdrawn_until_{};
+  bool is_withdrawn_{false};
+  bool has_failed_{false};
+};
+
+}  // namespace muster::grid_node
