@@ -37,20 +37,139 @@
 
 namespace muster::apps {
 
-/// Runs one registry replica, and owns its database, threads and Ice adapters.
+/// A replica's settings, and all that it makes of them before it opens the database or a port.
+struct replica_setup {
+  /// Their threads call back into the core. So the core takes them over, and ends them before its other members.
+  struct workers {
+    std::unique_ptr<os::crypt_password_worker> client_passwords;
+    std::unique_ptr<os::crypt_password_worker> admin_passwords;
+    std::unique_ptr<arbiter::port> arbiter;
+  };
+
+  ~replica_setup() { close_communicator(); }
+  /// Checks the files and hosts that the settings name, and creates the communicator.
+  [[nodiscard]] result<void> apply();
+  [[nodiscard]] result<void> open_passwords(std::string_view property, const std::string& file,
+                                            std::unique_ptr<os::crypt_password_worker>& worker,
+                                            ice::password_check& check);
+  /// Afterwards neither Ice nor a plug-in calls into the replica. It may be called repeatedly.
+  void close_communicator();
+
+  const config::registry_settings settings;
+  const config::property_map properties;
+  lifetime& process_lifetime;
+  inspector inspections;  ///< lets administrators read this replica's log, files and Ice admin facets
+  event_log& log{inspections.log()};
+  metrics::registry_metrics metrics{};
+  ice::own_certificate certificate{};
+  std::string tls_warning{};
+  std::vector<std::string> warnings{};  ///< logged when the replica starts
+  ice::registry_host_options host_options{};
+  ice::verifier_sources passwords{};
+  workers own_workers{};
+  std::unique_ptr<net::tls_files> https_files{};  ///< the front ends take it over
+  std::shared_ptr<ice::plugin_facade> facade{};   ///< plug-ins keep it until the process ends
+  Ice::CommunicatorPtr communicator{};
+  std::optional<ice::icegrid_bridge> bridge{};
+};
+
+/// A replica's locked directory, and the database in it.
+struct replica_storage final : registry::diverged_tail_files {
+  explicit replica_storage(os::data_directory locked) : directory{std::move(locked)} {}
+
+  /// A replica drops the tail of its replication log if the master lacks those changes. This saves it as a file.
+  result<std::string> save(const replication::save_tail& tail) override;
+
+  os::data_directory directory;
+  std::unique_ptr<os::lmdb_store> store;
+};
+
+/// The replica's service with its strands, its Ice adapters, and the doors that its strand wakes. They call each other
+/// from several threads, so the destructor stops all threads before the first member ends.
+class replica_core {
+ public:
+  replica_core(replica_setup& setup, replica_storage& storage) : setup_{setup}, storage_{storage} {}
+  /// Refuses clients, so that they switch to other replicas. Then it closes sessions and answers pending calls.
+  ~replica_core();
+
+  [[nodiscard]] result<void> open(std::function<void()> on_ready, std::function<void(uuid)> on_other_database);
+  void start();
+  /// From now on the gateway gets each new view of the services.
+  void attach_gateway(gateway::view_sink sink);
+  /// A master with an arbiter hands over to a slave. This waits for a few seconds at most.
+  void pass_role_on();
+
+  [[nodiscard]] registry::service& service() const { return *service_; }
+  [[nodiscard]] const ice::registry_host& host() const { return *host_; }
+  [[nodiscard]] arbiter::port* arbiter() const { return workers_.arbiter.get(); }
+  [[nodiscard]] front_end::http_door& http_door() { return *http_door_; }
+  /// Call it once, before `start`. The server must end before the core.
+  [[nodiscard]] result<std::unique_ptr<os::dns_server>> listen_for_dns();
+
+ private:
+  [[nodiscard]] registry::audit_sink make_audit_sink();
+  void open_administration();
+  [[nodiscard]] api::backend backend_on(executor& door) const;
+  [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters);
+  void announce_services();
+
+  replica_setup& setup_;
+  replica_storage& storage_;
+  const config::registry_settings& settings_{setup_.settings};
+  event_log& log_{setup_.log};
+  os::strand strand_{{.name = "replica"}};
+  os::strand background_{{.name = "background"}};  ///< for slow work, such as opening endpoints and calling observers
+  os::strand routes_{{.name = "routes", .queue_max = 1024}};  ///< for the routes that sessions call
+  std::optional<ice::node_listener> nodes_;
+  std::shared_ptr<registry::administration> administration_;
+  std::optional<front_end::http_door> http_door_;
+  std::optional<dns::dns_door> dns_door_;
+  probes::service_prober prober_{settings_.services};
+  gateway::view_sink to_gateway_;  ///< belongs to `strand_`
+  std::shared_ptr<ice::replica_transport> peers_;
+  std::unique_ptr<ice::registry_host> host_;
+  std::unique_ptr<registry::service> service_;  ///< it holds callbacks into the members above, so it ends before them
+  replica_setup::workers workers_{std::move(setup_.own_workers)};
+  bool has_started_{false};
+};
+
+/// A replica's ports for HTTP and DNS, and its place in a cluster of actors.
+class replica_front_ends {
+ public:
+  replica_front_ends(replica_setup& setup, replica_core& core) : setup_{setup}, core_{core} {}
+  /// The door refuses its queued requests while the HTTP server can still send the answers.
+  ~replica_front_ends() { core_.http_door().stop(); }
+
+  [[nodiscard]] result<void> open(os::http_routes pages);
+  /// Call it after the core has started.
+  void start();
+
+ private:
+  [[nodiscard]] result<void> open_http(os::http_routes pages);
+  [[nodiscard]] result<void> renew_https_certificate(const net::tls_context& renewed);
+
+  replica_setup& setup_;
+  replica_core& core_;
+  std::unique_ptr<cluster_door> cluster_;  ///< leaving may take a while, so the ports close first
+  std::unique_ptr<os::dns_server> dns_;
+  std::unique_ptr<os::http_server> http_;
+  std::unique_ptr<net::tls_files> https_files_{std::move(setup_.https_files)};  ///< renews the certificate of `http_`
+};
+
+/// Runs one registry replica. Each of its parts uses only those declared before it, and they end in reverse order.
 class registry_process final : public daemon_process {
  public:
   registry_process(config::registry_settings settings, config::property_map properties, event_log& log,
-                   lifetime& process_lifetime);
-  /// A master with an arbiter first hands over. Then it refuses clients, so that they switch to other replicas, closes
-  /// sessions and answers pending calls.
+                   lifetime& process_lifetime)
+      : setup_{std::move(settings), std::move(properties), process_lifetime, inspector{log}} {}
+  /// A master with an arbiter first hands over, while it still serves.
   ~registry_process() override;
 
   /// Checks password files, certificates and host names before it opens the database or any port.
   [[nodiscard]] result<void> open(std::function<void()> on_ready) override;
-  [[nodiscard]] result<void> check() override;
+  [[nodiscard]] result<void> check() override { return setup_.apply(); }
   void start() override;
-  [[nodiscard]] event_log& log() override { return log_; }
+  [[nodiscard]] event_log& log() override { return setup_.log; }
 
   /// Returns the proxy of this replica's locator. Call it only after the replica has begun to serve.
   [[nodiscard]] std::string locator() const;
@@ -62,74 +181,27 @@ class registry_process final : public daemon_process {
   [[nodiscard]] bool awaits_first_token() const;
 
   /// Whether it has set a damaged database aside, and has no other yet. Any thread may call it after `open`.
-  [[nodiscard]] bool has_lost_database() const { return service_->current()->has_lost_database; }
-  [[nodiscard]] bool knows_services() const { return service_->current()->knows_services; }
+  [[nodiscard]] bool has_lost_database() const { return core_->service().current()->has_lost_database; }
+  [[nodiscard]] bool knows_services() const { return core_->service().current()->knows_services; }
 
   /// For an agent in this process. Call them after `open`.
   [[nodiscard]] os::http_routes pages();
   [[nodiscard]] std::string metrics_text();
-  [[nodiscard]] front_end::http_door& door() { return *http_door_; }
+  [[nodiscard]] front_end::http_door& door() { return core_->http_door(); }
 
  private:
-  class tail_directory;  // saves the end of the replication log when the replica has to discard it
-
-  /// Checks the files and hosts named in the settings, creates the communicator, and fills in both arguments.
-  [[nodiscard]] result<void> apply_settings(ice::registry_host_options& options, ice::verifier_sources& passwords);
-  [[nodiscard]] result<void> open_database();
-  [[nodiscard]] registry::audit_sink make_audit_sink();
-  [[nodiscard]] result<void> open_passwords(ice::verifier_sources& passwords);
-  void open_administration();
-  [[nodiscard]] api::backend backend_on(executor& door) const;
-  [[nodiscard]] result<void> add_servants(const ice::servant_context& adapters, ice::verifier_sources passwords);
+  [[nodiscard]] result<void> open_storage();
   [[nodiscard]] std::string map_warning() const;
-  [[nodiscard]] result<void> start_http();
-  [[nodiscard]] result<void> renew_https_certificate(const net::tls_context& renewed);
-  [[nodiscard]] result<void> start_dns();
-  [[nodiscard]] std::string http_url() const;
-  void announce_services();
-  void pass_role_on();
   [[nodiscard]] os::health health() const;
 
-  const config::registry_settings settings_;
-  const config::property_map properties_;
-  inspector inspector_;  ///< lets administrators read this replica's log, files and Ice admin facets
-  event_log& log_{inspector_.log()};
-  lifetime& lifetime_;
-  metrics::registry_metrics metrics_;
-  ice::own_certificate certificate_;
-  std::string tls_warning_;
-  std::vector<std::string> warnings_;  ///< found by `open`, and logged by `start`
-
-  std::optional<os::data_directory> directory_;
-  std::unique_ptr<os::lmdb_store> store_;
-  std::unique_ptr<tail_directory> tails_;
   std::function<void(uuid)> on_other_database_{[](uuid) {}};
-  std::unique_ptr<os::crypt_password_worker> client_passwords_;
-  std::unique_ptr<os::crypt_password_worker> admin_passwords_;
-  std::unique_ptr<os::strand> strand_;
-  std::unique_ptr<os::strand> background_;      ///< for slow work, such as opening endpoints and calling observers
-  std::unique_ptr<os::strand> routes_;          ///< for the routes that sessions call
-  std::shared_ptr<ice::plugin_facade> facade_;  ///< plug-ins keep it until the process ends
-  Ice::CommunicatorPtr communicator_;
-  std::shared_ptr<ice::replica_transport> peers_;
-  std::unique_ptr<arbiter::port> arbiter_;
-  std::optional<ice::icegrid_bridge> bridge_;
-  std::unique_ptr<ice::import_keeper> import_;
-  std::unique_ptr<ice::registry_host> host_;
-  std::unique_ptr<registry::service> service_;
-  std::optional<ice::node_listener> nodes_;
-  std::shared_ptr<registry::administration> administration_;
-  std::optional<front_end::http_door> http_door_;
-  std::unique_ptr<os::http_server> http_;
-  std::optional<net::tls_files> https_files_;  ///< renews the certificate of `http_`
-  std::optional<dns::dns_door> dns_door_;
-  std::unique_ptr<os::dns_server> dns_;
-  probes::service_prober prober_{settings_.services};
-  std::unique_ptr<cluster_door> cluster_;
-  gateway::view_sink to_gateway_;  ///< belongs to `strand_`
-  std::optional<probes::condition_watch> condition_;
+  replica_setup setup_;
+  std::optional<replica_storage> storage_;
+  std::optional<replica_core> core_;
   std::optional<probes::successor_watch> successor_;
-  bool has_started_{false};
+  std::optional<probes::condition_watch> condition_;
+  std::optional<replica_front_ends> front_ends_;
+  std::unique_ptr<ice::import_keeper> import_;
 };
 
 }  // namespace muster::apps
