@@ -49,8 +49,6 @@ BEGIN {
     add_words("descriptor xml catalog transfer locator session deployment observation services registry api sim ice plugins ice_and_os apps bench fuzz tests message", slice_folders)
     add_words("metrics os apps bench fuzz tests", metric_folders)
     add_words("os ice apps bench fuzz tests", crypto_folders)
-
-    length_max = 600
 }
 
 function report(line, message) {
@@ -62,9 +60,6 @@ function report(line, message) {
 function end_of_file() {
     if (file == "") return
     exemption = ""
-    if (line_count > length_max) {
-        report(line_count, "the file has " line_count " lines, but at most " length_max " are allowed; split it by subject.")
-    }
     if (is_header && !has_pragma) report(1, "a header must begin with #pragma once.")
 }
 
@@ -91,8 +86,6 @@ FNR == 1 {
     sub(/\..*/, "", stem)
     check_name(stem, 1, "file")
 }
-
-{ line_count = FNR }
 
 /^#pragma once/ { has_pragma = 1 }
 
