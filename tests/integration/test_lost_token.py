@@ -1,0 +1,129 @@
+"""The master dies with the only administrator's token, and an operator follows docs/guide/recovery.md."""
+
+import os
+import shutil
+import unittest
+from pathlib import Path
+
+from support.agents import AgentGrid, AgentProcess
+from support.arbiters import Etcd
+from support.commands import muster
+from support.founded_grid import APPLICATION
+from support.grid import wait_until
+from support.nodes import is_alive
+
+PROPERTY = "Muster.Registry.Http.Tokens"
+
+
+class LostTokenTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.grid = self.enterContext(AgentGrid())
+        self.folder = Path(self.grid.directory)
+        self.folder.chmod(0o755)  # As root, a node runs programs as nobody.
+        self.tokens = self.folder / "tokens"
+        self.pids: dict[str, int] = {}
+
+    def add(self, name: str, *words: object) -> AgentProcess:
+        folder = self.grid.certificate(name, *(["--server"] if "--server" in words else []))
+        agent: AgentProcess = self.grid.add_agent(name, *words, "--run-programs", "--tls", folder)
+        return agent
+
+    def deploy_on(self, master: AgentProcess, machines: list[AgentProcess]) -> None:
+        for machine in machines:
+            name = f"on-{machine.name}"
+            text = APPLICATION.format(name=name, pid=os.getpid()).replace('name="n"', f'name="{machine.name}"')
+            (self.folder / "app.xml").write_text(text)
+            master.muster("app", "add", self.folder / "app.xml", "--wait")
+            self.pids[machine.name] = int(master.api().get(f"/servers/{name}-1")["pid"])
+
+    def found_grid(self) -> tuple[AgentProcess, AgentProcess]:
+        """Returns the master and its slave. The slave and a plain agent each run a program."""
+        master = self.add("a", "--server").start()
+        slave = self.add("b", "--server", master).start()
+        self.deploy_on(master, [slave, self.add("n", master).start()])
+        return master, slave
+
+    def lose(self, master: AgentProcess) -> None:
+        self.lost_token = master.token
+        master.kill()
+        shutil.rmtree(master.data)
+
+    def make_rescue_token(self) -> str:
+        return muster("token", "rescue", "--right", "admin", "--file", self.tokens).strip()
+
+    def kill_and_start_with_the_file(self, server: AgentProcess) -> None:
+        server.kill()
+        server.start(f"--{PROPERTY}={self.tokens}")
+
+    def replace_the_lost_token(self, server: AgentProcess, rescue: str) -> None:
+        token = server.muster("token", "create", "operator", "--right", "admin", token=rescue).split()[0]
+        server.muster("token", "remove", "admin", token=rescue)
+        self.tokens.write_text("")
+        for revoked in (rescue, self.lost_token):
+            server.muster("token", "list", token=revoked, status=1)
+        self.assertEqual(server.muster("token", "list", "--quiet", token=token).split(), ["operator"])
+        self.assert_no_program_has_stopped(server)
+
+    def assert_no_program_has_stopped(self, server: AgentProcess) -> None:
+        for node, pid in self.pids.items():
+            server.wait_health({f"{node}/on-{node}-1": "passing"}, f"on-{node}")
+            self.assertEqual((server.api().get(f"/servers/on-{node}-1")["pid"], is_alive(pid)), (pid, True))
+
+    def test_a_token_that_was_kept_elsewhere_promotes_a_slave(self) -> None:
+        master, slave = self.found_grid()
+        kept = master.muster("token", "create", "deployer", "--right", "admin").split()[0]
+        self.lose(master)
+        self.assertIn("token", slave.muster("replicas", "promote", "b", status=1))
+        wait_until(lambda: "no_master" in slave.muster("status"), "the slave has noticed the loss")
+        slave.muster("replicas", "promote", "b", token=kept)
+        self.assert_no_program_has_stopped(slave)
+
+    def test_an_agent_with_a_configuration_file_takes_the_rescue_token_in_a_reload(self) -> None:
+        master, slave = self.found_grid()
+        self.lose(master)
+        rescue = self.make_rescue_token()
+        slave.properties[PROPERTY] = self.tokens
+        slave.reload().muster("replicas", "promote", "b", token=rescue)
+        self.replace_the_lost_token(slave, rescue)
+
+    def test_an_agent_that_is_killed_takes_it_from_its_options_and_adopts_its_programs(self) -> None:
+        master, slave = self.found_grid()
+        self.lose(master)
+        rescue = self.make_rescue_token()
+        self.kill_and_start_with_the_file(slave)
+        slave.muster("replicas", "promote", "b", token=rescue)
+        self.replace_the_lost_token(slave, rescue)
+
+    def test_with_an_arbiter_all_servers_get_the_file(self) -> None:
+        etcd = self.enterContext(Etcd())
+        servers = [self.add(name, "--server", "--etcd", etcd.endpoints[0]) for name in "abc"]
+        for server in servers:
+            server.servers = servers
+            server.start(wait=False)
+
+        def wait_in_sync(living: list[AgentProcess]) -> AgentProcess:
+            """Returns the master."""
+            def find() -> AgentProcess:
+                replicas = {one["name"]: one for one in living[0].api().get("/replicas")}
+                [master] = [server for server in living if replicas[server.name]["role"] == "master"]
+                for server in living:
+                    assert replicas[server.name]["state"] == "active", replicas
+                    assert server.request("GET", "/health?writable")[0] == 200, server.name
+                return master
+            found: AgentProcess = wait_until(find, "one is the master, and the others follow")
+            return found
+
+        master = wait_in_sync(servers)
+        master.wait_log("event=first_token_stored")
+        others = [server.wait_joined() for server in servers if server is not master]
+        self.deploy_on(master, others)
+        self.lose(master)
+        rescue = self.make_rescue_token()
+        for server in others:
+            wait_in_sync(others)
+            self.kill_and_start_with_the_file(server)
+        self.replace_the_lost_token(wait_in_sync(others), rescue)
+
+
+if __name__ == "__main__":
+    unittest.main()
