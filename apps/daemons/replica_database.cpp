@@ -12,13 +12,13 @@ namespace {
 /// that an operator wants to replace.
 result<void> check_rows_decode(const os::data_directory& directory, const config::start_options& start) {
   auto database = os::database_reader::open(directory.path());
+  if (!database && database.error().code == errc::io_error) return fail(database.error());
   if (!database || (database->digest() && !start.initialise_from_replica)) return {};
   catalog::loader rows;
   auto decoded = database->read_rows(std::bind_front(&catalog::loader::add, &rows)).and_then([&] {
     return rows.finish().map([](const catalog::state&) {});
   });
-  if (decoded || decoded.error().code != errc::corrupt) return {};
-  return decoded;
+  return !decoded && decoded.error().code == errc::corrupt ? decoded : database->pages().check_reads();
 }
 
 result<void> handle_damage(const os::data_directory& directory, const config::registry_settings& settings,
@@ -39,15 +39,17 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
     return fail(repaired.error().code, "{}; its repair has failed: {}", damage.message, repaired.error().message);
   }
   const auto meta = os::verified_meta_of(directory);
-  const bool may_find_replica = (meta && !meta->known_replicas.empty()) || !settings.locator.default_locator.empty() ||
-                                settings.locator.uses_discovery_plugin || settings.start.initialise_from_replica;
+  if (!meta) return fail(meta.error());
+  const bool may_find_replica = (*meta && !(*meta)->known_replicas.empty()) ||
+                                !settings.locator.default_locator.empty() || settings.locator.uses_discovery_plugin ||
+                                settings.start.initialise_from_replica;
   if (!may_find_replica) {
     return fail(damage.code,
                 "{}; restore a backup into a new directory (muster db restore), or start once with "
                 "--initdb-from-replica SLAVE and an Ice.Default.Locator that names that slave",
                 damage.message);
   }
-  const auto kept = os::set_database_aside(directory, meta);
+  const auto kept = os::set_database_aside(directory, *meta);
   if (!kept) return fail(kept.error().code, "{}; it cannot be set aside: {}", damage.message, kept.error().message);
   report(event{severity::error, "database_damaged"}, *kept, "the replica needs the data of another one");
   return {};
@@ -56,7 +58,11 @@ result<void> handle_damage(const os::data_directory& directory, const config::re
 result<void> mark_if_copy(os::lmdb_store& store, const config::registry_settings& settings, event_log& log) {
   if (!store.is_copy() || settings.start.read_only) return {};
   const bool has_arbiter = !settings.arbiter.kind.empty();
-  if (!has_arbiter && !os::starts_as_master(store, registry::to_replication_options(settings))) return {};
+  if (!has_arbiter) {
+    const auto is_master = os::starts_as_master(store, registry::to_replication_options(settings));
+    if (!is_master) return fail(is_master.error());
+    if (!*is_master) return {};
+  }
   if (auto marked = os::mark_for_new_term(store); !marked) return marked;
   log.write(event{severity::warning, "database_copied"}
                 .with("database", settings.database.path)

@@ -36,9 +36,9 @@ result<void> mark_for_new_term(os::lmdb_store& store) {
   return store.commit_and_adopt(std::move(commit));
 }
 
-bool starts_as_master(os::lmdb_store& store, const replication::options& configured) {
+result<bool> starts_as_master(os::lmdb_store& store, const replication::options& configured) {
   meta_reader reader;
-  if (!store.load(reader)) return false;
+  if (auto loaded = store.load(reader); !loaded) return fail(std::move(loaded).error());
   const auto meta = replication::decode_meta(reader.content()).value_or(replication::durable_meta{});
   return role_at_start(configured, meta) == replication::role::master;
 }

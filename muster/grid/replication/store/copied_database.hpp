@@ -11,7 +11,6 @@ namespace muster::os {
 /// the old term, the master would reuse those changes' serial numbers.
 [[nodiscard]] result<void> mark_for_new_term(os::lmdb_store& store);
 
-/// False if the database cannot be read, which its loading then reports.
-[[nodiscard]] bool starts_as_master(os::lmdb_store& store, const replication::options& configured);
+[[nodiscard]] result<bool> starts_as_master(os::lmdb_store& store, const replication::options& configured);
 
 }  // namespace muster::os

@@ -15,8 +15,9 @@ result<std::filesystem::path> drop_harmless_damage(const data_directory& directo
       .map([&] { return kept; });
 }
 
-std::optional<replication::durable_meta> verified_meta_of(const data_directory& directory) {
+result<std::optional<replication::durable_meta>> verified_meta_of(const data_directory& directory) {
   const auto source = database_reader::open(directory.path());
+  if (!source && source.error().code != errc::corrupt) return fail(source.error());
   const auto state = source && source->format() != 1 ? source->find_meta(database_format::state_key) : std::nullopt;
   if (!state) return std::nullopt;
   auto meta = source->is_copy() ? replication::mark_restored(*state).and_then(replication::decode_meta)

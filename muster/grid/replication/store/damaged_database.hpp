@@ -14,8 +14,8 @@ namespace muster::os {
 /// Rewrites the database without its damaged part. Fails with `corrupt` if the replica needs that part.
 [[nodiscard]] result<std::filesystem::path> drop_harmless_damage(const data_directory& directory);
 
-/// The database's metadata, if a checksum vouches for it. That of a copy is marked as restored.
-[[nodiscard]] std::optional<replication::durable_meta> verified_meta_of(const data_directory& directory);
+/// The database's metadata, if a checksum vouches for it. That of a copy is marked as restored. Fails if a read fails.
+[[nodiscard]] result<std::optional<replication::durable_meta>> verified_meta_of(const data_directory& directory);
 
 /// Replaces the database by an empty one that remembers the loss (`durable_meta::lost`).
 [[nodiscard]] result<std::filesystem::path> set_database_aside(

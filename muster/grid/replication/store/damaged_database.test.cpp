@@ -81,7 +81,7 @@ class sample_database {
     tests::content_reader reader;
     const bool is_reported = !check_database(directory.path(), reader);
     EXPECT_TRUE(is_reported || reader.content() == content);
-    const auto verified = verified_meta_of(directory);
+    const auto verified = verified_meta_of(directory).value();
     EXPECT_TRUE(!verified || verified->history == meta.history);
     if (!is_reported) {
       EXPECT_TRUE(open_and_load().value() == content);
@@ -162,7 +162,7 @@ TEST(a_damaged_row, is_neither_loaded_nor_backed_up) {
 TEST(a_damaged_row, leaves_a_database_that_remembers_the_loss_and_cannot_be_backed_up) {
   const sample_database sample;
   sample.spoil("row", 101);
-  const auto kept = set_database_aside(sample.directory, verified_meta_of(sample.directory)).value();
+  const auto kept = set_database_aside(sample.directory, verified_meta_of(sample.directory).value()).value();
   EXPECT_EQ(std::filesystem::file_size(kept), sample.whole.size());
   const auto left = sample.open_and_load().value();
   EXPECT_TRUE(left.rows.empty());

@@ -94,6 +94,8 @@ result<std::uint64_t> database_file::finish(const std::filesystem::path& kept_as
     if (auto kept = kept_as.empty() ? result<void>{} : keep_file(final_name, kept_as); !kept) return fail(kept.error());
     // The lock file describes the former file, which a command may still be reading.
     ::unlink((directory_ / "lock.mdb").c_str());
+  } else if (errno != ENOENT) {
+    return storage_failure(errno, fmt::format("cannot read '{}'", final_name.string()));
   }
   if (::fsync(env_.file()) != 0 || ::fstat(env_.file(), &status) != 0 ||
       ::rename((directory_ / unfinished_name).c_str(), final_name.c_str()) != 0) {

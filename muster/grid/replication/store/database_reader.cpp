@@ -33,6 +33,7 @@ tl::unexpected<error> damage_in(const std::filesystem::path& file, std::string_v
 }
 
 tl::unexpected<error> database_reader::damage(std::string_view clause) const {
+  if (!pages_.check_reads()) return fail(pages_.check_reads().error());
   return damage_in(directory_ / "data.mdb", clause);
 }
 
@@ -42,6 +43,7 @@ result<database_reader> database_reader::open(const std::filesystem::path& direc
   if (!pages) return fail(std::move(pages).error());
   database_reader out{directory, *std::move(pages)};
   out.front_ = out.read_front();
+  if (!out.pages_.check_reads()) return fail(out.pages_.check_reads().error());
   return out;
 }
 

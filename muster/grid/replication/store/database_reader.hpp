@@ -65,6 +65,7 @@ class database_reader {
   /// Visits the records of a table with numeric keys. `checksum_of(key, content)` gives the expected checksum.
   template <typename Checksum, typename Visit>
   [[nodiscard]] result<void> read_numbered(const std::string& name, Checksum checksum_of, Visit visit);
+  /// After a failed read it returns that failure instead, because what was not read only looks damaged.
   [[nodiscard]] tl::unexpected<error> damage(std::string_view clause) const;
 
   std::filesystem::path directory_;

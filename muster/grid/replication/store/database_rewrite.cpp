@@ -32,7 +32,7 @@ result<std::uint64_t> copy_content(database_reader& source, const sound_part& pa
     std::uint64_t key = number.value();
     return outcome = target.append({sizeof key, &key}, {change, change_checksum(number, change)});
   });
-  if (outcome && !part.harmless_damage) outcome = read;
+  if (outcome) outcome = part.harmless_damage ? source.pages().check_reads() : read;
   return outcome.map([&] { return digest; });
 }
 
@@ -60,6 +60,7 @@ result<sound_part> find_sound_part(database_reader& source) {
   });
   if (rest) rest = source.check_spare_pages();
   if (rest) return out;
+  if (rest.error().code != errc::corrupt) return fail(rest.error());
   const auto meta = replication::decode_meta(source.find_meta(database_format::state_key).value_or(byte_view{}));
   if (!meta) return fail(rest.error());
   if (log_end != next(meta->history.last)) out.log_from = next(meta->history.last);

@@ -28,15 +28,17 @@ struct held_database {
 };
 
 result<held_database> hold_database(const std::filesystem::path& directory) {
-  std::error_code ignored;
   const auto file = directory / "data.mdb";
-  if (!std::filesystem::exists(file, ignored)) {
+  if (std::error_code failure; !std::filesystem::exists(file, failure) && !failure) {
     return fail(errc::not_found, "there is no database in '{}'", directory.string());
   }
+  const auto headers = lmdb::page_reader::check_headers(file);
+  if (!headers && headers.error().code != errc::corrupt) return fail(headers.error());
   held_database out;
+  std::error_code ignored;
   // A replica always creates `lock.mdb`. If that file is missing, no replica is running, and we can read without locks.
   // We avoid creating the file, because a replica that starts later as another user might be unable to open it.
-  if (std::filesystem::exists(directory / "lock.mdb", ignored) && lmdb::page_reader::check_headers(file)) {
+  if (std::filesystem::exists(directory / "lock.mdb", ignored) && headers) {
     auto env =
         lmdb::environment::open(directory, {.map_bytes = std::filesystem::file_size(file, ignored), .read_only = true});
     if (!env) return fail(std::move(env).error());
@@ -123,6 +125,7 @@ result<database_report> measure_database(const std::filesystem::path& directory)
     out.log_last = number.value();
     return result<void>{};
   }));
+  if (!database.pages().check_reads()) return fail(database.pages().check_reads().error());
   const auto state = database.find_meta(database_format::state_key).value_or(byte_view{});
   out.state.assign(state.begin(), state.end());
   const auto instance = database.find_meta(database_format::instance_key).value_or(byte_view{});

@@ -59,22 +59,25 @@ Fields fields_at(byte_view source, std::size_t offset = 0) noexcept {
   return out;
 }
 
-bool read_exactly(int fd, std::uint64_t offset, std::span<std::uint8_t> out) noexcept {
-  while (!out.empty()) {
-    const ssize_t count = ::pread(fd, out.data(), out.size(), static_cast<off_t>(offset));
+}  // namespace
+
+bool page_reader::read_exactly(std::uint64_t offset, std::span<std::uint8_t> out) {
+  while (reads_ && !out.empty()) {
+    const ssize_t count = ::pread(file_.get(), out.data(), out.size(), static_cast<off_t>(offset));
     if (count < 0 && errno == EINTR) continue;
+    if (count < 0) reads_ = fail(errc::io_error, "cannot read '{}': {}", path_.native(), system_message(errno));
     if (count <= 0) return false;
     offset += static_cast<std::uint64_t>(count);
     out = out.subspan(static_cast<std::size_t>(count));
   }
-  return true;
+  return out.empty();
 }
 
-std::optional<commit_header> read_commit_header(int fd, std::uint64_t offset) {
+std::optional<commit_header> page_reader::read_commit_header(std::uint64_t offset) {
   std::array<std::uint8_t, sizeof(page_header) + sizeof(commit_header)> content{};
   // A writer may be changing it, so read until it stays the same.
   for (auto before = content; true; before = content) {
-    if (!read_exactly(fd, offset, content)) return std::nullopt;
+    if (!read_exactly(offset, content)) return std::nullopt;
     if (content == before) break;
   }
   const auto out = fields_at<commit_header>(content, sizeof(page_header));
@@ -84,8 +87,6 @@ std::optional<commit_header> read_commit_header(int fd, std::uint64_t offset) {
                         page_bytes <= page_bytes_max;
   return is_valid ? std::optional{out} : std::nullopt;
 }
-
-}  // namespace
 
 /// One pass through one tree, in the order of its keys.
 class page_reader::tree_walk {
@@ -108,6 +109,7 @@ class page_reader::tree_walk {
     if (records_ != table_.records) note("a table has {} records instead of {}", records_, table_.records);
     // With too high a count, LMDB would later free another table's page.
     if (!is_free_list_ && overflow_pages_ != table_.overflow_pages) note("a large record has a wrong number of pages");
+    if (!owner_.reads_) return owner_.reads_;
     return visitor_outcome_ ? damage_ : visitor_outcome_;
   }
 
@@ -129,7 +131,7 @@ class page_reader::tree_walk {
       return false;
     }
     out.resize(size);
-    if (!read_exactly(owner_.file(), first * owner_.page_bytes(), out) || fields_at<page_header>(out).number != first) {
+    if (!owner_.read_exactly(first * owner_.page_bytes(), out) || fields_at<page_header>(out).number != first) {
       note("page {} is unreadable", first);
       return false;
     }
@@ -250,6 +252,7 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
   if (auto found = out.read_headers(file); !found) return fail(std::move(found).error());
   out.adopt_hidden_commit();
   out.free_list_state_ = out.read_free_list();
+  if (!out.reads_) return fail(out.reads_.error());
   // A damaged number would otherwise make an older commit the last. Each commit but a file's first frees pages.
   const auto freed_by = out.last_freeing_transaction_;
   if (out.free_list_state_ && (freed_by ? freed_by != out.header_.transaction : out.previous_.main.records != 0)) {
@@ -259,13 +262,15 @@ result<page_reader> page_reader::open(const std::filesystem::path& file) {
 }
 
 result<void> page_reader::read_headers(const std::filesystem::path& file) {
+  path_ = file;
   file_ = file_descriptor{::open(file.c_str(), O_RDONLY | O_CLOEXEC)};
   if (!file_) {
     const auto code = errno == ENOENT ? errc::not_found : errno == EACCES ? errc::permission_denied : errc::io_error;
     return fail(code, "cannot open '{}': {}", file.string(), system_message(errno));
   }
-  const auto first = read_commit_header(file_.get(), /*offset=*/0);
-  const auto second = first ? read_commit_header(file_.get(), first->free_list.page_bytes) : std::nullopt;
+  const auto first = read_commit_header(/*offset=*/0);
+  const auto second = first ? read_commit_header(first->free_list.page_bytes) : std::nullopt;
+  if (!reads_) return reads_;
   struct stat status {};
   if (::fstat(file_.get(), &status) != 0) return storage_failure(errno, fmt::format("cannot read '{}'", file.string()));
   file_bytes_ = static_cast<std::uint64_t>(status.st_size);
@@ -339,6 +344,7 @@ void page_reader::adopt_hidden_commit() {
 }
 
 result<void> page_reader::check_free_list() const {
+  if (!reads_) return reads_;
   if (!met_free_page_) return free_list_state_;
   return fail(errc::corrupt, "page {} is both used and free", *met_free_page_);
 }

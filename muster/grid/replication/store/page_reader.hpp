@@ -43,7 +43,8 @@ struct commit_header {
 /// knows LMDB 0.9's format on 64-bit machines, without duplicate keys. See docs/internals/adr/0034.
 ///
 /// If another process may write the file, the caller must hold a read transaction from before `open`.
-/// All errors about damage have the code `corrupt`, and are a clause such as "page 7 is unreadable".
+/// All errors about damage have the code `corrupt`, and are a clause such as "page 7 is malformed". A read that the
+/// system fails says nothing about the file: that call and all later ones fail with `io_error`.
 class page_reader {
  public:
   struct record {
@@ -66,6 +67,8 @@ class page_reader {
   /// Fails if the list of free pages is damaged, or names a page that `read` has met. In the latter case either that
   /// list is wrong, or a damaged pointer has led to an outdated page.
   [[nodiscard]] result<void> check_free_list() const;
+  /// Fails once the system has failed a read.
+  [[nodiscard]] const result<void>& check_reads() const noexcept { return reads_; }
   [[nodiscard]] bool has_met_free_page() const noexcept { return met_free_page_.has_value(); }
 
   /// LMDB would not take this commit for the last, so the file must be written anew before LMDB opens it.
@@ -81,11 +84,15 @@ class page_reader {
   class tree_walk;
 
   page_reader() = default;
+  [[nodiscard]] bool read_exactly(std::uint64_t offset, std::span<std::uint8_t> out);
+  [[nodiscard]] std::optional<commit_header> read_commit_header(std::uint64_t offset);
   [[nodiscard]] result<void> read_headers(const std::filesystem::path& file);
   [[nodiscard]] result<void> read_free_list();
   void adopt_hidden_commit();
 
+  std::filesystem::path path_;
   file_descriptor file_;
+  result<void> reads_;
   std::uint64_t file_bytes_{0};
   commit_header header_{};
   commit_header previous_{};
