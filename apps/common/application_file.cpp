@@ -47,7 +47,9 @@ result<std::vector<std::string>> deploy_application_file(const Ice::Communicator
   if (!loaded) return fail(loaded.error());
 
   const bytes encoded = descriptor::encode(loaded->descriptor);
-  if (os::read_file(last_deployed_file, encoded.size()) == encoded) {
+  const auto last_deployed = os::read_file(last_deployed_file, encoded.size());
+  if (!last_deployed && last_deployed.error().code == errc::io_error) return fail(last_deployed.error());
+  if (last_deployed == encoded) {
     const auto deployed = client->application(loaded->descriptor.name);
     if (!deployed && deployed.error().code != errc::not_found) return fail(deployed.error());
     if (deployed && descriptor::encode(deployed->descriptor) != encoded) {

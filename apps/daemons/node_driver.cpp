@@ -70,6 +70,8 @@ result<void> node_driver::open() {
 result<void> node_driver::load_grid() {
   auto stored = host_->files().read_grid().and_then(node_protocol::decode_known_grid);
   if (!stored && stored.error().code == errc::not_found) return {};
+  // A node that has forgotten its grid follows any other, and stops the servers which that one lacks.
+  if (!stored && stored.error().code == errc::io_error) return fail(stored.error());
   if (stored && !grid_node::names_another_grid(locator_addresses_of(settings_), *stored)) {
     grid_ = *std::move(stored);
     return {};
@@ -114,7 +116,7 @@ grid_node::options node_driver::core_options(const Ice::CommunicatorPtr& communi
           .traces_servers = settings_.trace.server > 0 || settings_.trace.activator > 0,
           .traces_adapters = settings_.trace.adapter > 0,
           .traces_replicas = settings_.trace.replica > 0,
-          .is_drained = host_->files().is_drained(),
+          .is_drained = was_drained(),
           .is_agent = agent_.has_value(),
           .runs_programs = settings_.runs_programs,
           .grid = grid_,

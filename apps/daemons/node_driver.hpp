@@ -46,7 +46,7 @@ class node_driver {
   /// Call it before `start`.
   void share_with_agent(agent_inputs inputs) { agent_ = std::move(inputs); }
   /// As `open` has found them.
-  [[nodiscard]] bool was_drained() const { return host_->files().is_drained(); }
+  [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
   [[nodiscard]] bool knows_grid() const noexcept { return grid_.has_value(); }
   /// After `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }

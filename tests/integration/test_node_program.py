@@ -9,6 +9,7 @@ import unittest
 from pathlib import Path
 
 from support.descriptors import XML, application, server
+from support.damage import failing_reads
 from support.grid import MUSTER, wait_until
 from support.ice_client import IceGrid
 from support.node_test import IMMEDIATE_S, NodeTest, State
@@ -149,6 +150,12 @@ class CollocatedTest(NodeTest):
         self.assertIn("not deployed again", self.node.log())
         self.assertEqual(self.ask("b.Hello"), "b")
         self.assertTrue(data_file.exists())
+
+    def test_a_failed_read_of_the_last_deployment_does_not_deploy_again(self) -> None:
+        self.start("--deploy", str(self.file))
+        self.node.stop()
+        self.start("--deploy", str(self.file), prefix=failing_reads(self.node.data / "muster/deployed"))
+        self.assertRegex(self.node.log(), "deploy_failed.*muster/deployed': Input/output error")
 
     def test_deploy_adds_an_unchanged_application_that_the_registry_lacks(self) -> None:
         self.start("--deploy", str(self.file))

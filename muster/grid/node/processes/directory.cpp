@@ -99,18 +99,19 @@ file_descriptor directory::open_file(const std::string& name, int flags) const {
       ::openat(fd(), name.c_str(), flags | O_NOFOLLOW | O_NONBLOCK | O_NOCTTY | O_CLOEXEC, file_mode)};
 }
 
-std::string directory::read(const std::string& name, std::size_t bytes_max) const {
+result<std::string> directory::read(const std::string& name, std::size_t bytes_max) const {
   const file_descriptor in = open_file(name, O_RDONLY);
-  if (!in) return {};
+  if (!in && errno == ENOENT) return "";
   std::string out(bytes_max, '\0');
-  const ssize_t bytes_read = ::read(in.get(), out.data(), out.size());
-  out.resize(bytes_read < 0 ? 0 : static_cast<std::size_t>(bytes_read));
+  const ssize_t bytes_read = in ? ::read(in.get(), out.data(), out.size()) : -1;
+  if (bytes_read < 0) return failure("read", name);
+  out.resize(static_cast<std::size_t>(bytes_read));
   return out;
 }
 
 result<void> directory::write(const std::string& name, std::string_view content,
                               const std::optional<account>& owner) const {
-  if (!content.empty() && read(name, content.size() + 1) == content) return {};
+  if (!content.empty() && read(name, content.size() + 1).value_or("") == content) return {};
   constexpr const char* temporary = ".new";
   ::unlinkat(fd(), temporary, 0);
   const file_descriptor out = open_file(temporary, O_WRONLY | O_CREAT | O_EXCL);

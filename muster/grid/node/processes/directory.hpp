@@ -43,8 +43,8 @@ class directory {
 
   /// Opens a file with these flags of open(2). Does not block if the file is a pipe. Sets `errno` on failure.
   [[nodiscard]] file_descriptor open_file(const std::string& name, int flags) const;
-  /// The first bytes of a file; empty if it cannot be read.
-  [[nodiscard]] std::string read(const std::string& name, std::size_t bytes_max) const;
+  /// The first bytes of a file; empty if it is missing.
+  [[nodiscard]] result<std::string> read(const std::string& name, std::size_t bytes_max) const;
   /// Replaces a file atomically, unless it already has this content. Does not sync to disk. Only one thread at a time
   /// may write in a directory.
   [[nodiscard]] result<void> write(const std::string& name, std::string_view content,

@@ -19,7 +19,7 @@ result<file_descriptor> lock_for_node(const directory& state_dir) {
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0) {
     if (errno != EWOULDBLOCK) return state_dir.failure("lock", "lock");
     return fail(errc::locked, "another node (pid {}) uses this directory; each node needs its own",
-                state_dir.read("lock", /*bytes_max=*/16));
+                state_dir.read("lock", /*bytes_max=*/16).value_or("unknown"));
   }
   const std::string pid = std::to_string(::getpid());
   // The pid is only for the message above, so the node starts even if the disk has no room for it.
@@ -80,6 +80,8 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
     if (!*opened) return fail(opened->error());
   }
   if (auto checked = check_no_icegridnode(*servers_dir); !checked) return fail(checked.error());
+  const bool is_drained = ::faccessat(state_dir->fd(), "drained", F_OK, 0) == 0;
+  if (!is_drained && errno != ENOENT) return state_dir->failure("read", "drained");
   return node_directory{top->path(),
                         *std::move(lock_file),
                         *std::move(servers_dir),
@@ -88,7 +90,8 @@ result<node_directory> node_directory::open(const std::filesystem::path& locatio
                         *std::move(trash_dir),
                         *std::move(adoption_dir),
                         *std::move(starts_dir),
-                        *std::move(state_dir)};
+                        *std::move(state_dir),
+                        is_drained};
 }
 
 result<void> node_directory::store_enabled(const std::string& server, bool is_enabled) const {
@@ -96,8 +99,6 @@ result<void> node_directory::store_enabled(const std::string& server, bool is_en
 }
 
 result<void> node_directory::store_drained(bool is_drained) const { return store_marker(state, "drained", is_drained); }
-
-bool node_directory::is_drained() const { return ::faccessat(state.fd(), "drained", F_OK, 0) == 0; }
 
 result<void> node_directory::store_grid(const bytes& content) const {
   return save_file(state.path_of("grid"), content);
@@ -137,13 +138,11 @@ void node_directory::store_adoption(const std::string& server, const bytes& cont
   }
 }
 
-bytes node_directory::read_adoption(const std::string& server) const {
-  std::error_code missing;
-  const auto size = std::filesystem::file_size(adoption.path_of(server), missing);
-  const auto text = adoption.read(server, missing ? 0 : size);
-  const bytes record(text.begin(), text.end());
-  const auto content = byte_reader{record}.blob();
-  return {content.begin(), content.end()};
+result<bytes> node_directory::read_adoption(const std::string& server) const {
+  const auto record = read_file(adoption.path_of(server), std::size_t{1} << 30U);
+  if (!record) return record.error().code == errc::io_error ? record : bytes{};
+  const auto content = byte_reader{*record}.blob();
+  return bytes{content.begin(), content.end()};
 }
 
 result<void> node_directory::store_marker(const directory& parent, const std::string& name, bool is_wanted) const {

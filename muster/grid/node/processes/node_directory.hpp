@@ -20,6 +20,7 @@ struct node_directory {
   directory adoption;          ///< `muster/adoption/`: a `grid_node::adoption_record` for each running server
   directory starts;            ///< `muster/starts/`: see start_records.hpp
   directory state;             ///< `muster/`; it has the empty file `drained` while the node is drained
+  bool was_drained;            ///< when `open` was called
 
   /// Fails with `locked` if another node uses the directory.
   [[nodiscard]] static result<node_directory> open(const std::filesystem::path& location);
@@ -27,7 +28,6 @@ struct node_directory {
   /// Stores whether the server is enabled. Returns after the change is synced to disk.
   [[nodiscard]] result<void> store_enabled(const std::string& server, bool is_enabled) const;
   [[nodiscard]] result<void> store_drained(bool is_drained) const;
-  [[nodiscard]] bool is_drained() const;
   /// The file `muster/grid` has an encoded `known_grid`.
   [[nodiscard]] result<void> store_grid(const bytes& content) const;
   /// Fails with `not_found` if the node belongs to no grid.
@@ -39,7 +39,8 @@ struct node_directory {
   [[nodiscard]] result<void> forget_grid() const;
   /// If it cannot write the record, it deletes the old one.
   void store_adoption(const std::string& server, const bytes& content) const;
-  [[nodiscard]] bytes read_adoption(const std::string& server) const;
+  /// Empty if there is none.
+  [[nodiscard]] result<bytes> read_adoption(const std::string& server) const;
 
  private:
   [[nodiscard]] result<void> store_marker(const directory& parent, const std::string& name, bool is_wanted) const;

@@ -20,9 +20,11 @@ void process_records::write(const std::string& server, pid_t pid, std::int32_t d
 
 void process_records::remove(const std::string& server) const { ::unlinkat(record_dir_.fd(), server.c_str(), 0); }
 
-std::optional<process_record> process_records::read(const std::string& server) const {
+result<std::optional<process_record>> process_records::read(const std::string& server) const {
   constexpr std::size_t record_bytes_max = 2048;
-  std::istringstream record{record_dir_.read(server, record_bytes_max)};
+  const auto text = record_dir_.read(server, record_bytes_max);
+  if (!text) return fail(text.error());
+  std::istringstream record{*text};
   std::string boot_id;
   std::int32_t timeout_s = 0;
   std::string stat_line;

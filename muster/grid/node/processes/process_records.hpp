@@ -26,7 +26,7 @@ class process_records {
   void write(const std::string& server, pid_t pid, std::int32_t deactivation_timeout_s) const;
   void remove(const std::string& server) const;
   /// Returns nothing if the record is missing or incomplete, or from before the machine restarted.
-  [[nodiscard]] std::optional<process_record> read(const std::string& server) const;
+  [[nodiscard]] result<std::optional<process_record>> read(const std::string& server) const;
 
  private:
   const directory& record_dir_;

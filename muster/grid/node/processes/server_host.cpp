@@ -125,6 +125,7 @@ class server_host::parts {
     if (!disabled) return fail(disabled.error());
     const auto recorded = node_.processes.names();
     if (!recorded) return fail(recorded.error());
+    if (auto loaded = starts_.load(); !loaded) return loaded;
 
     std::map<std::string, grid_node::found_server> by_id;
     for (const std::string& id : *installed) {
@@ -135,11 +136,15 @@ class server_host::parts {
     for (const auto& [id, server] : by_id) ids.insert(id);
     const auto running = list_processes();
     for (const std::string& id : ids) {
-      auto family = find_survivors(id, running);
+      const auto record = records_.read(id);
+      if (!record) return fail(record.error());
+      auto family = find_survivors(id, *record, running);
       if (!family && family.error().code != errc::not_found) return fail(family.error());
       // If the recorded process has ended, the family has only its leftovers.
-      if (const auto record = records_.read(id); family && record && record->process.pid == family->watched().pid()) {
-        by_id[id].adoption = node_.read_adoption(id);
+      if (family && *record && (*record)->process.pid == family->watched().pid()) {
+        auto adoption = node_.read_adoption(id);
+        if (!adoption) return fail(adoption.error());
+        by_id[id].adoption = *std::move(adoption);
       } else {
         node_.store_adoption(id, /*content=*/{});
       }
@@ -159,8 +164,8 @@ class server_host::parts {
   }
 
   /// The processes that an earlier node process has started for the server. Fails with `not_found` if none is left.
-  result<process_family> find_survivors(const std::string& server, const std::vector<listed_process>& running) {
-    const auto record = records_.read(server);
+  result<process_family> find_survivors(const std::string& server, const std::optional<process_record>& record,
+                                        const std::vector<listed_process>& running) {
     const process_family::description described{.mark = mark_for(node_.servers, server),
                                                 .deactivation_timeout_s = record ? record->deactivation_timeout_s : 0};
     const auto is_recorded = [&](const listed_process& listed) { return record && listed.id() == record->process; };
@@ -173,7 +178,8 @@ class server_host::parts {
     if (first == running.end()) return fail(errc::not_found, "the server '{}' has no process", server);
     auto opened = process::open(first->id());
     if (opened) return process_family{*std::move(opened), described, processes_.reaper(), is_recorded(*first)};
-    return opened.error().code == errc::not_found ? find_survivors(server, list_processes()) : fail(opened.error());
+    if (opened.error().code != errc::not_found) return fail(opened.error());
+    return find_survivors(server, record, list_processes());
   }
 
   grid_node::action_done execute(const grid_node::host_action& action) {

@@ -43,11 +43,16 @@ bool is_free_port(std::uint16_t port, in_addr_t address_4 = INADDR_ANY, const in
 
 bool is_taken_on_loopback(std::uint16_t port) { return !is_free_port(port, INADDR_LOOPBACK, in6addr_loopback); }
 
-start_records::start_records(const directory& record_dir) : record_dir_{record_dir} {
-  for (const auto& server : record_dir.names().value_or(std::vector<std::string>{})) {
-    std::istringstream text{record_dir.read(server, /*bytes_max=*/64)};
-    if (grid_node::start_facts facts; text >> facts.port >> facts.error_offset) by_server_[server] = facts;
+result<void> start_records::load() {
+  const auto servers = record_dir_.names();
+  if (!servers) return fail(servers.error());
+  for (const auto& server : *servers) {
+    const auto text = record_dir_.read(server, /*bytes_max=*/64);
+    if (!text) return fail(text.error());
+    grid_node::start_facts facts;
+    if (std::istringstream{*text} >> facts.port >> facts.error_offset) by_server_[server] = facts;
   }
+  return {};
 }
 
 grid_node::start_facts start_records::last_of(const std::string& server) const {

@@ -17,9 +17,10 @@ namespace muster::os {
 /// to write are ignored: the server then gets another port after the node's next start. Any thread may call it.
 class start_records {
  public:
-  /// Reads all records.
-  explicit start_records(const directory& record_dir);
+  explicit start_records(const directory& record_dir) : record_dir_{record_dir} {}
 
+  /// Reads all records. Call it first.
+  [[nodiscard]] result<void> load();
   [[nodiscard]] grid_node::start_facts last_of(const std::string& server) const;
   /// Returns the server's last port if that is free. Otherwise it takes a free one that no other server has had last.
   /// Fails with `unavailable`.
