@@ -46,7 +46,7 @@ agent_process::agent_process(const config::node_settings& settings, registry_pro
                  door_.wake();
                  resolver_.wake();
                },
-               node.process_tools()}},
+               node.process_tools(), std::bind_front(&node_driver::database, &node)}},
       door_{driver_, name_, settings_, door_of(collocated), std::bind_front(&agent_process::metrics_page, this)},
       resolver_{settings_.services, agent_runtime::dns_backend_of(driver_)} {}
 

@@ -74,6 +74,7 @@ result<void> node_driver::load_grid() {
   if (!stored && stored.error().code == errc::io_error) return fail(stored.error());
   if (stored && !grid_node::names_another_grid(locator_addresses_of(settings_), *stored)) {
     grid_ = *std::move(stored);
+    database_ = std::make_shared<const uuid>(grid_->database);
     return {};
   }
   log_.write(event{severity::warning, "grid_forgotten"}.with(
@@ -86,7 +87,8 @@ std::vector<descriptor::server_plan> node_driver::load_plans() const {
   auto stored = host_->files().read_plans().and_then(node_protocol::decode_stored_plans);
   if (stored && grid_ && stored->database == grid_->database) return std::move(stored->servers);
   if (!stored && stored.error().code != errc::not_found) {
-    log_.write(event{severity::warning, "plans_not_stored"}.with("message", stored.error().message));
+    log_.write(event{severity::warning, "plans_not_stored"}.with(
+        "message", "the file muster/plans cannot be read: " + stored.error().message));
   }
   return {};
 }
@@ -233,6 +235,9 @@ void node_driver::close_for_agent(node_protocol::link_id link) {
 }
 
 void node_driver::perform(grid_node::host_action action) {
+  if (const auto* grid = std::get_if<grid_node::store_grid>(&action.content)) {
+    database_ = std::make_shared<const uuid>(node_protocol::decode_known_grid(grid->content).value().database);
+  }
   const bool runs_program = std::holds_alternative<grid_node::install_server>(action.content) ||
                             std::holds_alternative<grid_node::spawn_process>(action.content);
   if (settings_.runs_programs || !runs_program) return host_->perform(std::move(action));

@@ -1,5 +1,6 @@
 #pragma once
 
+#include <atomic>
 #include <functional>
 #include <future>
 #include <map>
@@ -48,6 +49,8 @@ class node_driver {
   /// As `open` has found them.
   [[nodiscard]] bool was_drained() const { return host_->files().was_drained; }
   [[nodiscard]] bool knows_grid() const noexcept { return grid_.has_value(); }
+  /// The id of the grid's database, or none. Any thread may call it.
+  [[nodiscard]] uuid database() const { return *database_.load(); }
   /// After `open`.
   [[nodiscard]] os::process_tools process_tools() { return host_->tools(); }
   /// These act on a session that the agent has heard of. Any thread may call them.
@@ -109,6 +112,7 @@ class node_driver {
 
   prng random_;
   std::optional<node_protocol::known_grid> grid_;  ///< as it was found at the start
+  std::atomic<std::shared_ptr<const uuid>> database_{std::make_shared<const uuid>()};
   std::optional<grid_node::node> core_;
   /// Inputs that arrive before the core exists, such as the exit of a server that the previous node process started.
   std::vector<task> early_inputs_;

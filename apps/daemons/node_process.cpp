@@ -90,7 +90,8 @@ result<void> node_process::open_local_locator(os::passed_sockets& inherited) {
                                              .instance_name = settings_.instance_name,
                                              .directory = std::filesystem::path{settings_.data_directory} / "muster",
                                              .checks_callers = uses_tls,
-                                             .knows_grid = driver_.knows_grid()},
+                                             .knows_grid = driver_.knows_grid(),
+                                             .database = std::bind_front(&node_driver::database, &driver_)},
                                             inherited, log_);
   if (!opened) return fail(opened.error().code, "Muster.Node.Locator.Endpoint: {}", opened.error().message);
   locator_ = *std::move(opened);
@@ -207,7 +208,7 @@ void node_process::start_driver(const std::shared_ptr<Ice::LocatorPrx>& collocat
           R"(any:{} -h "{}" -p {})", ice::is_secure(endpoints.front()) ? "ssl" : "tcp", address->host, address->port));
       driver_.add_locator(locator->ice_endpoints(found->ice_getEndpoints()), grid_node::found_by::hearsay);
     } catch (const Ice::LocalException&) {
-      // The file is damaged. The next replica that answers replaces it.
+      // A file without an envelope may be damaged. The next replica that answers replaces it.
     }
   }
 }

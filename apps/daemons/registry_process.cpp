@@ -82,14 +82,6 @@ std::string http_url(const config::http_settings& http, std::uint16_t port) {
   return fmt::format("{}://{}", http.uses_tls ? "https" : "http", catalog::authority_of(host, port));
 }
 
-/// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
-registry::roster_file roster_file_in(const std::filesystem::path& directory) {
-  constexpr std::size_t roster_bytes_max = std::size_t{16} << 20U;
-  const auto file = directory / "agents";
-  return {os::read_file(file, roster_bytes_max).value_or(bytes{}),
-          [file](const bytes& content) { return os::save_file(file, content); }};
-}
-
 }  // namespace
 
 // --- The setup and the storage ---
@@ -229,7 +221,7 @@ result<void> replica_core::open(std::function<void()> on_ready, std::function<vo
                                           .prober = &prober_,
                                           .on_services_changed = [this] { announce_services(); },
                                           .arbiter = arbiter(),
-                                          .roster = roster_file_in(storage_.directory.path()),
+                                          .roster = open_roster_file(storage_.directory, log_),
                                           .on_other_database = std::move(on_other_database)},
                                          os::entropy_seed());
   if (!service) return fail(std::move(service).error());

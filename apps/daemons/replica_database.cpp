@@ -1,6 +1,7 @@
 #include "apps/daemons/replica_database.hpp"
 
 #include "muster/grid/catalog/loader.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/registry/replication_options.hpp"
 #include "muster/grid/replication/store/copied_database.hpp"
 #include "muster/grid/replication/store/damaged_database.hpp"
@@ -92,6 +93,13 @@ result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_dir
   if (!store) return store;
   if (auto marked = mark_if_copy(**store, settings, log); !marked) return fail(std::move(marked).error());
   return store;
+}
+
+registry::roster_file open_roster_file(const os::data_directory& directory, event_log& log) {
+  const os::state_file file{directory.path() / "agents"};
+  const auto found = file.load(log);
+  if (!found) return {.save = [cause = found.error()](const bytes&) -> result<void> { return fail(cause); }};
+  return {found->content, std::bind_front(&os::state_file::save, file)};
 }
 
 }  // namespace muster::apps

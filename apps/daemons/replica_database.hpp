@@ -5,6 +5,7 @@
 #include "muster/base/event.hpp"
 #include "muster/base/result.hpp"
 #include "muster/grid/daemon/settings/registry_settings.hpp"
+#include "muster/grid/registry/roster_keeper.hpp"
 #include "muster/grid/replication/store/lmdb_store.hpp"
 
 namespace muster::apps {
@@ -15,5 +16,9 @@ namespace muster::apps {
 [[nodiscard]] result<std::unique_ptr<os::lmdb_store>> open_replica_database(const os::data_directory& directory,
                                                                             const config::registry_settings& settings,
                                                                             event_log& log);
+
+/// A file that cannot be read costs only the memory of missing agents, so it does not keep the replica from starting.
+/// The replica then leaves it alone, because the next start may be able to read it.
+[[nodiscard]] registry::roster_file open_roster_file(const os::data_directory& directory, event_log& log);
 
 }  // namespace muster::apps

@@ -64,6 +64,17 @@ class StoredPlansTest(test_agent.AgentTest):
         wait_until(lambda: "inactive" in self.server.muster("servers", "list"), "the node has reported")
         self.assertFalse((self.scratch / "pid").exists())
 
+    def test_a_flipped_bit_in_the_plans_does_not_run_another_command(self):
+        self.deploy()
+        self.plans.write_bytes(self.plans.read_bytes().replace(b"/pid", b"/qid"))
+        self.restart_without_server()
+        self.agent.wait_for(lambda: "muster/plans cannot be read: it is damaged" in self.agent.log() or
+                            (self.scratch / "qid").exists(), "has read its plans")
+        self.assertFalse((self.scratch / "qid").exists())
+        self.server.start()
+        self.program_id()
+        wait_until(lambda: b"/pid" in self.plans.read_bytes(), "the plan is stored again")
+
     def test_a_server_can_opt_out(self):
         self.deploy()
         changed = self.application("n", '<property name="Muster.StartsWithoutReplica" value="0"/>')

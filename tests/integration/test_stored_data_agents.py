@@ -177,6 +177,12 @@ class Release040Test(Release030Test):
         self.server.wait_health({"a/site-1": "passing", "n/site-2": "passing"}, "site")
         self.assertEqual(ask(port)["pid"], copy["pid"])
 
+    def test_the_first_start_gives_the_plans_and_the_grid_a_checksum(self):
+        self.start_alone(self.agent).stop()
+        for name in ("plans", "grid"):
+            self.assertIn(b"muster", (self.agent.data / "node/muster" / name).read_bytes()[:8])
+        self.test_without_a_replica_the_stored_plans_start_the_copy_at_its_last_port()
+
     def test_without_a_replica_the_last_knowledge_has_the_other_machine_and_the_tokens(self):
         self.start_alone(self.agent).wait_health(WEB_HEALTH)
         _, headers, text = self.agent.request("GET", "/v1/health/service/web")

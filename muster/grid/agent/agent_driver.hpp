@@ -46,6 +46,7 @@ class agent_driver {
     std::function<void(agents::link_id)> close;
     std::function<void()> on_knowledge;  ///< `current` has changed
     os::process_tools processes;
+    std::function<uuid()> database;  ///< see `os::state_file`
   };
 
   agent_driver(options settings, ports dependencies);
@@ -97,10 +98,12 @@ class agent_driver {
 
   const options options_;
   const ports ports_;
-  const std::filesystem::path notes_file_{options_.directory / "grid"};
-  const grid_notes found_notes_{grid_notes::load(notes_file_)};
+  const os::state_file notes_file_{options_.directory / "grid", envelope::bare_form::text, ports_.database};
+  const grid_notes found_notes_{grid_notes::load(notes_file_, ports_.log)};
   std::atomic<std::shared_ptr<const agents::knowledge>> current_{std::make_shared<const agents::knowledge>()};
-  knowledge_file knowledge_file_{options_.directory / "knowledge", [this] { return current(); }, ports_.log};
+  knowledge_file knowledge_file_{{.path = options_.directory / "knowledge", .database = ports_.database},
+                                 [this] { return current(); },
+                                 ports_.log};
   bool has_resumed_{false};
 
   std::mutex wants_mutex_;

@@ -1,14 +1,14 @@
 #include "muster/grid/agent/grid_notes.hpp"
 
 #include <algorithm>
-#include <fstream>
-#include "muster/os/file.hpp"
+#include <sstream>
 
 namespace muster::agent_runtime {
 
-grid_notes grid_notes::load(const std::filesystem::path& file) {
+grid_notes grid_notes::load(const os::state_file& file, event_log& log) {
   grid_notes out;
-  std::ifstream lines{file};
+  const auto content = file.load(log).value_or(envelope::opened{}).content;
+  std::istringstream lines{std::string{content.begin(), content.end()}};
   for (std::string kind, value; lines >> kind >> value;) {
     if (kind == "server") out.servers.push_back(value);
     if (kind == "arbiter") out.arbiter_urls.push_back(value);
@@ -16,11 +16,11 @@ grid_notes grid_notes::load(const std::filesystem::path& file) {
   return out;
 }
 
-result<void> grid_notes::save(const std::filesystem::path& file) const {
+result<void> grid_notes::save(const os::state_file& file) const {
   std::string text;
   for (const auto& server : servers) text += fmt::format("server {}\n", server);
   for (const auto& url : arbiter_urls) text += fmt::format("arbiter {}\n", url);
-  return os::save_file(file, bytes{text.begin(), text.end()});
+  return file.save(bytes{text.begin(), text.end()});
 }
 
 grid_notes grid_notes::with(const agents::grid_facts& facts) const {

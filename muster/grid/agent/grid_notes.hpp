@@ -1,9 +1,8 @@
 #pragma once
 
-#include <filesystem>
 #include <string>
 #include <vector>
-#include "muster/base/result.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/services/agents/messages.hpp"
 
 namespace muster::agent_runtime {
@@ -14,9 +13,9 @@ struct grid_notes {
   std::vector<std::string> servers{};  ///< the one that was learnt last comes first
   std::vector<std::string> arbiter_urls{};
 
-  /// A missing file has no entries.
-  [[nodiscard]] static grid_notes load(const std::filesystem::path& file);
-  [[nodiscard]] result<void> save(const std::filesystem::path& file) const;
+  /// A file that is missing or unusable has no entries.
+  [[nodiscard]] static grid_notes load(const os::state_file& file, event_log& log);
+  [[nodiscard]] result<void> save(const os::state_file& file) const;
   /// Servers that are down now stay, up to a limit, because they may be the ones that run at the next start.
   [[nodiscard]] grid_notes with(const agents::grid_facts& facts) const;
 

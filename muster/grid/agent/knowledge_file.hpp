@@ -1,28 +1,30 @@
 #pragma once
 
-#include <filesystem>
 #include <functional>
 #include <memory>
 #include <optional>
-#include "muster/base/event.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/grid/services/agents/knowledge.hpp"
 #include "muster/grid/services/monitor.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::agent_runtime {
 
-/// Keeps what an agent knows of its grid on the disk, on a thread of its own. The file has a byte with its format, a
-/// `stored_knowledge`, and a checksum of eight bytes. Only one thread calls it.
+/// Keeps what an agent knows of its grid on the disk, on a thread of its own. The content is a `stored_knowledge`.
+/// Only one thread calls it.
 class knowledge_file {
  public:
   using knowledge_pointer = std::shared_ptr<const agents::knowledge>;
 
-  knowledge_file(std::filesystem::path file, std::function<knowledge_pointer()> current, event_log& log)
+  knowledge_file(os::state_file file, std::function<knowledge_pointer()> current, event_log& log)
       : file_{std::move(file)}, current_{std::move(current)}, log_{log} {}
 
-  /// Nothing if the file is missing or damaged.
-  [[nodiscard]] std::optional<agents::stored_knowledge> load() const;
-  void remove() const;
+  /// Nothing if the file is missing or unusable.
+  [[nodiscard]] std::optional<agents::stored_knowledge> load();
+  /// Leaves a file that `load` has failed to read. Only what a replica says replaces that.
+  void remove() const {
+    if (!has_read_failed_) file_.remove();
+  }
   /// Saves each change soon. The larger the file, the longer that may take.
   void start() {
     strand_.post([this] { look(); });
@@ -34,9 +36,10 @@ class knowledge_file {
   void look();
   void save(const knowledge_pointer& known, const std::optional<services::ttl_remainders>& handed_over);
 
-  const std::filesystem::path file_;
+  const os::state_file file_;
   const std::function<knowledge_pointer()> current_;
   event_log& log_;
+  bool has_read_failed_{false};
   bool has_stopped_{false};
   knowledge_pointer saved_;
   instant next_save_at_{};

@@ -5,19 +5,13 @@
 
 #include "muster/grid/daemon/metrics/agent_metrics.hpp"
 #include "muster/os/clock.hpp"
-#include "muster/os/file.hpp"
 #include "muster/os/name_resolver.hpp"
 
 namespace muster::agent_runtime {
-namespace {
-
-constexpr std::size_t address_bytes_max = 1024;
-
-}  // namespace
 
 machine_watch::machine_watch(subjects watched, agent_driver& agent, event_log& log)
     : watched_{std::move(watched)}, agent_{agent}, log_{log} {
-  has_had_address_ = os::read_file(address_file(), address_bytes_max) == address_as_bytes();
+  has_had_address_ = address_file_.load(log).value_or(envelope::opened{}).content == address_;
   look();
 }
 
@@ -30,7 +24,7 @@ void machine_watch::look() {
   }
   if (os::may_be_own_address(watched_.address)) {
     // If the disk refuses, the next process takes a missing address for a router's.
-    if (!std::exchange(has_had_address_, true)) (void)os::save_file(address_file(), address_as_bytes());
+    if (!std::exchange(has_had_address_, true)) (void)address_file_.save(address_);
     if (std::exchange(misses_, 0) != 0) agent_.handle_address_lost(/*is_lost=*/false);
   } else if (has_had_address_) {
     if (misses_ == 0) {

@@ -7,6 +7,7 @@
 #include <string>
 
 #include "muster/grid/agent/agent_driver.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/os/strand.hpp"
 
 namespace muster::agent_runtime {
@@ -27,12 +28,12 @@ class machine_watch {
   [[nodiscard]] std::string metrics_text() const;
 
  private:
-  /// It holds the agent's address once the machine has had that.
-  [[nodiscard]] std::filesystem::path address_file() const { return watched_.directory / "muster" / "address"; }
-  [[nodiscard]] bytes address_as_bytes() const { return {watched_.address.begin(), watched_.address.end()}; }
   void look();
 
   const subjects watched_;
+  /// It holds the agent's address once the machine has had that.
+  const os::state_file address_file_{watched_.directory / "muster" / "address", envelope::bare_form::text};
+  const bytes address_{watched_.address.begin(), watched_.address.end()};
   agent_driver& agent_;
   event_log& log_;
   bool has_had_address_{false};

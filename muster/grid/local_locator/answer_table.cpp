@@ -9,7 +9,6 @@
 namespace muster::local_locator {
 namespace {
 
-constexpr std::uint8_t table_format = 1;
 constexpr std::size_t table_bytes_max = std::size_t{4} << 20U;
 constexpr std::size_t table_entry_overhead_bytes = 128;
 
@@ -27,14 +26,13 @@ std::string key_of(const ice_request& request) {
 
 }  // namespace
 
-// The format is a byte with its number, and then for each answer its key, its reply and their checksum.
-answer_table::answer_table(byte_view stored) {
-  byte_reader in{stored};
-  if (in.u8() != table_format) return;
+// Each answer has its key and its reply. A bare file begins with the byte 1, and has a checksum after each answer.
+answer_table::answer_table(const envelope::opened& stored) {
+  byte_reader in{byte_view{stored.content}.subspan(stored.is_bare ? 1 : 0)};
   while (!in.at_end()) {
     const auto key = in.string();
     const auto reply = in.blob();
-    if (in.size() != replication::named_checksum(key, reply) || in.failed()) break;
+    if ((stored.is_bare && in.size() != replication::named_checksum(key, reply)) || in.failed()) break;
     if (!by_key_.contains(key)) put(std::string{key}, reply);
   }
 }
@@ -42,11 +40,9 @@ answer_table::answer_table(byte_view stored) {
 bytes answer_table::encode() {
   has_changed_ = false;
   byte_writer out;
-  out.u8(table_format);
   for (const auto& [key, reply] : entries_) {
     out.string(key);
     out.blob(reply);
-    out.size(replication::named_checksum(key, reply));
   }
   return std::move(out).take();
 }

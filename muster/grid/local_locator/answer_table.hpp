@@ -7,6 +7,7 @@
 #include <unordered_map>
 #include <utility>
 #include "muster/grid/local_locator/ice_frames.hpp"
+#include "muster/grid/node/protocol/envelope.hpp"
 
 namespace muster::local_locator {
 
@@ -14,9 +15,8 @@ namespace muster::local_locator {
 /// and owned by one thread.
 class answer_table {
  public:
-  answer_table() = default;
-  /// `stored` is an earlier result of `encode`. Anything else gives an empty table.
-  explicit answer_table(byte_view stored);
+  /// `stored` has an earlier result of `encode`, or nothing.
+  explicit answer_table(const envelope::opened& stored);
   answer_table(const answer_table&) = delete;
   answer_table& operator=(const answer_table&) = delete;
 

@@ -1,8 +1,8 @@
 #include "muster/grid/local_locator/listener.hpp"
 
-#include <fstream>
+#include <sstream>
 #include <string>
-#include "muster/os/file.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 
 namespace muster::local_locator {
 namespace {
@@ -28,7 +28,10 @@ result<tcp::acceptor> listen(boost::asio::io_context& context, const config::hos
   const auto address = boost::asio::ip::make_address(wanted.host);
   std::uint16_t wanted_before = 0;
   std::uint16_t chosen = 0;
-  std::ifstream{file} >> wanted_before >> chosen;
+  const os::state_file choice{file, envelope::bare_form::text};
+  const auto stored = choice.load(log);
+  if (!stored) return fail(stored.error());
+  std::istringstream{std::string{stored->content.begin(), stored->content.end()}} >> wanted_before >> chosen;
   const auto first = chosen != 0 && wanted_before == wanted.port ? chosen : wanted.port;
   auto acceptor = listen_at(context, {address, first}, inherited);
   if (!acceptor && first != wanted.port) acceptor = listen_at(context, {address, wanted.port}, inherited);
@@ -37,7 +40,7 @@ result<tcp::acceptor> listen(boost::asio::io_context& context, const config::hos
   const auto port = acceptor->local_endpoint().port();
   if (port == first) return acceptor;
   const auto text = fmt::format("{} {}\n", wanted.port, port);
-  const auto saved = os::save_file(file, bytes{text.begin(), text.end()});
+  const auto saved = choice.save(bytes{text.begin(), text.end()});
   if (first == 0 && saved) return acceptor;
   log.write(event{severity::warning, "locator_port_changed"}.with(
       "message", fmt::format("the port {} is not free, so the local locator listens at {}{}", first, port,

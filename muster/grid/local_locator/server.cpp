@@ -13,13 +13,13 @@
 #include "muster/grid/local_locator/own_servers.hpp"
 #include "muster/grid/local_locator/replica_pool.hpp"
 #include "muster/grid/locator/replies.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/os/clock.hpp"
 
 namespace muster::local_locator {
 namespace {
 
-constexpr std::size_t answers_file_bytes_max = std::size_t{16} << 20U;
 constexpr duration answers_save_interval = std::chrono::seconds{10};
 /// For a client to close its connection when it is asked to.
 constexpr duration close_wait_max = std::chrono::milliseconds{250};
@@ -41,7 +41,7 @@ ice_request request_for(catalog::identity_view object) {
 class threaded_server final : public server {
  public:
   threaded_server(options settings, event_log& log)
-      : options_{std::move(settings)}, log_{log}, answers_{load(answers_file())}, own_objects_{load(objects_file())} {}
+      : options_{std::move(settings)}, log_{log}, answers_{load(answers_file_)}, own_objects_{load(objects_file_)} {}
   ~threaded_server() override {
     os::passed_sockets unused;
     threaded_server::stop(unused);
@@ -79,7 +79,7 @@ class threaded_server final : public server {
         locator::append_proxy_reply(locator::encoding::v1_1, object.content(), answer.body);
         own_objects_.note(request_for(object.view().identity), answer);
       }
-      save(own_objects_, objects_file());
+      save(own_objects_, objects_file_);
     });
   }
 
@@ -95,28 +95,25 @@ class threaded_server final : public server {
     });
     thread_.join();
     inbox_->close();
-    save(answers_, answers_file());
+    save(answers_, answers_file_);
     slow_work_.stop();
   }
 
  private:
-  [[nodiscard]] std::filesystem::path answers_file() const { return options_.directory / "locator-answers"; }
-  [[nodiscard]] std::filesystem::path objects_file() const { return options_.directory / "locator-objects"; }
-
   /// What a node without a grid finds is that of a former one.
-  [[nodiscard]] bytes load(const std::filesystem::path& file) const {
-    if (std::error_code ignored; !options_.knows_grid) std::filesystem::remove(file, ignored);
-    return os::read_file(file, answers_file_bytes_max).value_or(bytes{});
+  [[nodiscard]] envelope::opened load(const os::state_file& file) const {
+    if (!options_.knows_grid) file.remove();
+    return file.load(log_).value_or(envelope::opened{});
   }
 
   /// The answers are only a fallback, so a disk that refuses them is no reason to complain.
-  void save(answer_table& table, const std::filesystem::path& file) {
-    if (table.has_changed()) slow_work_.post([file, content = table.encode()] { (void)os::save_file(file, content); });
+  void save(answer_table& table, const os::state_file& file) {
+    if (table.has_changed()) slow_work_.post([&file, content = table.encode()] { (void)file.save(content); });
   }
 
   void keep_saving() {
-    save(answers_, answers_file());
-    save(own_objects_, objects_file());
+    save(answers_, answers_file_);
+    save(own_objects_, objects_file_);
     timer_.expires_after(answers_save_interval);
     timer_.async_wait([this](boost::system::error_code was_cancelled) {
       if (!was_cancelled && !has_stopped_) keep_saving();
@@ -230,6 +227,9 @@ class threaded_server final : public server {
   std::string proxy_;
   std::uint16_t port_number_{0};
   catalog::encoded_proxy own_proxy_;
+  const os::state_file answers_file_{.path = options_.directory / "locator-answers", .database = options_.database};
+  /// It names no database, because the node's servers may keep their objects in a new grid.
+  const os::state_file objects_file_{options_.directory / "locator-objects"};
   answer_table answers_;
   answer_table own_objects_;
   std::atomic<bool> has_stopped_{false};

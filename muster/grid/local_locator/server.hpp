@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 #include "muster/base/event.hpp"
+#include "muster/base/uuid.hpp"
 #include "muster/grid/daemon/passed_sockets.hpp"
 #include "muster/grid/daemon/settings/host_port.hpp"
 #include "muster/grid/local_locator/node_access.hpp"
@@ -23,6 +24,7 @@ class server {
     std::filesystem::path directory{};  ///< for the files `locator-port` and `locator-answers`
     bool checks_callers{false};         ///< the grid uses TLS
     bool knows_grid{false};             ///< otherwise the stored answers are those of another grid
+    std::function<uuid()> database{};   ///< see `os::state_file`
   };
   struct ports {
     node_access node;

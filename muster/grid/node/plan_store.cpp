@@ -40,7 +40,9 @@ void plan_store::note(const node_protocol::assignment& message) {
       has_changed |= plans_.erase(plan.id) != 0;
     }
   }
-  if (message.is_complete ? plans_ != before : has_changed) is_stored_ = false;
+  // A node that holds no plans may have failed to read them, so its file may still have some.
+  if (message.is_complete) has_changed = before.empty() ? shared_.settings.starts_without_replica : plans_ != before;
+  if (has_changed) is_stored_ = false;
 }
 
 std::vector<descriptor::server_plan> plan_store::poll_due(bool has_session) {

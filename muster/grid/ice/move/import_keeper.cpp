@@ -67,6 +67,7 @@ result<std::unique_ptr<import_keeper>> import_keeper::start(const std::filesyste
                                                             const config::property_map& properties,
                                                             const icegrid_bridge* bridge, registry::service& service) {
   auto notes = import_notes::load(database_directory);
+  if (!notes && notes.error().code == errc::io_error) return fail(notes.error());
   if (!notes && notes.error().code != errc::not_found) {
     return fail(notes.error().code, "{}; delete the file to go on without it", notes.error().message);
   }

@@ -9,6 +9,8 @@
 
 #include "muster/base/codec.hpp"
 #include "muster/grid/node/processes/process_list.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
+#include "muster/grid/node/protocol/message_codec.hpp"
 
 namespace muster::os {
 namespace {
@@ -55,6 +57,17 @@ result<void> check_no_icegridnode(const directory& servers) {
     }
   }
   return {};
+}
+
+/// Also gives a bare file its envelope, because its content may not change for years. If that fails, the next start
+/// tries again.
+template <typename Decode>
+result<bytes> read_and_seal(const std::filesystem::path& file, Decode decode) {
+  auto found = read_file(file, state_file_bytes_max);
+  if (found && envelope::open(*found).value_or(envelope::opened{}).is_bare) {
+    if (const auto record = decode(*found)) (void)save_file(file, envelope::seal(record->database, *found));
+  }
+  return found;
 }
 
 }  // namespace
@@ -105,8 +118,7 @@ result<void> node_directory::store_grid(const bytes& content) const {
 }
 
 result<bytes> node_directory::read_grid() const {
-  constexpr std::size_t grid_bytes_max = 1U << 20U;
-  return read_file(state.path_of("grid"), grid_bytes_max);
+  return read_and_seal(state.path_of("grid"), node_protocol::decode_known_grid);
 }
 
 result<void> node_directory::store_plans(const bytes& content) const {
@@ -116,8 +128,7 @@ result<void> node_directory::store_plans(const bytes& content) const {
 }
 
 result<bytes> node_directory::read_plans() const {
-  constexpr std::size_t plans_bytes_max = 1U << 28U;
-  return read_file(state.path_of("plans"), plans_bytes_max);
+  return read_and_seal(state.path_of("plans"), node_protocol::decode_stored_plans);
 }
 
 result<void> node_directory::forget_grid() const {
@@ -139,7 +150,7 @@ void node_directory::store_adoption(const std::string& server, const bytes& cont
 }
 
 result<bytes> node_directory::read_adoption(const std::string& server) const {
-  const auto record = read_file(adoption.path_of(server), std::size_t{1} << 30U);
+  const auto record = read_file(adoption.path_of(server), state_file_bytes_max);
   if (!record) return record.error().code == errc::io_error ? record : bytes{};
   const auto content = byte_reader{*record}.blob();
   return bytes{content.begin(), content.end()};

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "muster/base/record_codec.hpp"
+#include "muster/grid/node/protocol/envelope.hpp"
 
 namespace muster::node_protocol {
 namespace {
@@ -128,7 +129,7 @@ result<Message> read_message(byte_view input) {
 
 template <typename Record>
 result<Record> read_stored_record(byte_view input) {
-  auto record = read_message<Record>(input);
+  auto record = envelope::open(input).and_then([](const auto& file) { return read_message<Record>(file.content); });
   if (record && record->format != Record{}.format) return fail(errc::incompatible, "the record has a later format");
   return record;
 }
@@ -144,13 +145,13 @@ result<to_node> decode_to_node(byte_view input) { return read_message<to_node>(i
 bytes encode_inspection(const inspection& message) { return write_message(message); }
 result<inspection> decode_inspection(byte_view input) { return read_message<inspection>(input); }
 
-bytes encode_running_server(const running_server& server) { return write_message(server); }
+bytes encode_running_server(const running_server& server) { return envelope::seal(uuid{}, write_message(server)); }
 result<running_server> decode_running_server(byte_view input) { return read_stored_record<running_server>(input); }
 
-bytes encode_known_grid(const known_grid& grid) { return write_message(grid); }
+bytes encode_known_grid(const known_grid& grid) { return envelope::seal(grid.database, write_message(grid)); }
 result<known_grid> decode_known_grid(byte_view input) { return read_stored_record<known_grid>(input); }
 
-bytes encode_stored_plans(const stored_plans& plans) { return write_message(plans); }
+bytes encode_stored_plans(const stored_plans& plans) { return envelope::seal(plans.database, write_message(plans)); }
 result<stored_plans> decode_stored_plans(byte_view input) { return read_stored_record<stored_plans>(input); }
 
 }  // namespace muster::node_protocol

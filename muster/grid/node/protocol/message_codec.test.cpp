@@ -4,6 +4,7 @@
 
 #include <limits>
 
+#include "muster/grid/node/protocol/envelope.hpp"
 #include "tests/support/golden.hpp"
 
 namespace muster::node_protocol {
@@ -156,7 +157,7 @@ TEST(an_inspection_of_a_slave, has_its_golden_bytes) {
 TEST(a_known_grid, is_stored_in_format_1) {
   const known_grid grid{.configured = {"h:1"}, .replicas = {{{"a"}}}};
   const auto stored = tests::golden("nodes-6")["known_grid"];
-  EXPECT_EQ(encode_known_grid(grid), stored);
+  EXPECT_EQ(encode_known_grid(grid), envelope::seal(grid.database, stored));
   EXPECT_EQ(decode_known_grid(stored).value(), grid);
   EXPECT_FALSE(decode_known_grid(encode_known_grid({.format = 2})));
 }
@@ -164,9 +165,19 @@ TEST(a_known_grid, is_stored_in_format_1) {
 TEST(a_running_server, is_stored_in_format_1) {
   const running_server server{1, {.id = "s"}, {.id = "t"}, {{"f", {{"P", "v"}}}}, 2, {}, {{"a", {}}}, 3, 4, "c", true};
   const auto stored = tests::golden("nodes-4")["running_server"];
-  EXPECT_EQ(encode_running_server(server), stored);
-  EXPECT_EQ(encode_running_server(decode_running_server(stored).value()), stored);
+  EXPECT_EQ(encode_running_server(server), envelope::seal(uuid{}, stored));
+  EXPECT_EQ(encode_running_server(decode_running_server(stored).value()), encode_running_server(server));
   EXPECT_FALSE(decode_running_server(encode_running_server({.format = 2})));
+}
+
+TEST(stored_plans, with_a_flipped_bit_do_not_run_another_command) {
+  const auto file = encode_stored_plans({.database = uuid{{7}}, .servers = {{.id = "s"}}});
+  EXPECT_EQ(decode_stored_plans(file).value().servers.at(0).id, "s");
+  for (std::size_t bit = 0; bit < 8 * file.size(); ++bit) {
+    auto damaged = file;
+    damaged[bit / 8] ^= static_cast<std::uint8_t>(1U << (bit % 8));
+    EXPECT_FALSE(decode_stored_plans(damaged)) << bit;
+  }
 }
 
 TEST(wire, nan_loads_and_out_of_range_durations_are_refused) {

@@ -1,0 +1,30 @@
+#pragma once
+
+#include <filesystem>
+#include <functional>
+
+#include "muster/base/event.hpp"
+#include "muster/grid/node/protocol/envelope.hpp"
+
+namespace muster::os {
+
+/// One small file in which a node, an agent or a replica keeps state, in an envelope. One thread may save at a time.
+struct state_file {
+  std::filesystem::path path;
+  envelope::bare_form bare_form{envelope::bare_form::binary};
+  /// For content that belongs to a grid: the id of the machine's database, or none while that is unknown.
+  std::function<uuid()> database{[] { return uuid{}; }};
+
+  /// Fails with `not_found` also for the file of another grid, with `io_error` if the system fails the read, and like
+  /// `envelope::open`.
+  [[nodiscard]] result<envelope::opened> read() const;
+  /// Like `read`, but it logs a failure, and fails only with `io_error`. Otherwise the content is empty.
+  [[nodiscard]] result<envelope::opened> load(event_log& log) const;
+  /// Atomic and durable, like `save_file`.
+  [[nodiscard]] result<void> save(byte_view content) const;
+  void remove() const;
+};
+
+inline constexpr std::size_t state_file_bytes_max = std::size_t{1} << 30U;
+
+}  // namespace muster::os

@@ -1,0 +1,33 @@
+#pragma once
+
+#include <cstdint>
+
+#include "muster/base/bytes.hpp"
+#include "muster/base/result.hpp"
+#include "muster/base/uuid.hpp"
+
+/// The bytes of each small state file: a format number, a database's id, the content and a checksum. See
+/// docs/reference/formats.md.
+namespace muster::envelope {
+
+/// Raise it when the content of any file changes so that the previous release cannot read it. The trial before a
+/// reload judges all files by this number.
+inline constexpr std::uint8_t format = 2;
+
+/// What a file looked like up to release 0.4.0, which wrote only the content.
+enum class bare_form : std::uint8_t {
+  binary,  ///< it begins with the byte 1
+  text,
+};
+
+struct opened {
+  uuid database{};  ///< none if the content belongs to no grid, or the file is bare
+  bytes content{};
+  bool is_bare{false};
+};
+
+[[nodiscard]] bytes seal(const uuid& database, byte_view content);
+/// Fails with `corrupt`, or with `incompatible` for a sound file of a later format. The message is a clause.
+[[nodiscard]] result<opened> open(byte_view file, bare_form form = bare_form::binary);
+
+}  // namespace muster::envelope
