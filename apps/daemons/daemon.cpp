@@ -23,29 +23,24 @@ namespace {
 /// What a program on trial prints last if it could start. Its name follows.
 constexpr std::string_view trial_passed = "the configuration is valid for ";
 
-enum class successor : std::uint8_t {
-  recent,
-  older,  ///< than 0.4.0: it knows no trial, and could not open its ports if they stayed open
-};
-
-/// Fails if the installed program would not start.
-result<successor> examine_successor(const daemon_description& description, const os::own_program& program) {
+/// Fails if the installed program would not start, or could not read the stored data.
+result<void> examine_successor(const daemon_description& description, const os::own_program& program) {
   using question = os::own_program::question;
   if (!description.check_configuration) return fail(errc::unsupported, "only a node can be reloaded");
   const auto version = program.ask(question::version);
   if (!version) return fail(version.error());
   constexpr std::string_view name = "muster ";
   if (!version->starts_with(name)) return fail(errc::unavailable, "the installed program does not run: {}", *version);
-  if (!registry::is_at_least(version->substr(name.size()), "0.4")) {
-    // The names of the configuration files may be relative.
-    const auto checked = program.is_in_first_directory() ? description.check_configuration() : result<void>{};
-    return checked.map([] { return successor::older; });
+  // Later releases look at the stored data in their trial.
+  if (!registry::is_at_least(version->substr(name.size()), "0.5")) {
+    return fail(errc::incompatible, "the installed program is {}, which cannot read the state files of this release",
+                *version);
   }
   auto verdict = program.ask(question::configuration);
   if (!verdict) return fail(verdict.error());
   if (verdict->starts_with(trial_passed)) {
     const auto next_name = verdict->substr(trial_passed.size());
-    if (next_name == description.name) return successor::recent;
+    if (next_name == description.name) return {};
     return fail(errc::invalid_argument, "the configuration or the certificate now names '{}', but this is '{}'",
                 next_name, description.name);
   }
@@ -91,16 +86,11 @@ int serve(const daemon_description& description, const os::own_program& program,
   const bool survives_hangup = config::value_reader{loaded.properties}.boolean("Ice.Nohup");
   std::atomic<bool> wants_reload{false};
   std::atomic<bool> wants_stop{false};
-  std::atomic<successor> next_program{};
   auto listener = os::signal_listener::start({SIGINT, SIGTERM, SIGHUP, SIGUSR2}, [&](int signal) {
     if (signal == SIGHUP && survives_hangup) return process_lifetime.hang_up();
-    if (signal == SIGUSR2) {
-      const auto found = examine_successor(description, program);
-      if (!found) {
-        log.write(event{severity::error, "reload_refused"}.with("message", found.error().message));
-        return os::notify_status(service_status(description, "was refused: " + found.error().message));
-      }
-      next_program = *found;
+    if (const auto fit = signal == SIGUSR2 ? examine_successor(description, program) : result<void>{}; !fit) {
+      log.write(event{severity::error, "reload_refused"}.with("message", fit.error().message));
+      return os::notify_status(service_status(description, "was refused: " + fit.error().message));
     }
     (signal == SIGUSR2 ? wants_reload : wants_stop) = true;
     process_lifetime.end(/*reason=*/{});
@@ -130,9 +120,7 @@ int serve(const daemon_description& description, const os::own_program& program,
   if (wants_reload) running_listener.reset();  // later signals wait for the successor
   if (reason.empty() && wants_reload && !wants_stop) {
     log.write(event{severity::info, "reloading"}.with(description.kind, description.name));
-    auto sockets = process->hand_over();
-    if (next_program == successor::older) sockets = {};
-    reason = program.replace(std::move(sockets)).message;
+    reason = program.replace(process->hand_over()).message;
   }
   os::notify_stopping();
   if (!reason.empty()) {

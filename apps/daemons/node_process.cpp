@@ -14,6 +14,8 @@
 #include "muster/grid/ice/admin/process_facet.hpp"
 #include "muster/grid/ice/locate/communicator.hpp"
 #include "muster/grid/ice/plugins/plugin_libraries.hpp"
+#include "muster/grid/node/processes/state_file.hpp"
+#include "muster/grid/replication/store/database_tools.hpp"
 #include "muster/ice/base/exceptions.hpp"
 #include "muster/ice/base/proxies.hpp"
 #include "muster/ice/base/tls_plugin.hpp"
@@ -27,6 +29,29 @@ namespace {
 constexpr std::chrono::seconds install_timeout{3};
 constexpr std::chrono::seconds own_replica_timeout{1};
 constexpr std::chrono::seconds deploy_retry_delay{1};
+
+/// Fails if this program could not read what the running one has stored. A damaged state file does not count, because
+/// a start goes on without it.
+result<void> check_stored_data(const config::node_settings& settings) {
+  std::vector<std::filesystem::path> files;
+  for (const char* name : {"grid", "plans", "address", "locator-port", "locator-answers", "locator-objects",
+                           "services/grid", "services/knowledge"}) {
+    files.push_back(std::filesystem::path{settings.data_directory} / "muster" / name);
+  }
+  if (settings.registry) {
+    const std::filesystem::path directory = settings.registry->database.path;
+    const auto database = os::measure_database(directory);
+    if (!database && database.error().code != errc::not_found) return fail(database.error());
+    files.insert(files.end(), {directory / "agents", directory / "icegrid-import"});
+  }
+  for (const auto& file : files) {
+    const auto found = os::state_file{file}.read();
+    if (!found && (found.error().code == errc::incompatible || found.error().code == errc::io_error)) {
+      return fail(found.error());
+    }
+  }
+  return {};
+}
 
 }  // namespace
 
@@ -67,6 +92,10 @@ result<void> node_process::check() {
     return fail(errc::invalid_argument, "Muster.Agent.Https.Endpoint: the plug-in IceSSL is not loaded");
   }
   if (auto usable = check_ports(settings_, properties_); !usable) return usable;
+  if (auto readable = check_stored_data(settings_); !readable) {
+    return fail(readable.error().code, "the installed program cannot read the stored data: {}",
+                readable.error().message);
+  }
   return settings_.registry ? registry_process{*settings_.registry, properties_, log_, lifetime_}.check()
                             : result<void>{};
 }

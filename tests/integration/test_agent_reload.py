@@ -4,6 +4,7 @@ import concurrent.futures
 import contextlib
 import http.client
 import os
+import re
 import shutil
 import signal
 import socket
@@ -14,6 +15,7 @@ import unittest
 from pathlib import Path
 
 import test_agent
+from support.damage import change_envelope, checksum
 from support.grid import MUSTER, PATIENCE_S, wait_until
 from support.ports import free_port
 from support.services import wait_equal
@@ -147,6 +149,27 @@ class RefusalTest(test_agent.AgentTest):
         shutil.copytree(self.grid.certificate("b", "--server"), folder, dirs_exist_ok=True)
         self.assert_refused_reload(agent, "'b'")
 
+    def test_a_program_that_cannot_read_the_state_files_does_not_replace_the_running_one(self):
+        agent = self.grid.add_server("a")
+        agent.program = program = self.folder / "muster"
+        program.symlink_to(MUSTER)
+        agent.start()
+        change_envelope(agent.data / "node/muster/address", 8, b"\x03")
+        self.assert_refused_reload(agent, "address': a later release has written it in format 3")
+        program.unlink()
+        program.write_text("#!/bin/sh\necho muster 0.4.0\n")
+        program.chmod(0o755)
+        self.assert_refused_reload(agent, "muster 0.4.0, which cannot read the state files")
+
+    def test_a_program_that_cannot_read_the_database_does_not_replace_the_running_one(self):
+        agent = self.grid.add_server("a").start()
+        with (agent.data / "registry/data.mdb").open("r+b") as file:
+            record = re.compile(b"(muster registry)\x02.{8}", re.DOTALL)
+            for found in record.finditer(file.read()):
+                file.seek(found.end(1))
+                file.write(b"\x03" + checksum(b"another record"))
+        self.assert_refused_reload(agent, "a database in format 3")
+
     def test_a_broken_program_does_not_replace_the_running_one(self):
         agent = self.grid.add_server("a")
         agent.program = program = self.folder / "muster"
@@ -185,6 +208,26 @@ class StoredKnowledgeTest(test_agent.AgentTest):
         self.file.write_bytes(self.file.read_bytes().replace(b"web", b"wet"))
         self.agent.start().wait_health({"a/w": "passing"})
         self.assertIn("wrong checksum", self.agent.log())
+
+    def test_the_knowledge_of_another_grid_is_ignored(self):
+        self.agent.stop()
+        self.server.kill()
+        grid = (self.agent.data / "node/muster/grid").read_bytes()
+        self.assertEqual(self.file.read_bytes()[9:25], grid[9:25])
+        change_envelope(self.file, 9, b"another database")
+        self.agent.start(wait=False).wait_listening()
+        self.assertFalse(self.file.exists())
+
+    def test_each_small_file_that_is_damaged_is_named_in_the_log(self):
+        files = [self.agent.data / "node/muster" / name
+                 for name in ("address", "locator-port", "locator-answers", "locator-objects", "services/grid")]
+        for agent, damaged in ((self.agent, files), (self.server, [self.server.data / "registry/agents"])):
+            agent.stop()
+            for number, file in enumerate(damaged):
+                file.write_bytes(bytes(40 * (number % 2)))
+            agent.start()
+            for file in damaged:
+                self.assertIn(f"{file}': it is damaged", agent.log())
 
     def test_a_deployed_copy_is_shown_as_it_is_without_a_server(self):
         self.server.consul.put("service/deregister/w")

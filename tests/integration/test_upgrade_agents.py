@@ -1,6 +1,7 @@
 """Agents and commands of the released version beside those of this build, and an agent's folder across the upgrade."""
 
 import json
+import signal
 import unittest
 from pathlib import Path
 
@@ -248,6 +249,19 @@ class RollingUpgradeTest(AgentsTest):
             agent.kill()
             agent.start()
         self.check_upgrade((self.server, self.agent), kill_and_start)
+
+
+class GoingBackTest(AgentsTest):
+    def test_a_reload_into_the_release_is_refused_but_a_restart_goes_back(self):
+        self.start_pair(MUSTER, MUSTER)
+        self.agent.consul.register("w")
+        for agent in (self.agent, self.server):
+            self.install(agent, RELEASED)
+            agent.signal(signal.SIGUSR2)
+            agent.wait_log(f"muster {version_of(RELEASED)}, which cannot read the state files")
+            self.assertEqual(agent.stop(), 0)
+            agent.start()
+            self.wait_health({"n/w": "passing"}, "web")
 
 
 class ServerOf030Test(ReleasedServerTest):

@@ -75,11 +75,6 @@ own_program::own_program() : is_successor_{has_predecessor()} {
   ::getrlimit(RLIMIT_NOFILE, &open_files_);
 }
 
-bool own_program::is_in_first_directory() const {
-  std::error_code ignored;
-  return std::filesystem::current_path(ignored) == directory_;
-}
-
 bool own_program::has_predecessor() { return std::getenv(successor_variable) != nullptr; }
 
 bool own_program::is_on_trial() { return std::getenv(trial_variable) != nullptr; }
@@ -94,7 +89,9 @@ result<std::string> own_program::ask(question asked) const {
   ::posix_spawn_file_actions_addopen(&actions, STDIN_FILENO, "/dev/null", O_RDONLY, 0);
   for (const int stream : {STDOUT_FILENO, STDERR_FILENO}) ::posix_spawn_file_actions_adddup2(&actions, ends[1], stream);
   ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
-  if (!is_in_first_directory()) ::posix_spawn_file_actions_addchdir_np(&actions, directory_.c_str());
+  if (std::error_code ignored; std::filesystem::current_path(ignored) != directory_) {
+    ::posix_spawn_file_actions_addchdir_np(&actions, directory_.c_str());
+  }
   const auto arguments = asked == question::version ? std::vector<std::string>{"muster", "--version"} : arguments_;
   auto variables = variables_;
   variables.push_back(std::string{trial_variable} + "=1");

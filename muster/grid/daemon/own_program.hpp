@@ -20,7 +20,6 @@ class own_program {
 
   /// Whether `replace` has started this program.
   [[nodiscard]] bool is_successor() const noexcept { return is_successor_; }
-  [[nodiscard]] bool is_in_first_directory() const;
   /// Whether `ask` has started this program with `question::configuration`. Call it before the constructor.
   [[nodiscard]] static bool is_on_trial();
   /// Whether `replace` or `ask` has started this program. Call it before the constructor.
